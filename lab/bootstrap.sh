@@ -3,7 +3,7 @@
 # shellcheck shell=bash
 #
 # Sourced by the commands of lab/ and tests/: makes sure that what they need is there.
-#   bootstrap FOLDER      a cached virtualenv in $VENV of FOLDER/requirements.txt, with the collection amazon.aws in $VENV/collections
+#   bootstrap KIND        a cached virtualenv in $VENV, with the collection amazon.aws in $VENV/collections. REQUIREMENTS has the kinds
 #                         ANSIBLE_BUNDLE, ANSIBLE_CORE: other releases than the newest, with a virtualenv of their own
 #   copy_collection TREE [PATH...]  what is shipped, and those paths, as a collection in TREE, with amazon.aws beside it (after bootstrap)
 #   need_packages NAME... Debian packages, installed when missing (root), named when they cannot be
@@ -19,6 +19,7 @@ export EVERNAT_ROOT EVERNAT_CACHE
 # amazon.aws is on no package registry by itself: it is taken out of the PyPI package `ansible`, which bundles it.
 ANSIBLE_BUNDLE=${ANSIBLE_BUNDLE:-15.0.0} # has amazon.aws 12.0.0
 ANSIBLE_CORE=${ANSIBLE_CORE:-} # a line of ansible-core, as 2.18; the newest that Python can run by default
+declare -gA REQUIREMENTS=([lab]=lab/requirements.txt [tests]=tests/requirements.txt [tools]=tests/requirements-tools.txt)
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "evernat: $*"; exit 1; }
@@ -36,45 +37,56 @@ need_packages() {
     9>"$EVERNAT_CACHE/apt.lock" >"$EVERNAT_CACHE/apt.log" 2>&1 || die "apt-get could not install: ${missing[*]} (see $EVERNAT_CACHE/apt.log)"
 }
 
-is_supported() { "$1" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
+is_supported() { "$1" -S -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
+
+# make_once FOLDER WHAT COMMAND...: the command fills the folder of the cache, unless an earlier run has completed it.
+make_once() {
+  local folder=$1 what=$2
+  [ ! -e "$folder/complete" ] || return 0
+  (
+    flock --nonblock 9 || { say "waiting for another run, which makes $what" && flock 9; }
+    [ -e "$folder/complete" ] && exit 0
+    say "making $what (half a minute, once)"
+    rm -rf "$folder" && "${@:3}" >"$folder.log" 2>&1 && touch "$folder/complete"
+  ) 9>"$folder.lock" || die "$what could not be made: $(tail -n 3 "$folder.log") (see $folder.log)"
+}
 
 bootstrap() {
-  local kind=$1 python=${PYTHON:-} list="$EVERNAT_ROOT/$1/requirements.txt" key
+  local kind=$1 python=${PYTHON:-} list=$EVERNAT_ROOT/${REQUIREMENTS[$1]} key
   # Debian's own python3 is built with optimisations that one from a version manager may lack: to compile and to read JSON took it a third less.
   [ -n "$python" ] || { is_supported /usr/bin/python3 && python=/usr/bin/python3; } || python=python3
   command -v "$python" >/dev/null || die "no python3 found. Python 3.11 or later is needed."
   is_supported "$python" || die "$("$python" -V) found, Python 3.11 or later is needed."
   mkdir -p "$EVERNAT_CACHE" || die "cannot create the cache folder $EVERNAT_CACHE. Set EVERNAT_CACHE to a folder that can be written."
-  "$python" -c 'import venv, ensurepip' 2>/dev/null || need_packages python3-venv
   # base_prefix: a command that is started from inside the virtualenv finds the same one, and makes no second.
-  key=$({ "$python" -c 'import sys; print(sys.version, sys.base_prefix)'; echo "$ANSIBLE_BUNDLE $ANSIBLE_CORE"
+  key=$({ "$python" -S -c 'import sys; print(sys.version, sys.base_prefix)'; echo "$ANSIBLE_BUNDLE $ANSIBLE_CORE"
           cat "$EVERNAT_ROOT"/lab/requirements.txt "$list" "$EVERNAT_ROOT/lab/zipcache.py"; } | sha256sum | cut -c1-12)
   VENV=$EVERNAT_CACHE/venv-$kind-$key
   export VENV
-  (
-    flock --nonblock 9 || { say "waiting for another run, which makes the virtualenv $VENV" && flock 9; }
-    [ -e "$VENV/complete" ] && exit 0
-    say "making the virtualenv $VENV (about a minute, once)"
-    rm -rf "$VENV" &&
-      "$python" -m venv "$VENV" &&
-      "$VENV/bin/pip" install -q --disable-pip-version-check -r "$list" ${ANSIBLE_CORE:+"ansible-core==$ANSIBLE_CORE.*"} &&
-      bundle_amazon_aws &&
-      keep_what_is_compiled &&
-      touch "$VENV/complete"
-  ) 9>"$VENV.lock" >"$VENV.log" 2> >(grep -v '^WARNING' >&2) \
-    || die "the virtualenv could not be made (see $VENV.log)"
+  [ -e "$VENV/complete" ] || "$python" -c 'import venv, ensurepip' 2>/dev/null || need_packages python3-venv
+  make_once "$VENV" "the virtualenv $VENV" make_virtualenv "$python" "$list"
   export PATH="$VENV/bin:$PATH" PYTHONPATH="$EVERNAT_ROOT${PYTHONPATH:+:$PYTHONPATH}"
 }
 
-# amazon.aws as a tarball (an honest install later) and unpacked (for linters and unit tests).
+# pip compiles nothing, because that takes longer than all the rest. Python compiles the few modules that are used.
+make_virtualenv() {
+  local python=$1 list=$2 amazon=$EVERNAT_CACHE/amazon-aws-of-$ANSIBLE_BUNDLE
+  "$python" -m venv "$VENV" &&
+    "$VENV/bin/pip" install -q --disable-pip-version-check --no-compile -r "$list" ${ANSIBLE_CORE:+"ansible-core==$ANSIBLE_CORE.*"} &&
+    make_once "$amazon" "the collection amazon.aws" bundle_amazon_aws "$amazon" &&
+    cp -a "$amazon/bundle" "$amazon/collections" "$VENV/" &&
+    keep_what_is_compiled
+}
+
+# amazon.aws in FOLDER, as a tarball (an honest install later) and unpacked (for linters and unit tests).
 bundle_amazon_aws() {
-  local work="$VENV/bundle"
-  mkdir -p "$work" "$VENV/collections" &&
+  local work=$1/bundle collections=$1/collections
+  mkdir -p "$work" "$collections" &&
     "$VENV/bin/pip" download -q --disable-pip-version-check --no-deps --only-binary :all: --python-version 3.13 \
       -d "$work" "ansible==$ANSIBLE_BUNDLE" &&
-    "$VENV/bin/python" -P "$EVERNAT_ROOT/lab/bundle.py" "$work"/ansible-*.whl "$VENV/collections" &&
+    "$VENV/bin/python" -P "$EVERNAT_ROOT/lab/bundle.py" "$work"/ansible-*.whl "$collections" &&
     rm -f "$work"/ansible-*.whl &&
-    "$VENV/bin/ansible-galaxy" collection build --output-path "$work" "$VENV/collections/ansible_collections/amazon/aws"
+    "$VENV/bin/ansible-galaxy" collection build --output-path "$work" "$collections/ansible_collections/amazon/aws"
 }
 
 # Into TREE/ansible_collections, which ansible-test, ansible-lint and antsibull-docs want.

@@ -2,13 +2,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# tests/gates.sh lint     reuse, ruff, mypy, shellcheck, the website of modules and roles, ansible-lint (profile production), antsibull-changelog, antsibull-docs, galaxy-importer
+# tests/gates.sh lint     reuse, ruff, mypy, shellcheck, ansible-lint (profile production)
+# tests/gates.sh docs     the website of modules and roles, antsibull-changelog, antsibull-docs, galaxy-importer
 # tests/gates.sh sanity   ansible-test sanity, on every Python that is found
 # tests/gates.sh units    ansible-test units, on the oldest Python that is found: `tests/run python` has this one
 # tests/gates.sh cores    with each other ansible-core that is supported: what may differ of both, and the playbooks against an emulated AWS
 #
 # ansible-test and ansible-lint want the path ansible_collections/NAMESPACE/NAME: they work on a copy of what is shipped
-# and of its unit tests, with amazon.aws beside it, and with a HOME of their own for each gate, which keeps ansible-test's virtualenvs.
+# (ansible-test with its unit tests), with amazon.aws beside it, and with a HOME of their own for each gate, which keeps ansible-test's virtualenvs.
 set -eu
 cd "$(dirname "$0")/.."
 . lab/bootstrap.sh
@@ -21,12 +22,14 @@ ASKS_CORE=(--test ansible-doc --test compile --test import --test runtime-metada
 # A pair made, applied again and removed, of each kind; for the oldest ansible-core with the release of `ansible` that has amazon.aws 11.3.0.
 USES_AMAZON=(tests/roles/test_lifecycle.py tests/roles/test_services.py)
 OLDEST_BUNDLE=14.0.0
+OF_ANSIBLE_TEST=(tests/unit tests/sanity tests/config.yml)
 
+# make_tree [PATH...]: with these paths beside what is shipped.
 make_tree() {
   tree=$(mktemp -d)
   trap 'rm -rf "$tree"' EXIT
   collection=$tree/ansible_collections/evernat/aws
-  copy_collection "$tree" tests/unit tests/sanity tests/config.yml
+  copy_collection "$tree" "$@"
   export HOME=$EVERNAT_CACHE/gates-home-$gate ANSIBLE_COLLECTIONS_PATH=$tree
   mkdir -p "$HOME"
   exec 8>"$HOME/lock"
@@ -71,7 +74,7 @@ oldest_python() {
 
 say_licences() { "$VENV/bin/reuse" lint --lines && echo "every file says whose it is and under which licence"; }
 
-# What Galaxy does with an upload. It ends with 0 whatever it finds, so a warning is an error here. Its ansible-lint is the one above.
+# What Galaxy does with an upload. It ends with 0 whatever it finds, so a warning is an error here. The gate lint runs ansible-lint.
 import_to_galaxy() {
   "$VENV/bin/ansible-galaxy" collection build --output-path "$tree" . >"$tree/build.log"
   cat >"$tree/importer.cfg" <<'EOF'
@@ -93,42 +96,47 @@ EOF
   fi
 }
 
+# check NAME COMMAND...: the gate goes on after a check that fails, and names it at its end.
+check() {
+  printf '%s: ' "$1"
+  "${@:2}" || failed+=("$1")
+}
+
 gate_lint() {
   need_packages shellcheck
-  local failed=() scripts agent=roles/cluster/files/ocf/lib/evernat
-  check() {
-    printf '%s: ' "$1"
-    "${@:2}" || failed+=("$1")
-  }
+  local scripts agent=roles/cluster/files/ocf/lib/evernat
   check reuse say_licences
   check ruff "$VENV/bin/ruff" check --no-cache --output-format concise .
-  check mypy "$VENV/bin/mypy" plugins/module_utils lab release
+  check mypy "$VENV/bin/mypy" --cache-dir "$VENV/mypy/controller" plugins/module_utils lab release
   # On a host the library's folder is where imports begin, and module_utils is in it.
-  check mypy-agent env "MYPYPATH=plugins:$agent" "$VENV/bin/mypy" "$agent"
+  check mypy-agent env "MYPYPATH=plugins:$agent" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/hosts" "$agent"
   scripts=$(git ls-files ':!*.j2' | while IFS= read -r file; do
     if [ -f "$file" ] && head -n 1 "$file" | grep -Eq '^#!.*(bash|/sh)( |$)'; then echo "$file"; fi
   done)
   # shellcheck disable=SC2086 # one name a line, none with a space
   check shellcheck shellcheck -x $scripts
-  check docsite docs/docsite/build lab/out/docsite
   make_tree
   check ansible-lint "$VENV/bin/ansible-lint" --offline --strict --nocolor
+}
+
+gate_docs() {
+  check docsite docs/docsite/build lab/out/docsite
+  make_tree
   check antsibull-changelog "$VENV/bin/antsibull-changelog" lint
   check antsibull-docs "$VENV/bin/antsibull-docs" lint-collection-docs --plugin-docs --validate-collection-refs=all .
   check galaxy-importer import_to_galaxy
-  [ ${#failed[@]} -eq 0 ] || die "lint failed: ${failed[*]}"
 }
 
 gate_sanity() {
   find_pythons "$HOME"
-  make_tree
+  make_tree "${OF_ANSIBLE_TEST[@]}"
   put_get_pip
   "$VENV/bin/ansible-test" sanity --color no
 }
 
 gate_units() {
   find_pythons "$HOME"
-  make_tree
+  make_tree "${OF_ANSIBLE_TEST[@]}"
   put_get_pip
   "$VENV/bin/ansible-test" units --color no --venv --python "$(oldest_python)"
 }
@@ -147,7 +155,7 @@ gate_cores() {
   local line python own missing=()
   own=$("$VENV/bin/python" -c 'import ansible.release; print(ansible.release.__version__.rpartition(".")[0])')
   find_pythons "$HOME"
-  make_tree
+  make_tree "${OF_ANSIBLE_TEST[@]}"
   for line in $CORES; do
     [ "$line" != "$own" ] || continue
     for python in $(pythons_of "$line") none; do
@@ -168,9 +176,10 @@ gate_cores() {
 }
 
 case "${1:-}" in
-  lint | sanity | units | cores) ;;
-  *) die "usage: tests/gates.sh lint|sanity|units|cores" ;;
+  lint | docs) bootstrap tools ;;
+  sanity | units | cores) bootstrap tests ;;
+  *) die "usage: tests/gates.sh lint|docs|sanity|units|cores" ;;
 esac
-gate=$1
-bootstrap tests
+gate=$1 failed=()
 "gate_$gate"
+[ ${#failed[@]} -eq 0 ] || die "$gate failed: ${failed[*]}"

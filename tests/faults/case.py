@@ -35,10 +35,7 @@ FENCING = ("off", "on")
 SPANS = ("fault", "detection", "move", "monitor", "retry", "boot", "fence")
 FENCED = ("nobody", "holder", "standby", "one")  # one: either of them, or nobody
 WITHIN = 60.0  # seconds
-CALLS = 60  # EC2 calls of both hosts; a takeover takes some 10
-LONG_CALLS = 0.25  # more of them for each second of a long form: the slow check's two reads in 10 s, and a few
-# The same for each service of a pair in two zones. Both hosts look in 10 s, and a cut has them tell EC2 who serves.
-LONG_CALLS_OF_SERVICE = 0.6
+CALLS = 60  # EC2 calls of both hosts, in the first half minute of a history; a takeover takes some 10
 STRETCHES = ("nothing", "for", "times")
 
 
@@ -150,7 +147,6 @@ def read(path: Path) -> dict[str, Any]:
 
 def long_form(case: Case, seconds: float) -> Case:
     """The case with each step that can be stretched lasting so long, or repeated for so long."""
-    calls = LONG_CALLS_OF_SERVICE if case.row in SERVICES_ROWS else LONG_CALLS
     steps: list[Step] = []
     for step, alike in itertools.groupby(case.steps):
         if step.stretch == "for":
@@ -159,10 +155,7 @@ def long_form(case: Case, seconds: float) -> Case:
             steps += [step] * math.ceil(seconds / (step.after + step.seconds))
         else:
             steps += alike
-    expect = {
-        variant: replace(one, calls=one.calls + math.ceil(seconds * calls)) for variant, one in case.expect.items()
-    }
-    return replace(case, id=f"{case.id}-long", steps=tuple(steps), expect=expect)
+    return replace(case, id=f"{case.id}-long", steps=tuple(steps))
 
 
 def sweep(case: Case, first: float, last: float, step: float) -> list[Case]:

@@ -23,6 +23,8 @@ BREATH = 2.0  # seconds of answers between two outages: a host may be back until
 CLEAN_SECONDS = 60.0  # from the healing on, beyond Pacemaker's wait before it tries again where the case has that
 FORGET_SLACK = 15.0  # seconds after the failure timeout, for Pacemaker to look again
 CALLS_A_SECOND = 20  # of one host: EC2's own refill for reads
+BUDGET_SECONDS = 30.0  # of a history, for which a case names the calls
+ROUTINE_CALLS = 0.6  # for each further second: the slow checks of both hosts make six reads every 10 s
 PHASES = ("steady", "fault", "healed", "sound", "clean", "over")
 HARD = range(2, 7)
 WITHOUT_EC2 = ("api", "isolate")  # for which Debian's fence agent waits, however long that takes
@@ -103,6 +105,11 @@ class Facts:
     def host_calls(self) -> list[Event]:
         """What the hosts asked EC2."""
         return [event for event in self.of("call", service="ec2") if event["host"] != "operator"]
+
+    def most_calls(self) -> int:
+        """The slow checks go on while a host boots, and that takes longer on a busy machine."""
+        longer = max(0.0, self.end - self.phases["steady"] - BUDGET_SECONDS)
+        return int(self.expect["calls"] + longer * ROUTINE_CALLS)
 
     def changes(self) -> list[Event]:
         """What the hosts changed in EC2."""
@@ -417,8 +424,8 @@ def steady(facts: Facts) -> Iterator[str]:
 def budget(facts: Facts) -> Iterator[str]:
     """I7: the hosts' calls within the case's budget, and within EC2's rate."""
     calls = facts.host_calls()
-    if len(calls) > facts.expect["calls"]:
-        yield f"the hosts made {len(calls)} calls of EC2, of at most {facts.expect['calls']}"
+    if len(calls) > facts.most_calls():
+        yield f"the hosts made {len(calls)} calls of EC2, of at most {facts.most_calls()}"
     for host in facts.hosts:
         moments = [event["t"] for event in calls if event["host"] == host]
         for first, last in zip(moments, moments[CALLS_A_SECOND:]):

@@ -122,7 +122,6 @@ def test_a_long_form_lasts_longer_or_comes_more_often(step: str, seconds: float,
     assert long.id == "H1-power-cut-long"
     assert [(each.do, each.seconds) for each in long.steps] == [("isolate", 1), *[("power_cut", seconds)] * times]
     assert long.seconds == 601
-    assert long.expect["off"].calls == case.CALLS + 600 * case.LONG_CALLS
 
 
 def test_most_cases_have_no_long_form() -> None:

@@ -400,6 +400,15 @@ def test_more_calls_than_the_budget() -> None:
     assert broken(whole(events)) == {"I7": "the hosts made 4 calls of EC2, of at most 3"}
 
 
+@pytest.mark.parametrize(("count", "found"), [(9, []), (10, ["the hosts made 10 calls of EC2, of at most 9"])])
+def test_a_longer_history_has_room_for_the_slow_checks(count: int, found: list[str]) -> None:
+    """A boot on a busy machine takes so long that they alone would use up the budget."""
+    calls = [call(A, 12.0 + number, "DescribeRouteTables") for number in range(count)]
+    facts = checker.Facts(whole([*keep(Expect(calls=3)), *calls]))
+    facts.end = facts.phases["steady"] + checker.BUDGET_SECONDS + 10.5
+    assert list(checker.budget(facts)) == found
+
+
 def test_more_calls_than_the_rate() -> None:
     burst = [call(A, 12.0 + number / 30, "DescribeNetworkInterfaces") for number in range(21)]
     assert "more than 20 calls in the second from +2.00 s on" in broken(whole([*keep(), *burst]))["I7"]

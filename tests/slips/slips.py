@@ -52,7 +52,7 @@ def notices(copy: Path, slip: dict[str, str]) -> bool:
 
 
 def main(words: list[str]) -> int:
-    slips = [slip for slip in load() if "test" in slip and any(word in str(slip) for word in words or [""])]
+    slips = [slip for slip in load() if any(word in str(slip) for word in words or [""])]
     with tempfile.TemporaryDirectory(prefix="evernat-slips-") as folder:
         copy = Path(folder)
         copy.chmod(0o755)  # a test's process may be another user's

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Slips that somebody could make, and the test that notices each. `tests/run slips` makes them one at a time, in a copy.
-# `old` stands once in `file`. `hosts` instead of `test`: a case of tests/faults notices it, so it needs a pair and is not played.
+# `old` stands once in `file`. No `test` needs root or hosts.
 
 # --- the move of an interface -----------------------------------------------------------------------------------------
 
@@ -90,11 +90,11 @@
             self._wait_for_connections()
   test: tests/unit/agent/eni/test_agent.py::test_connections_are_there_before_the_link_comes_up
 
-- slip: a start writes its session token into the journal
+- slip: a start writes its client into the journal, and the session token with it
   file: roles/cluster/files/ocf/lib/evernat/service/start.py
   old: instance=self.mover.instance_id or None,
-  new: instance=self.mover.instance_id or None, token=self.tools.client._credentials.token,
-  hosts: C4-standby-mode
+  new: instance=self.mover.instance_id or None, client=vars(self.tools.client),
+  test: tests/unit/agent/eni/test_agent.py::test_a_start_logs_these_fields_and_no_others
 
 - slip: a start does not commit the other host's connections
   file: roles/cluster/files/ocf/lib/evernat/replication/commit.py
@@ -107,6 +107,18 @@
   old: "if _is_same(link, find_link(config.mac, links)):"
   new: "if True:"
   test: tests/unit/agent/kernel/test_host.py::test_a_start_lives_through_a_rename_at_each_moment
+
+- slip: the interface's link keeps an MTU of 1500, and drops the VPC's large packets
+  file: roles/cluster/files/ocf/lib/evernat/kernel/host.py
+  old: "if link.mtu < mtu:"
+  new: "if link.mtu > mtu:"
+  test: tests/unit/agent/kernel/test_host.py::test_the_link_takes_the_packets_of_the_vpc
+
+- slip: a probe does not forget the repairs, so an operator's cleanup ends no complaint
+  file: roles/cluster/files/ocf/lib/evernat/service/monitor.py
+  old: path.forget_repairs()
+  new: pass
+  test: tests/unit/agent/service/test_repair.py::test_a_probe_as_an_operators_cleanup_has_it_run_ends_the_complaint
 
 - slip: a stop says 0 as soon as EC2 has taken the detach, and the link is still up
   file: roles/cluster/files/ocf/lib/evernat/service/stop.py

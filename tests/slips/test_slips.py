@@ -7,7 +7,6 @@ from __future__ import annotations
 import ast
 
 import pytest
-import yaml
 from slips import ROOT, load, make
 
 
@@ -18,8 +17,5 @@ def test_a_slip_can_be_made_and_noticed(slip: dict[str, str]) -> None:
     assert broken != sound
     if slip["file"].endswith(".py"):
         ast.parse(broken)
-    if "hosts" in slip:
-        assert slip["hosts"] in yaml.safe_load((ROOT / "tests/faults/faults.yml").read_text())
-    else:
-        file, _, test = slip["test"].partition("::")
-        assert f"def {test.partition('[')[0]}(" in (ROOT / file).read_text()
+    file, _, test = slip["test"].partition("::")
+    assert f"def {test.partition('[')[0]}(" in (ROOT / file).read_text()

@@ -33,7 +33,10 @@ class Facts(checker.Facts):
         self.services: list[dict[str, Any]] = self.run["services"]
         homes = [service["home"] for service in self.services]
         self.hosts = (*self.hosts, *(home for home in homes if home not in self.hosts))
-        self.expect = {**self.expect, "calls": self.expect["calls"] * len(self.services)}  # each is looked after
+
+    def most_calls(self) -> int:
+        """The hosts look after each service."""
+        return super().most_calls() * len(self.services)
 
     def serving(self, service: str, host: str, surely: bool = True) -> list[Span]:
         """When a host's kernel served a service."""

@@ -346,6 +346,14 @@ def test_start_of_a_free_interface(bench: Callable[..., Bench]) -> None:
     assert {"describe", "detach", "attach", "link", "configure"} <= set(line)
 
 
+def test_a_start_logs_these_fields_and_no_others(bench: Callable[..., Bench]) -> None:
+    """Users' programs read them, and whoever adds one has to think of secrets: others may read the journal."""
+    made = bench(PEER, replication=True)
+    assert made.start() == ocf.OCF_SUCCESS
+    move, phases = "eni instance previous attachment forced", "describe detach attach link connections configure"
+    assert list(made.log.last()) == f"action rc {move} {phases} flows commit whole seconds".split()
+
+
 def test_connections_are_there_before_the_link_comes_up(bench: Callable[..., Bench]) -> None:
     made = bench(PEER, replication=True)
     assert made.start() == ocf.OCF_SUCCESS

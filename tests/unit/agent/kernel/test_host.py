@@ -197,6 +197,7 @@ class Renaming:
         self.before_call = before_call
         self.calls = 0
         self.link = Link(3, "eth0", MAC, up=False, carrier=False, switches={"forwarding": 0, "rp_filter": 1})
+        self.primary = Link(2, "ens5", "02:00:00:00:00:05", True, True)
         self.held: dict[str, list[Any]] = {"addresses": [], "routes": [], "rules": []}
 
     def __getattribute__(self, name: str) -> Any:
@@ -216,7 +217,7 @@ class Renaming:
         pass
 
     def links(self) -> list[Link]:
-        return [Link(2, "ens5", "02:00:00:00:00:05", True, True), Link(**vars(self.link))]
+        return [self.primary, Link(**vars(self.link))]
 
     def addresses(self) -> list[Address]:
         return self.held["addresses"]
@@ -320,6 +321,19 @@ def test_a_link_that_is_renamed_for_ever_is_an_error(
     with pytest.raises(host.HostError, match="was renamed 5 times"):
         host.configure(wanted)
     assert kernel.link.up
+
+
+@pytest.mark.parametrize(("of_vpc", "before", "after"), [(9001, 1500, 9001), (1500, 1500, 1500), (1500, 9001, 9001)])
+def test_the_link_takes_the_packets_of_the_vpc(
+    wanted: LinkConfig, renaming: Callable[[int], Renaming], of_vpc: int, before: int, after: int
+) -> None:
+    """The route to the internet has 1500 in any case."""
+    kernel = renaming(0)
+    kernel.primary.mtu, kernel.link.mtu = of_vpc, before
+    kernel.held["routes"] = [Route(netlink.MAIN_TABLE, "0.0.0.0", 0, index=2, source="10.0.1.4")]
+    host.configure(wanted)
+    assert kernel.link.mtu == after
+    assert [(route.prefix, route.mtu or None) for route in kernel.routes(100)[1:]] == [(24, None), (0, 1500)]
 
 
 def test_rules_of_others_stay(wanted: LinkConfig, renaming: Callable[[int], Renaming]) -> None:
