@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import importlib.metadata
 import os
 import sys
@@ -57,7 +58,15 @@ def prepare() -> None:
     )  # fmt: skip
     for part in parts:
         part.apply()
+    _remember_methods()
     _patched = True
+
+
+def _remember_methods() -> None:
+    """moto lists all methods of its class for each call, which is an eighth of its work."""
+    from moto.core import responses
+
+    responses.method_names_from_class = functools.cache(responses.method_names_from_class)
 
 
 def reset() -> None:

@@ -351,12 +351,17 @@ def run_instances(ec2: Any, wanted: Mapping[str, Any], dry_run: bool = False) ->
 
 def on_the_wire(wanted: Mapping[str, Any], dry_run: bool = False) -> dict[str, str]:
     """The parameters as a client sends them. A template has some that a launch doesn't know."""
-    model = botocore.session.get_session().get_service_model("ec2").operation_model("RunInstances")
+    model = _launch_model()
     known = {key: value for key, value in wanted.items() if key in model.input_shape.members}
     body: dict[str, str] = create_serializer("ec2", False).serialize_to_request({**known, "DryRun": dry_run}, model)[
         "body"
     ]
     return body
+
+
+@functools.cache
+def _launch_model() -> Any:
+    return botocore.session.get_session().get_service_model("ec2").operation_model("RunInstances")
 
 
 @functools.cache
