@@ -12,6 +12,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+CALLS = "tests/expected/test_calls.py"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
 SHIPPED = ("playbooks/", "plugins/", "roles/", "terraform/")
 # A file, or a folder for all that is not listed by itself.
@@ -22,8 +23,8 @@ ELSEWHERE = {
     "plugins/action/nat_host_ready.py": "tests/roles/test_host_steps.py",
     "plugins/action/nat_host_verify.py": "tests/roles/test_verify.py",
     "plugins/action/nat_pair_removal.py": "tests/lab/test_removal.py",
-    "plugins/action/nat_pair_verify.py": "tests/roles/test_verify.py",
-    "plugins/action/nat_replacement.py": "tests/roles/test_replaced_hosts.py",
+    "plugins/action/nat_pair_verify.py": CALLS,
+    "plugins/action/nat_replacement.py": CALLS,
     "plugins/doc_fragments/": "tests/collection/test_specs.py",
     "plugins/filter/": "tests/unit/plugins/filter/test_filters.py",
     "plugins/filter/client_subnet_problem.py": "tests/unit/plugins/filter/test_subnets.py",
@@ -38,6 +39,7 @@ ELSEWHERE = {
     "plugins/module_utils/": "tests/unit/plugins",
     "plugins/module_utils/_call.py": "tests/unit/plugins/module_utils/test_eni_plan.py",
     "plugins/module_utils/_drift.py": "tests/unit/agent/watcher/test_slow_check.py",
+    "plugins/module_utils/_look.py": CALLS,
     "plugins/module_utils/_questions.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/module_utils/_traffic/": "tests/lab/test_traffic.py",
     "plugins/module_utils/_trial_questions.py": "tests/roles/test_trial.py",
@@ -50,18 +52,19 @@ ELSEWHERE = {
     "plugins/plugin_utils/_host.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/plugin_utils/_pair/": "tests/unit/plugins/plugin_utils/test_pair.py",
     "plugins/plugin_utils/_pair/account.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/addresses.py": "tests/lab/test_removal.py",
+    "plugins/plugin_utils/_pair/addresses.py": CALLS,
     "plugins/plugin_utils/_pair/further_policies.py": "tests/unit/plugins/plugin_utils/test_accounts.py",
-    "plugins/plugin_utils/_pair/hosts.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/interface_plan.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/interfaces.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/keys.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/own_network.py": "tests/roles/test_own_network.py",
-    "plugins/plugin_utils/_pair/plans.py": "tests/unit/plugins/plugin_utils/test_plan.py",
+    "plugins/plugin_utils/_pair/hosts.py": CALLS,
+    "plugins/plugin_utils/_pair/interface_plan.py": CALLS,
+    "plugins/plugin_utils/_pair/interfaces.py": CALLS,
+    "plugins/plugin_utils/_pair/keys.py": CALLS,
+    "plugins/plugin_utils/_pair/own_network.py": CALLS,
+    "plugins/plugin_utils/_pair/plans.py": CALLS,
     "plugins/plugin_utils/_pair/preflight.py": "tests/unit/plugins/plugin_utils/test_plan.py",
     "plugins/plugin_utils/_pair/removable.py": "tests/unit/plugins/plugin_utils/test_removal.py",
+    "plugins/plugin_utils/_pair/role.py": CALLS,
     "plugins/plugin_utils/_pair/routes.py": "tests/unit/plugins/plugin_utils/test_removal.py",
-    "plugins/plugin_utils/_pair/services_plan.py": "tests/unit/plugins/plugin_utils/test_plan.py",
+    "plugins/plugin_utils/_pair/services_plan.py": CALLS,
     "roles/": "tests/expected",
     "roles/cluster/files/planned_move.py": "tests/e2e/test_trial.py",
     "roles/monitoring/files/": "tests/monitoring/test_rules.py",
@@ -86,7 +89,6 @@ ELSEWHERE = {
     f"{LIBRARY}kernel/as_client.py": "tests/unit/agent/watcher/test_forwarding.py",
     f"{LIBRARY}kernel/connections.py": "tests/unit/agent/command/test_top.py",
     f"{LIBRARY}kernel/data_path.py": "tests/unit/agent/service/test_repair.py",
-    f"{LIBRARY}kernel/icmp.py": "tests/unit/agent/watcher/test_agent.py",
     f"{LIBRARY}kernel/obstacles.py": "tests/unit/agent/watcher/test_forwarding.py",
     f"{LIBRARY}memory/": "tests/unit/agent/memory/test_files_in_run.py",
     f"{LIBRARY}pacemaker/": "tests/unit/agent/pacemaker",

@@ -1,174 +1,172 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the playbooks ask AWS for to make, change and remove a pair: each call with its parameters."""
+"""The collection's actions on an emulated account, as text: each call to AWS, and what each action says and returns.
+
+Calls that are made side by side come one after the other here, so the text is the same each time.
+"""
 
 from __future__ import annotations
 
+import importlib
 import json
+import re
 import sys
-from collections.abc import Callable, Iterable, Iterator, Sequence
+import time
+from collections import Counter
+from collections.abc import Mapping
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
+import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Plan, Step, walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.account import Account
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plans import plan as plan_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removable import Found, target
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removal import end_hosts, remove_rest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.replacement import Host, Wanted, keep
+from ansible.playbook.task import Task
+from ansible.template import Templar
+from ansible_collections.evernat.aws.plugins.module_utils import _ec2, _steps
+from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, MonotonicClock
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair import lost_hosts
+from flows import as_yaml
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "plugin_utils"))
+from lab.aws import Aws, access
 
-from pair_in_aws import ACCOUNT, FOUND, address, subnet, table, tags
-from test_plan import account
+# isort: split
+from moto.moto_api._internal import mock_random  # after the lab has prepared moto
 
-Asked = tuple[str, str, Any]  # what it is for, the call, and its parameters
-OPEN = {"IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}]}  # of a new group
-ZONES = "ab"
-HOSTS = [{"name": zone, "subnet_id": f"subnet-{zone}", "route_table_ids": [f"rtb-clients-{zone}"]} for zone in ZONES]
-TWO_ZONES = {
-    "subnets": [
-        {**subnet(name, cidr), "AvailabilityZone": f"eu-west-1{name[-1]}", "AvailableIpAddressCount": 250}
-        for number, zone in enumerate(ZONES, 1)
-        for name, cidr in ((zone, f"10.0.{number}.0/24"), (f"clients-{zone}", f"10.0.10{number}.0/24"))
-    ],
-    "tables": [
-        each
-        for zone in ZONES
-        for each in (
-            table(zone, {"GatewayId": "igw-1"}, f"subnet-{zone}"),
-            {**table(f"clients-{zone}", {}, f"subnet-clients-{zone}"), "Routes": []},
-        )
-    ],
-}
-NO_SHARED_INTERFACE = {"hosts": HOSTS, "subnet_id": "", "route_table_ids": [], "eni_ip": "", "client_cidrs": []}
-# A pair that is there already, and other wishes.
-MADE = {
-    **{key: FOUND[key] for key in ("addresses", "tables", "groups")},
-    "instances": [{**each, "PublicIpAddress": "203.0.113.10"} for each in FOUND["instances"]],
-    "interfaces": [{**each, "Description": ""} for each in FOUND["interfaces"]],
-}
-CHANGES = {"client_cidrs": ["10.0.2.0/24", "10.0.3.0/24"], "tags": {"team": "network"}, "fencing": "aws"}
+sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
+
+from settings_of_a_user import LOADER, inside
+
+ACTIONS = "ansible_collections.evernat.aws.plugins.action"
+CONTROLLER = "192.0.2.50"  # as the internet sees it
+PAUSE = 0.02  # seconds, however long an action wants to wait for AWS
+READS = ("describe_", "get_", "list_")
+# What AWS chooses at random gets a number, by when it is seen first.
+CHOSEN = re.compile(
+    r"\b(?!ami-0d1)([a-z]+(?:-[a-z]+)?)-[0-9a-f]{8,17}\b|\b(?:[0-9a-f]{2}:){5}[0-9a-f]{2}\b|\b\d{8}-?T?\d{6}Z?\b"
+)
 
 
-def calls() -> dict[str, str]:
-    """What is asked for, by what is done with which pair."""
-    shared = account(replace_hosts=True)
-    zones = account(place=TWO_ZONES, replace_hosts=True, **NO_SHARED_INTERFACE)
-    changed = account(place=MADE, **CHANGES)
-    return {
-        "make-shared-interface": _as_text(_made(shared)),
-        "make-host-per-zone": _as_text(_made(zones)),
-        "change-shared-interface": _as_text(_made(changed)),
-        "replace-lost-host": _as_text(_replaced()),
-        "remove-shared-interface": _as_text(_removed()),
-    }
+class Account:
+    """Runs actions as their tasks would, with the variables of one pair. `text` is what came of all of them."""
+
+    def __init__(self, aws: Aws, patch: pytest.MonkeyPatch) -> None:
+        self.aws = aws
+        self.variables: dict[str, Any] = {}
+        self._endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
+        self.ec2, self.iam = (access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam"))
+        self._apis = _ec2.services(self, 3600.0)
+        self._lines: list[str] = []
+        self._known: set[str] = set()  # reads and results that the text has already
+        self._numbers: dict[str, str] = {}
+        self._counts: Counter[str] = Counter()
+        self._watch(patch)
+
+    def client(self, service: str, config: Any = None, **more: Any) -> Any:
+        """For `services`."""
+        return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
+
+    def _watch(self, patch: pytest.MonkeyPatch) -> None:
+        once = _ec2.Api.once
+
+        def noted(api: _ec2.Api, operation: str, timeout: float, **parameters: Any) -> Any:
+            try:
+                answer = once(api, operation, timeout, **parameters)
+            except ApiError as error:
+                self._note(operation, parameters, f" -> {error.code}")
+                raise
+            self._note(operation, parameters, "")
+            return answer
+
+        patch.setattr(_ec2.Api, "once", noted)
+        patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: time.sleep(min(seconds, PAUSE)))
+        for module in (_ec2, _steps, lost_hosts):
+            patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
+        patch.setattr(f"{ACTIONS}.nat_pair.BETWEEN_LOOKS", PAUSE)
+        patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: CONTROLLER)
+        patch.delenv("SSH_AUTH_SOCK", raising=False)
+
+    def begin(self) -> None:
+        """With an empty account, and an empty text."""
+        self.aws.reset()
+        mock_random.seed(0)  # whatever is sorted by its id
+        for each in (self.variables, self._lines, self._known, self._numbers, self._counts):
+            each.clear()
+
+    def text(self) -> str:
+        return "\n".join([*self._lines[1:], ""])
+
+    def heading(self, text: str) -> None:
+        self._lines += ["", f"== {text}"]
+
+    def run(self, name: str, is_check: bool = False, hostvars: Any = None, /, **options: Any) -> dict[str, Any]:
+        """Returns the action's result. options: of its task."""
+        self._lines.append(f"{name}{' in check mode' * is_check}")
+        task = Task()
+        task.action, task.args, task.check_mode, task.async_val = name, options, is_check, 0
+        play = {"ansible_play_hosts": ["localhost"], "hostvars": hostvars or {}}
+        variables = inside("provision", {**play, **self.variables})
+        connection = SimpleNamespace(_shell=SimpleNamespace(tmpdir="none", env_prefix=lambda: ""))
+        kind = importlib.import_module(f"{ACTIONS}.{name}").ActionModule
+        action = kind(task, connection, None, LOADER, Templar(LOADER, variables=variables), None)
+        action._apis = self._apis
+        action._display = SimpleNamespace(display=lambda text: self._lines.append(self._numbered(f"  says {text}")))
+        result: dict[str, Any] = action.run(task_vars=variables)
+        for key, value in sorted(result.items()):
+            self._tell(key, value)
+        return result
+
+    def _tell(self, key: str, value: Any) -> None:
+        """A part of a result. The steps were said already."""
+        if key != "steps" and (value or key == "changed"):
+            plain = json.loads(self._numbered(json.dumps(value)))
+            if key == "hosts":
+                self._lines += [line for host in plain for line in self._news(host)]
+            else:
+                self._lines += (
+                    [f"  {key}: {plain}"] if key in ("changed", "failed", "msg") else as_yaml({key: plain}, "  ")
+                )
+
+    def _news(self, host: dict[str, Any]) -> list[str]:
+        """What is handed over of a host, as far as the text doesn't have it yet."""
+        told = {**host.pop("variables"), **host}
+        new = {key: value for key, value in told.items() if self._is_new(f"{host['name']} {key} {value}")}
+        return as_yaml({f"host {host['name']}": new}, "  ") if new else []
+
+    def _note(self, operation: str, parameters: Mapping[str, Any], outcome: str) -> None:
+        """A read stands once in the text. A call that is repeated does, too."""
+        given = {name: value for name, value in parameters.items() if name != "ClientToken"}
+        plain = json.loads(self._numbered(json.dumps(given, default=bytes.decode)), object_hook=_readable)
+        call = {f"{operation}{outcome}": plain}
+        is_read = operation.startswith(READS)
+        told = f"    {operation}{outcome}: {_in_one_line(plain)}" if is_read else "\n".join(as_yaml(call, "    "))
+        if self._is_new(told) or not (is_read or told == self._lines[-1]):
+            self._lines.append(told)
+
+    def _is_new(self, text: str) -> bool:
+        is_new = text not in self._known
+        self._known.add(text)
+        return is_new
+
+    def _numbered(self, text: str) -> str:
+        def number(found: re.Match[str]) -> str:
+            if found[0] not in self._numbers:
+                kind = found[1] or ("mac" if ":" in found[0] else "time")
+                self._counts[kind] += 1
+                self._numbers[found[0]] = f"{kind}-{self._counts[kind]}"
+            return self._numbers[found[0]]
+
+        return CHOSEN.sub(number, text)
 
 
-def _replaced() -> list[Asked]:
-    """What has AWS replace a host that runs."""
-    first = {
-        **FOUND["instances"][0]["NetworkInterfaces"][0],
-        "Attachment": {"AttachmentId": "eni-attach-a", "DeviceIndex": 0},
-    }
-    options = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
-    host = {**FOUND["instances"][0], "NetworkInterfaces": [first], "MetadataOptions": options}
-    plan = keep(Wanted("nat", "t3.small", ["t3.medium"], {}), Host("nat-a", "3f0c9a1be27d", host))
-    return _asked(plan, lambda step: {"Images": [{"ImageId": "ami-a", "State": "available"}]})
+def _in_one_line(parameters: Any) -> str:
+    return yaml.safe_dump(parameters, default_flow_style=True, width=float("inf")).strip()
 
 
-def _made(wanted: Account) -> list[Asked]:
-    plan, answers = plan_of(wanted), Answers()
-    return [*_asked(plan.steps(), answers.to), *_asked(plan.routes(), answers.to)]
-
-
-def _removed() -> Iterator[Asked]:
-    """A pair that has an Elastic IP of the user's beside its own."""
-    users = address("nat-10.0.1.101", "198.51.100.9", NetworkInterfaceId="eni-nat")
-    found = Found(
-        "nat",
-        ["evernat:pair"],
-        {
-            "Instances": FOUND["instances"],
-            "NetworkInterfaces": FOUND["interfaces"],
-            "SecurityGroups": FOUND["groups"],
-            "Addresses": [*FOUND["addresses"], users],
-            "KeyPairs": [{"KeyPairId": "key-1", "KeyName": "nat", "Tags": tags("nat")}],
-        },
-        all_tables=FOUND["tables"],
-        users_addresses=[users["AllocationId"]],
-    )
-    for step in (*end_hosts(found), *remove_rest(found, found)):
-        yield target(step), f"{step.service}.{step.operation}", step.parameters
-
-
-def _asked(plan: Plan, answer: Callable[[Step], Any]) -> list[Asked]:
-    """The calls of a plan, each answered as if it had worked."""
-    asked: list[Asked] = []
-
-    def take(steps: Sequence[Step]) -> list[Any]:
-        for step in steps:
-            text = step.text or ("look" if step.operation.startswith("describe") else "and")
-            asked.append((text, f"{step.service}.{step.operation}", step.parameters))
-        return [answer(step) for step in steps]
-
-    walk(plan, take)
-    return asked
-
-
-class Answers:
-    """What AWS would answer, with ids by number."""
-
-    def __init__(self) -> None:
-        self._count = 0
-        self._instances: list[dict[str, Any]] = []
-
-    def to(self, step: Step) -> dict[str, Any]:
-        if not step.operation.startswith(("describe", "create", "allocate", "run")):
-            return {}
-        if step.operation == "describe_instances":
-            # At first there is no host of this name.
-            is_for_one = any(each["Name"] == "tag:Name" for each in step.parameters["Filters"])
-            return {"Reservations": [] if is_for_one else [{"Instances": self._instances}]}
-        self._count += 1
-        number = self._count
-        if step.operation == "run_instances":
-            self._instances.append(_instance(number, step.parameters["TagSpecifications"][0]["Tags"]))
-        return {
-            "SecurityGroups": [{"GroupId": f"sg-{number}", **OPEN}],
-            "NetworkInterface": {"NetworkInterfaceId": f"eni-{number}", "PrivateIpAddress": f"10.0.1.{100 + number}"},
-            "PublicIp": f"198.51.100.{number}",
-            "AllocationId": f"eipalloc-{number}",
-            "Instances": self._instances[-1:],
-        }
-
-
-def _instance(number: int, tags: list[dict[str, str]]) -> dict[str, Any]:
-    (name,) = (each["Value"] for each in tags if each["Key"] == "Name")
-    first = {"NetworkInterfaceId": f"eni-of-{name}", "SourceDestCheck": True, "Attachment": {"DeviceIndex": 0}}
-    return {
-        "InstanceId": f"i-{number}",
-        "Tags": tags,
-        "State": {"Name": "running"},
-        "IamInstanceProfile": {"Arn": f"arn:aws:iam::{ACCOUNT}:instance-profile/nat-eu-west-1"},
-        "PublicIpAddress": f"203.0.113.{number}",
-        "PrivateIpAddress": f"10.0.1.{number}",
-        "NetworkInterfaces": [first],
-    }
-
-
-def _as_text(asked: Iterable[Asked]) -> str:
-    return "".join(f"{text}: {name}\n{_indented(arguments)}" for text, name, arguments in asked)
-
-
-def _indented(arguments: Any) -> str:
-    """As YAML. A policy, which is a text, is shown as what it says."""
-    plain = json.loads(json.dumps(arguments, default=str), object_hook=_read_policies)
-    text = yaml.safe_dump(plain, width=140, sort_keys=True)
-    return "".join(f"  {line}\n" for line in text.splitlines())
-
-
-def _read_policies(arguments: dict[str, Any]) -> dict[str, Any]:
-    is_policy = {name: isinstance(value, str) and value.startswith("{") for name, value in arguments.items()}
-    return {name: json.loads(value) if is_policy[name] else value for name, value in arguments.items()}
+def _readable(given: dict[str, Any]) -> Any:
+    """Tags and filters take few words, and a policy, which is a text, is shown as what it says."""
+    if given.keys() == {"Key", "Value"}:
+        return f"{given['Key']}={given['Value']}"
+    if given.keys() == {"Name", "Values"}:
+        return f"{given['Name']}={'|'.join(sorted(given['Values']))}"
+    return {name: json.loads(value) if str(value)[:2] == '{"' else value for name, value in given.items()}

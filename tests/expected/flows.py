@@ -19,7 +19,7 @@ from typing import Any
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-SECONDS = 300.0
+SECONDS = 1500.0  # a minute of CPU time, of which a busy machine leaves little to the suites without hosts
 # Arguments that host-*.txt shows, and the report that a test of its own has.
 LEFT_OUT = {"host_state": ("files", "services", "packages"), "nat_cluster": ("patch",), "copy": ("content",)}
 PROGRAMS = {

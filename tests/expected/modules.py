@@ -21,7 +21,7 @@ from ansible_collections.evernat.aws.plugins.module_utils import _ec2
 from ansible_collections.evernat.aws.plugins.module_utils._steps import Step
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import ENI, FakeBoto
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from calls import Answers
+from answers import Answers
 from flows import as_yaml
 
 MODULES = "ansible_collections.evernat.aws.plugins.modules"

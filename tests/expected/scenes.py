@@ -17,7 +17,7 @@ from typing import Any
 import yaml
 from ansible_collections.evernat.aws.plugins.module_utils._steps import walk
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
-from calls import MADE, Answers
+from answers import MADE, Answers
 from pair_in_aws import PLACE
 
 ROOT = Path(__file__).resolve().parents[2]

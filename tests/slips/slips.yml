@@ -262,4 +262,4 @@
   file: plugins/plugin_utils/_pair/addresses.py
   old: is_users or address.get("NetworkInterfaceId") not in own
   new: is_users and address.get("NetworkInterfaceId") not in own
-  test: tests/expected/test_expected.py::test_what_aws_is_asked_for
+  test: tests/expected/test_calls.py::test_what_aws_is_asked_for[shared-interface]

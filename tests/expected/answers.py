@@ -1,0 +1,64 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What AWS answers the playbooks and modules that are played without an account."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._steps import Step
+
+sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "plugin_utils"))
+
+from pair_in_aws import ACCOUNT, FOUND
+
+OPEN = {"IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}]}  # of a new group
+# A pair that is there already.
+MADE = {
+    **{key: FOUND[key] for key in ("addresses", "tables", "groups")},
+    "instances": [{**each, "PublicIpAddress": "203.0.113.10"} for each in FOUND["instances"]],
+    "interfaces": [{**each, "Description": ""} for each in FOUND["interfaces"]],
+}
+
+
+class Answers:
+    """What AWS would answer, with ids by number."""
+
+    def __init__(self) -> None:
+        self._count = 0
+        self._instances: list[dict[str, Any]] = []
+
+    def to(self, step: Step) -> dict[str, Any]:
+        if not step.operation.startswith(("describe", "create", "allocate", "run")):
+            return {}
+        if step.operation == "describe_instances":
+            # At first there is no host of this name.
+            is_for_one = any(each["Name"] == "tag:Name" for each in step.parameters["Filters"])
+            return {"Reservations": [] if is_for_one else [{"Instances": self._instances}]}
+        self._count += 1
+        number = self._count
+        if step.operation == "run_instances":
+            self._instances.append(_instance(number, step.parameters["TagSpecifications"][0]["Tags"]))
+        return {
+            "SecurityGroups": [{"GroupId": f"sg-{number}", **OPEN}],
+            "NetworkInterface": {"NetworkInterfaceId": f"eni-{number}", "PrivateIpAddress": f"10.0.1.{100 + number}"},
+            "PublicIp": f"198.51.100.{number}",
+            "AllocationId": f"eipalloc-{number}",
+            "Instances": self._instances[-1:],
+        }
+
+
+def _instance(number: int, tags: list[dict[str, str]]) -> dict[str, Any]:
+    (name,) = (each["Value"] for each in tags if each["Key"] == "Name")
+    first = {"NetworkInterfaceId": f"eni-of-{name}", "SourceDestCheck": True, "Attachment": {"DeviceIndex": 0}}
+    return {
+        "InstanceId": f"i-{number}",
+        "Tags": tags,
+        "State": {"Name": "running"},
+        "IamInstanceProfile": {"Arn": f"arn:aws:iam::{ACCOUNT}:instance-profile/nat-eu-west-1"},
+        "PublicIpAddress": f"203.0.113.{number}",
+        "PrivateIpAddress": f"10.0.1.{number}",
+        "NetworkInterfaces": [first],
+    }

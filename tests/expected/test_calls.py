@@ -1,0 +1,31 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What AWS is asked for in the life of a pair, beside the files aws-*.txt. `tests/expected/write` writes them anew."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from calls import Account
+from comparison import compare, files
+from pairs import PAIRS
+
+from lab.aws import Aws
+
+
+@pytest.fixture(scope="module")
+def account() -> Iterator[Account]:
+    with Aws() as aws, pytest.MonkeyPatch.context() as patch:
+        yield Account(aws, patch)
+
+
+@pytest.mark.parametrize("pair", PAIRS)
+def test_what_aws_is_asked_for(pair: str, account: Account) -> None:
+    account.begin()
+    PAIRS[pair](account)
+    compare(f"aws-{pair}", account.text())
+
+
+def test_no_file_is_left_of_a_pair_that_is_no_longer_made() -> None:
+    assert files("aws-*") == {f"aws-{pair}" for pair in PAIRS}

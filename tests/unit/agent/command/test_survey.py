@@ -1,0 +1,229 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `evernat status` sees of a host: each source ends up in its own field of the survey."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from recorded import CIB, MONITOR, ZONES_CIB, ZONES_MONITOR
+
+from command import outdated, replaced, survey
+from kernel import data_path, host, obstacles, tracking
+from memory import findings, moves, restarts, throttled
+from pacemaker import commands, daemons
+from watcher import fast_path
+from watcher.heartbeat import Beat
+
+STATISTICS = "cache external:\ncurrent active connections: 21\nUDP traffic\n80 Pckts sent 79 Pckts recv\n2 Error send"
+TAKES = '<r><actions><rsc_action action="move" resource="eni" dest="nat-b"/></actions></r>'
+LINKS = "nodeid: 2 reachable\n   LINK: 0 udp (10.0.1.4->10.0.1.5) enabled {} mtu: 1397\n"
+
+
+class Host:
+    """A sound host that serves. Tests change what its commands, its kernel and its watcher tell."""
+
+    def __init__(self, patch: pytest.MonkeyPatch, folder: Path) -> None:
+        self.folder = folder
+        self.said: dict[str, tuple[int, str]] = {
+            " ".join(commands.MONITOR): (0, MONITOR),
+            " ".join(commands.CIB): (0, CIB),
+            " ".join(commands.OWN_NAME): (0, "nat-a\n"),
+            " ".join(commands.SIMULATE): (0, TAKES),
+            "corosync-cfgtool -n": (0, LINKS.format("connected")),
+            "conntrackd -s": (0, STATISTICS),
+            "conntrackd -s queue": (0, "queue rsqueue:\ncurrent elements: 3"),
+        }
+        self.serves = True
+        self.faults: list[str] = []
+        self.missing: Any = []
+        self.watcher: int | None = 4711
+        self.beat: Beat | None = Beat(time.monotonic() + 1, 0, 1, None, "it is here")
+        self.is_outdated = False
+        for name in ("UPDATES", "ELASTIC_IP", "INSTANCE_TYPE", "MACHINES", "STORED_CIB"):
+            patch.setattr(survey, name, str(folder / name))
+        patch.setattr(findings, "FILE", f"{folder}/{{1}}")
+        stand_ins: dict[Any, dict[str, Any]] = {
+            commands: {"begin": lambda argv, **how: " ".join(argv), "end": lambda asked, *more: self.said[asked]},
+            host: {"look": self.look, "is_stopped": lambda *seen: not self.serves, "faults": lambda *seen: self.faults},
+            data_path.DataPath: {
+                "is_as_it_was": lambda path: False,
+                "missing": self.check,
+                "complaints": lambda path: ["repaired 3 times"],
+            },
+            survey: {
+                "lock_holder": lambda file: self.watcher,
+                "read_beat": lambda file: self.beat,
+                "is_outdated": lambda file: self.is_outdated,
+                "_own_macs": lambda: ["02:00:00:26:61:18"],
+            },
+            tracking: {
+                "connections": lambda: (120, 65536),
+                "crowding": lambda: ["full"],
+                "dropped": lambda: {"drop": 4},
+            },
+            fast_path: {"why_off": lambda: "it lost packets", "gives_way_to": lambda: ["DOCKER-USER"]},
+            daemons: {"missing": lambda: ["pacemaker-fenced"]},
+            outdated: {"reasons": lambda: ["a new kernel"]},
+            restarts: {"waiting": lambda: ["corosync.service"]},
+            replaced: {"are_replaced": lambda: False},
+            obstacles: {"droppers": lambda hooks: ["a chain of others"]},
+        }
+        for owner, functions in stand_ins.items():
+            for name, function in functions.items():
+                patch.setattr(owner, name, function)
+
+    def look(self, config: host.LinkConfig) -> None:
+        if self.faults == ["unreadable"]:
+            raise host.HostError("the kernel's state could not be read")
+
+    def check(self, deadline: Any) -> list[str]:
+        if isinstance(self.missing, Exception):
+            raise self.missing
+        return self.missing
+
+    def write(self, name: str, text: str) -> None:
+        (self.folder / name).write_text(text)
+
+    def seen(self, *fields: str, is_root: bool = True) -> tuple[Any, ...]:
+        (found,) = survey.take(is_root)
+        return tuple(getattr(found, name) for name in fields)
+
+
+@pytest.fixture
+def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Host:
+    monkeypatch.setattr(Beat, "age", lambda beat: 0.0 if beat.at else 3.5)
+    return Host(monkeypatch, tmp_path)
+
+
+def test_each_source_has_its_field(here: Host) -> None:
+    here.write("ELASTIC_IP", "198.51.100.7\n")
+    here.write("UPDATES", "corosync\npacemaker\n")
+    here.write("MACHINES", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
+    for kind in ("drift", "ec2", "clock", "rights", "not-forwarding"):
+        here.write(kind, f"of {kind}\n")
+    moves.note({"at": 1.0, "eni": "eni-1"})
+    moves.note({"at": 2.0, "eip": "eipalloc-of-another-service"})
+    expected = {
+        "pair": "nat", "name": "nat-a", "elastic_ip": "198.51.100.7", "here": True, "no_cluster": "", "cut_from": [],
+        "machines": {"nat-a": {"name": "nat-a", "zone": "eu-west-1a"}}, "updates": ["corosync", "pacemaker"],
+        "drift": ["of drift"], "ec2": ["of ec2"], "clock": ["of clock"], "rights": ["of rights"],
+        "not_forwarding": ["of not-forwarding"], "faults": [], "unjudged": "", "repeated": ["repaired 3 times"],
+        "watcher": "", "barred": 0, "barred_why": "it is here", "fast_path": "it lost packets",
+        "makes_way": ["DOCKER-USER"], "connections": 120, "connections_max": 65536, "crowding": ["full"],
+        "dropped": {"drop": 4}, "backlog": 3, "no_replication": "", "closed_by": [], "unseen": [], "gone": {},
+        "missing_daemons": ["pacemaker-fenced"], "outdated": ["a new kernel"], "restarts": ["corosync.service"],
+    }  # fmt: skip
+    (found,) = survey.take(True)
+    assert {name: getattr(found, name) for name in expected} == expected
+    assert [move["at"] for move in found.moves] == [1.0]
+    assert found.cluster.takers == {"nat-b": True}
+    assert vars(found.replication) == {"replicated": 21, "received": 79, "errors": 2}
+    assert found.uptime > 0
+
+
+def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
+    here.faults, here.watcher = ["link ens6 is down"], None
+    here.write("drift", "of drift\n")
+    *nothing, unseen = here.seen("faults", "watcher", "drift", "replication", "outdated", "unseen", is_root=False)
+    assert not any(nothing)
+    assert "because that needs root" in unseen[0]
+
+
+@pytest.mark.parametrize(("serves", "faults"), [(True, ["link ens6 is down", "no SNAT"]), (False, ["no SNAT"])])
+def test_the_standby_is_judged_by_its_data_path_alone(here: Host, serves: bool, faults: list[str]) -> None:
+    here.serves, here.faults, here.missing = serves, ["link ens6 is down"], ["no SNAT"]
+    here.write("UPDATES", "corosync\n")
+    assert here.seen("here", "faults", "updates") == (serves, faults, ["corosync"] * serves)
+
+
+def test_what_cannot_be_read_is_no_health(here: Host) -> None:
+    here.missing = data_path.PathError("no answer within 5 s")
+    assert here.seen("unjudged") == ("no answer within 5 s",)
+    here.faults = ["unreadable"]
+    assert here.seen("here", "faults") == (False, ["the kernel's state could not be read"])
+
+
+@pytest.mark.parametrize(
+    ("changes", "trouble", "barred"),
+    [
+        ({"watcher": None}, "its daemon does not run", None),
+        ({"beat": None}, "its daemon hangs", None),
+        ({"beat": Beat(0.0, 1, 1, None)}, "its daemon hangs", None),
+        ({"is_outdated": True}, "still runs the code of another release", 0),
+    ],
+)
+def test_a_watcher_that_does_not_work(here: Host, changes: dict[str, Any], trouble: str, barred: int | None) -> None:
+    vars(here).update(changes)
+    told, value = here.seen("watcher", "barred")
+    assert trouble in told
+    assert value == barred
+
+
+def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
+    for command in (commands.MONITOR, commands.CIB, commands.OWN_NAME):
+        here.said[" ".join(command)] = (102, "<status><error>Connection refused</error></status>")
+    assert here.seen("cluster", "no_cluster", "settings") == (None, "Connection refused", None)
+    here.write("STORED_CIB", CIB)
+    pair, serves, settings = here.seen("pair", "here", "settings")
+    assert (pair, serves, settings.private_ip) == ("nat", True, "10.0.1.100")
+    assert [settings.private_ip for _service, settings in survey.settings_here()] == ["10.0.1.100"]
+    here.serves = False
+    assert list(survey.settings_here()) == []
+
+
+@pytest.mark.parametrize(("answer", "takers"), [((0, "<r/>"), {"nat-b": False}), ((1, TAKES), {}), ((0, "no XML"), {})])
+def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer: Any, takers: Any) -> None:
+    here.said[" ".join(commands.SIMULATE)] = answer
+    assert here.seen("cluster")[0].takers == takers
+
+
+def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
+    here.said["corosync-cfgtool -n"] = (0, LINKS.format("disconnected"))
+    assert here.seen("cut_from") == (["nat-b"],)
+
+
+@pytest.mark.parametrize(
+    ("answer", "why"),
+    [((1, "can't connect\n"), "can't connect"), ((1, ""), "conntrackd ended with 1"), ((0, "?"), "conntrackd -s told")],
+)
+def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], why: str) -> None:
+    here.said["conntrackd -s"] = answer
+    replication, told = here.seen("replication", "no_replication")
+    assert (replication, told[: len(why)]) == (None, why)
+
+
+def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(here: Host) -> None:
+    here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"'))
+    assert here.seen("closed_by") == (["a chain of others"],)
+
+
+@pytest.mark.parametrize(("product", "told"), [("t4g.small\n", "t4g.small"), ("HVM domU 4.2", ""), ("", "")])
+def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
+    held_back = SimpleNamespace(totals={"pps": 7}, lately=lambda now: ["pps"])
+    monkeypatch.setattr(throttled, "recall", lambda: held_back)
+    here.write("INSTANCE_TYPE", product)
+    assert here.seen("held_back", "limits", "instance_type") == ({"pps": 7}, ["pps"], told)
+
+
+def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(replaced, "are_replaced", lambda: True)
+    monkeypatch.setattr(replaced, "instances", lambda cib: {"nat-a": "i-new"})
+    monkeypatch.setattr(replaced, "gone_since", lambda away, now, booted: dict.fromkeys(away, booted < now))
+    here.write("MACHINES", json.dumps([{"name": "nat-a", "instance_id": "i-old"}]))
+    lost = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
+    here.said[" ".join(commands.MONITOR)] = (0, lost)
+    assert here.seen("machines", "gone") == ({"nat-a": {"name": "nat-a", "instance_id": "i-new"}}, {"nat-b": True})
+
+
+def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) -> None:
+    here.said.update({" ".join(commands.MONITOR): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)})
+    surveys = survey.take(True)
+    assert [each.service.name for each in surveys] == ["nat-a", "nat-b"]
+    assert [each.elastic_ip for each in surveys] == [each.settings.public_ip for each in surveys]
+    assert survey.by_link(surveys) == surveys[:1]

@@ -1,0 +1,109 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The echo by which a host hears that the other one serves, and the guard of a start that asks by it."""
+
+from __future__ import annotations
+
+import errno
+import socket
+import struct
+from typing import Any
+
+import pytest
+
+from kernel import host, icmp
+from service import guard
+
+PRIMARY = host.Primary("ens5", "10.0.1.4")
+IP_HEADER = b"\x45" + bytes(19)
+
+
+class Wire:
+    """A raw socket. answered: the numbers of the requests that get a reply."""
+
+    def __init__(self) -> None:
+        self.answered: Any = ()
+        self.sent: list[bytes] = []
+        self.queue: list[bytes | OSError] = []
+        self.options: dict[tuple[int, int], bytes] = {}
+        self.ends: list[str] = []
+        self.refusal: OSError | None = None
+        self.is_closed = False
+
+    def setsockopt(self, level: int, name: int, value: bytes) -> None:
+        self.options[level, name] = value
+
+    def bind(self, place: tuple[str, int]) -> None:
+        if self.refusal:
+            raise self.refusal
+        self.ends.append(place[0])
+
+    connect = bind
+
+    def settimeout(self, seconds: float) -> None:
+        assert 0 <= seconds <= 1
+
+    def send(self, packet: bytes) -> None:
+        self.sent.append(packet)
+        if len(self.sent) in self.answered:
+            self.queue.append(IP_HEADER + b"\0" + packet[1:])
+
+    def recv(self, size: int) -> bytes:
+        found = self.queue.pop(0) if self.queue else socket.timeout()
+        if isinstance(found, OSError):
+            raise found
+        return found
+
+    def close(self) -> None:
+        self.is_closed = True
+
+
+@pytest.fixture
+def wire(monkeypatch: pytest.MonkeyPatch) -> Wire:
+    made = Wire()
+    monkeypatch.setattr(socket, "socket", lambda *kind: made)
+    monkeypatch.setattr(host, "read_primary", lambda mac: PRIMARY)
+    return made
+
+
+def test_the_guard_asks_the_interfaces_address_by_the_primary_link(wire: Wire, settings: Any) -> None:
+    assert not guard.answers(settings)
+    assert wire.ends == ["10.0.1.4", "10.0.1.100"]
+    assert wire.options[socket.SOL_SOCKET, socket.SO_BINDTODEVICE] == b"ens5\0"
+    assert wire.options[icmp.SOL_RAW, icmp.ICMP_FILTER] == struct.pack("=I", 0xFFFFFFFE)  # all but replies
+    assert [(each[0], each[7], icmp.checksum(each)) for each in wire.sent] == [(8, at, 0) for at in range(1, 17)]
+    assert wire.is_closed
+
+
+@pytest.mark.parametrize("number", [1, 16])
+def test_one_reply_is_enough(wire: Wire, settings: Any, number: int) -> None:
+    wire.answered = [number]
+    assert guard.answers(settings)
+    assert len(wire.sent) == number
+
+
+def test_a_reply_to_somebody_else_is_none(wire: Wire, settings: Any) -> None:
+    wire.queue = [IP_HEADER + bytes(8) + b"a cookie"]
+    assert not guard.answers(settings)
+
+
+def test_an_error_of_an_earlier_request_hides_no_reply(wire: Wire) -> None:
+    wire.answered, wire.queue = [1], [OSError(errno.EHOSTUNREACH, "No route to host")]
+    assert icmp.answers(PRIMARY, "10.0.1.100", 1, 1.0)
+
+
+def test_late_replies_count_once(wire: Wire) -> None:
+    wire.answered = [1, 2, 3]
+    echo = icmp.Echo(PRIMARY, "10.0.1.100")
+    for _unused in wire.answered:
+        echo.send()
+    assert (echo.drain(), echo.drain()) == (True, False)
+
+
+def test_a_host_that_cannot_ask_hears_nobody(wire: Wire, settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    wire.answered, wire.refusal = [1], OSError(errno.EADDRNOTAVAIL, "Cannot assign requested address")
+    assert not guard.answers(settings)
+    assert wire.is_closed
+    wire.refusal = None
+    monkeypatch.setattr(host, "read_primary", lambda mac: None)
+    assert not guard.answers(settings)

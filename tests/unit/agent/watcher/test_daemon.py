@@ -1,0 +1,125 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the watcher's process looks after, by its parameters."""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
+
+import ocf
+from deadline import Deadline
+from lock import Lock
+from replication.follower import Follower
+from watcher import daemon, heartbeat
+from watcher.agent import AGENT
+from watcher.judge import UNHEARD
+from watcher.loop import Watcher
+
+ENI = "eni-0123456789abcdef0"
+LEAST = {"mac_address": "02:00:00:00:00:01", "private_ip": "10.0.1.100", "region": "eu-west-1"}
+OF_ZONES = {"interface_id": ENI, "peer_ip": "10.0.3.100", "elastic_ip": "eipalloc-0123456789abcdef0"}
+Begin = Callable[..., Any]
+
+
+@pytest.fixture
+def begin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> Begin:
+    """Returns the loop that would run with these parameters."""
+    made: list[Watcher] = []
+    monkeypatch.setattr(Watcher, "run", lambda watcher: made.append(watcher))
+    monkeypatch.setattr(Follower, "start", lambda follower: None)
+    hangup = signal.getsignal(signal.SIGHUP)
+
+    def run(**parameters: str) -> Watcher:
+        environ = {f"OCF_RESKEY_{name}": value for name, value in {**LEAST, **parameters}.items()}
+        call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(5.0), log)
+        daemon._run_daemon(call, str(tmp_path / "watch"))
+        assert signal.signal(signal.SIGHUP, hangup) == signal.SIG_IGN
+        return made.pop()
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("parameters", "parts"),
+    [
+        ({}, ""),
+        ({"replication": "true"}, "replica"),
+        ({"path_targets": "192.0.2.1:443"}, "path"),
+        ({"CRM_meta_on_node": "nat-a"}, "holder"),
+        ({"check_interval": "300", "data_path": "/bin/true"}, ""),
+        ({"interface_id": ENI}, "unheard"),
+        ({"interface_id": ENI, "check_interval": "300"}, "check unheard"),
+        ({"interface_id": ENI, "data_path": "/bin/true"}, "forwarding fast_path unheard"),
+        (OF_ZONES, "claims"),
+        ({**OF_ZONES, "mark": "2", "home_after": "300"}, "claims home sharing"),
+    ],
+)
+def test_each_parameter_brings_its_parts(begin: Begin, parameters: dict[str, str], parts: str) -> None:
+    watcher = begin(**parameters)
+    assert {name for name in Watcher.__annotations__ if getattr(watcher, name)} == {"throttling", *parts.split()}
+
+
+@pytest.mark.parametrize(
+    ("parameters", "expected"),
+    [
+        ({}, (0.1, 3, 12)),
+        ({"interval_ms": "500", "patience_ms": "2100", "probes": "2"}, (0.5, 2, 5)),
+        ({"patience_ms": "0"}, (0.1, 3, 3)),
+    ],
+)
+def test_a_silent_host_gets_the_whole_patience(begin: Begin, parameters: dict[str, str], expected: Any) -> None:
+    watcher = begin(**parameters)
+    assert (watcher.interval, watcher.patience.given_up, watcher.patience.stands_still) == expected
+
+
+def test_the_attributes_of_a_service_end_with_its_name(begin: Begin) -> None:
+    more = {"replication": "true", "home_after": "300", "path_targets": "192.0.2.1:443"}
+    watcher = begin(**OF_ZONES, **more, attribute="barred-nat-b")
+    names = [part.attribute.name for part in (watcher, watcher.replica, watcher.path, watcher.home)]
+    assert names == ["barred-nat-b", "replica-nat-b", "path-nat-b", "wanted-nat-b"]
+
+
+def test_the_heartbeat_has_the_attributes_and_the_reason(begin: Begin, tmp_path: Path) -> None:
+    watcher = begin()
+    watcher.attribute.why = UNHEARD
+    watcher.beat(1, 0, None)
+    beat = heartbeat.read_beat(str(tmp_path / "watch"))
+    assert (beat.value, beat.replica, beat.path, beat.why, watcher.stopping) == (1, 0, None, UNHEARD, False)
+
+
+@pytest.mark.parametrize("why", [UNHEARD, "it answers elsewhere"])
+def test_a_new_daemon_knows_that_the_other_host_was_not_heard(begin: Begin, why: str) -> None:
+    before = begin()
+    before.attribute.why = why
+    before.beat(1, None, None)
+    assert begin(interface_id=ENI).unheard._goes_on is (why == UNHEARD)
+
+
+def test_it_ends_with_sigterm_and_with_its_library(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
+    watcher = begin()
+    os.kill(os.getpid(), signal.SIGTERM)
+    assert watcher.stopping
+    watcher = begin()
+    monkeypatch.setattr(daemon, "__file__", "/gone/daemon.py")
+    watcher.beat(1, None, None)
+    assert watcher.stopping
+
+
+def test_the_interface_may_leave_after_a_stop_and_during_a_start() -> None:
+    def seen() -> tuple[bool, bool]:
+        return daemon._may_leave(ENI), daemon._is_starting(ENI)
+
+    with Lock(ENI, Deadline(1.0), "start"):
+        assert seen() == (True, True)
+    assert seen() == (False, False)
+    with Lock(ENI, Deadline(1.0), "stop"):
+        assert seen() == (True, False)
+    assert seen() == (True, False)
+    assert daemon._may_leave(None)
