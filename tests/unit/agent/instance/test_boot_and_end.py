@@ -8,6 +8,7 @@ import json
 import subprocess
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
@@ -15,7 +16,10 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import ATTACH, ENI, Model
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
+from aws import connection, metadata
+from deadline import Deadline
 from instance import attach, group, own
+from kernel import host
 from module_utils._call import ApiError
 from module_utils._eni_move import MoveError
 
@@ -64,6 +68,42 @@ def test_the_interface_of_a_running_instance_is_left_there() -> None:
         attach.attach(model.client(clock), clock, ENI, OWN, clock.now() + 60)
     assert clock.now() <= 1060
     assert not model.writes()
+
+
+@pytest.mark.parametrize(("link", "code", "ran"), [("ens6", 0, [["/bin/router", "apply"]]), (None, 1, [])])
+def test_the_data_path_is_applied_once_the_link_is_here(
+    monkeypatch: pytest.MonkeyPatch, log: Recorder, link: Any, code: int, ran: Any
+) -> None:
+    attaches, run = Mock(), Mock(**{"return_value.returncode": 0})
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: OWN)
+    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: link)
+    monkeypatch.setattr(attach, "attach", attaches)
+    monkeypatch.setattr(attach, "run", run)
+    parameters = {**services("10.0.1.4")[0], "data_path": "/bin/router"}
+    assert attach.bring(parameters, Deadline(60.0), log) == code
+    assert attaches.call_args.args[2:4] == (parameters["interface_id"], OWN)
+    assert [call.args[0] for call in run.call_args_list] == ran
+    assert [level for level, _fields in log.lines] == ["error" if code else "notice"]
+
+
+def test_a_host_in_standby_is_not_replaced_by_its_group(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without the smaller capacity, the group would start another instance."""
+    clients = {"ec2": Mock(), "autoscaling": Mock()}
+    monkeypatch.setattr(connection, "to_ec2", lambda *place: clients["ec2"])
+    monkeypatch.setattr(connection, "to_service", lambda name, *place: clients[name])
+    monkeypatch.setattr(group, "find_instance_id", lambda service, seconds: OWN)
+    monkeypatch.setattr(group, "read_status", lambda answer: ("running", set()))
+    aws = group.Aws({"region": "eu-west-1"})
+    aws.status(1.0)
+    aws.enter_standby("nat-a", 1.0)
+    aws.exit_standby("nat-a", 1.0)
+    of_group = {"InstanceIds.member.1": OWN, "AutoScalingGroupName": "nat-a"}
+    assert [call.args[0] for client in clients.values() for call in client.ask.call_args_list] == [
+        {"Action": "DescribeInstanceStatus", "InstanceId.1": OWN, "IncludeAllInstances": "true"},
+        {"Action": "EnterStandby", **of_group, "ShouldDecrementDesiredCapacity": "true"},
+        {"Action": "ExitStandby", **of_group},
+    ]
 
 
 class Aws:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the settings of the roles router and monitoring are refused for. tests/roles has those of the role cluster."""
+"""What the settings of the roles router, monitoring and cluster are refused for."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._host_settings import (
     _nodes,
+    judge_cluster,
     judge_monitoring,
     judge_router,
     judge_without_host,
@@ -144,3 +145,35 @@ def test_a_cluster_of_three(changed: dict[str, Any], said: str) -> None:
     found = " ".join(filter(None, _nodes({**CLUSTER, **changed}, "nat-a", [])))
     assert said in found
     assert bool(said) == bool(found)
+
+
+FENCED = {"fencing": "aws", "fencing_delay": 5, "fencing_timeout": 120, "endpoint": "", "wait_for_all": True}
+
+
+@pytest.mark.parametrize(
+    ("name", "good", "bad", "more"),
+    [
+        ("token", [200], [199], {"knet_ping": {"interval": 200, "timeout": 400}}),
+        ("token", [1000], [999], {}),
+        ("consensus", [0, 200], [1, 199], {}),
+        ("check_interval", [0, 10, 86400], [9, 86401], {}),
+        ("stickiness", [1], [0], {}),
+        ("device_index", [1, 31], [0, 32], {}),
+        ("detach_grace", [0, 600], [-1, 601], {}),
+        ("holddown", [0, 3600], [-1, 3601], {}),
+        ("path_targets", [["example.com:443"]], [["example.com"]], {}),
+        ("knet_ping", [{"interval": 200, "timeout": 400}], [{"interval": 199}, {"interval": 200, "timeout": 399}], {}),
+        ("fencing_delay", [3, 60], [2, 61], FENCED),
+        ("fencing_timeout", [60, 3600], [59, 3601], FENCED),
+        ("wait_for_all", [True], [False], FENCED),
+        ("endpoint", [""], ["https://ec2.example.com"], FENCED),
+    ],
+)
+def test_a_clusters_setting_at_its_limits(name: str, good: list[Any], bad: list[Any], more: dict[str, Any]) -> None:
+    def said(value: Any) -> list[str]:
+        return judge_cluster({**CLUSTER_ALONE, **more, name: value}, "nat-a", {})
+
+    assert [said(value) for value in good] == [[]] * len(good)
+    for value in bad:
+        (problem,) = said(value)
+        assert problem.startswith(f"cluster_{name}")

@@ -1,0 +1,65 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Starts and stops a service's link on the real kernel, and prints what `ip` shows after each step, as JSON.
+
+test_real_kernel.py runs it in a network namespace of its own. link_steps.py LIBRARY shared|own
+"""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+
+sys.path.insert(0, sys.argv[1])
+
+from deadline import Deadline
+from kernel import host
+
+MAC = "02:00:00:00:00:01"
+HOST = f"""
+link add ens5 mtu 9001 type veth peer name vpc5 mtu 9001
+link add ens6 address {MAC} type veth peer name vpc6
+link set vpc5 up
+link set vpc6 up
+link set ens5 up
+address add 10.0.1.4/24 dev ens5
+route add default via 10.0.1.1
+"""
+
+
+def ip(*arguments: str, given: str | None = None) -> str:
+    return subprocess.run(["ip", *arguments], input=given, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def shown(config: host.LinkConfig) -> dict[str, object]:
+    (link,) = json.loads(ip("-json", "address", "show", "ens6"))
+    view = host.look(config)
+    return {
+        "link": ["UP" in link["flags"], link["mtu"], link["group"]],
+        "addresses": [f"{each['local']}/{each['prefixlen']}" for each in link["addr_info"] if each["family"] == "inet"],
+        "routes": [" ".join(line.split()) for line in ip("route", "show", "table", "100").splitlines()],
+        "rules": [" ".join(line.split()) for line in ip("-details", "rule", "show", "priority", "90").splitlines()],
+        "is_stopped": host.is_stopped(view, config),
+        "faults": host.faults(view, config),
+    }
+
+
+def main(kind: str) -> None:
+    ip("-batch", "-", given=HOST)
+    with open("/proc/sys/net/ipv4/ip_forward", "w", encoding="ascii") as switch:
+        switch.write("1")
+    place = (MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90)
+    config = host.LinkConfig(*place) if kind == "shared" else host.OwnLink(*place, mark=7, nat_ip="198.51.100.7")
+    told: dict[str, object] = {"missing": host.missing_for_start(config)}
+    for name, step in (("prepared", host.prepare), ("serves", host.configure), ("again", host.configure)):
+        step(config)
+        told[name] = shown(config)
+    told["changed"] = [host.tear_down(config), host.tear_down(config)]
+    told["stopped"] = shown(config)
+    told["is_gone"] = [host.wait_until_gone(mac, Deadline(0.0)) for mac in (MAC, "02:00:00:00:00:02")]
+    print(json.dumps(told))
+
+
+if __name__ == "__main__":
+    main(sys.argv[2])

@@ -1,0 +1,60 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a start and a stop leave in the real kernel, as `ip` shows it. A user namespace gives the right to do so."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
+
+OWN_NETWORK = ("unshare", "--map-root-user", "--net")
+BLACKHOLE = "blackhole default proto kernel metric 9999"
+FROM_ADDRESS = "90: from 10.0.1.100 lookup 100 proto kernel"
+
+
+def played(kind: str) -> dict[str, Any]:
+    how: dict[str, Any] = {"capture_output": True, "text": True, "timeout": 300}
+    how["env"] = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin"}
+    tried = subprocess.run(["env", *OWN_NETWORK, "ip", "link", "add", "type", "veth"], check=False, **how)
+    if tried.returncode:
+        pytest.skip(f"this user can't make a network namespace with links: {tried.stderr.strip()}")
+    steps = [sys.executable, str(Path(__file__).with_name("link_steps.py")), str(LIBRARY), kind]
+    done = subprocess.run([*OWN_NETWORK, *steps], check=False, **how)
+    assert done.returncode == 0, done.stderr
+    told = json.loads(done.stdout)
+    assert (told["again"], told["changed"], told["is_gone"]) == (told["serves"], [True, False], [False, True])
+    assert [told["prepared"][key] for key in ("routes", "rules", "is_stopped")] == [[BLACKHOLE], [FROM_ADDRESS], True]
+    assert [told[step]["is_stopped"] for step in ("serves", "stopped")] == [False, True]
+    return told
+
+
+def test_a_shared_interface() -> None:
+    told = played("shared")
+    serves, stopped = told["serves"], told["stopped"]
+    assert (serves["link"], serves["addresses"]) == ([True, 9001, "default"], ["10.0.1.100/32"])
+    assert serves["routes"] == [
+        "default via 10.0.1.1 dev ens6 proto kernel src 10.0.1.100 onlink mtu 1500",
+        BLACKHOLE,
+        "10.0.1.0/24 dev ens6 proto kernel scope link src 10.0.1.100",
+    ]
+    assert serves["rules"] == [FROM_ADDRESS, "90: from all iif ens6 lookup 100 proto kernel"]
+    assert serves["faults"] == told["missing"] == ["no SNAT rule to 10.0.1.100"]  # which the role router makes
+    assert (stopped["link"][0], stopped["addresses"]) == (False, [])
+    assert (stopped["routes"], stopped["rules"]) == ([BLACKHOLE], serves["rules"])
+
+
+def test_a_hosts_own_interface_stays_up() -> None:
+    told = played("own")
+    serves, stopped = told["serves"], told["stopped"]
+    assert (serves["link"], serves["addresses"]) == ([True, 9001, "7"], ["169.254.69.69/32", "10.0.1.100/32"])
+    assert serves["rules"] == [FROM_ADDRESS, "90: from all fwmark 0x7/0xff lookup 100 proto kernel"]
+    assert serves["faults"] == ["no SNAT rule to 198.51.100.7"]
+    assert (stopped["link"], stopped["addresses"]) == ([True, 9001, "default"], ["169.254.69.69/32"])
+    assert (stopped["routes"], stopped["rules"]) == (serves["routes"], [FROM_ADDRESS])

@@ -1,0 +1,65 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The loop's rounds, and its end. test_agent.py has what one round decides."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from watcher.judge import Patience
+from watcher.loop import Watcher
+
+LOOKS = ("check", "forwarding", "throttling", "fast_path")
+
+
+def watcher(beat: Any = None, **parts: Any) -> Watcher:
+    loss = Mock(**{"work.return_value": False})
+    return Watcher(Mock(), 0.1, Patience(3, 12), Mock(), loss, Mock(settled=1), beat, **parts)
+
+
+def test_rounds_keep_their_beat_and_none_is_made_up_for(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock, ends, beats = VirtualClock(), [], []
+    monkeypatch.setattr(time, "monotonic", clock.now)
+    began, parts = clock.now(), {name: Mock() for name in ("replica", "path", "home", "check", "forwarding")}
+    parts["replica"].attribute.settled, parts["path"].attribute.settled = 0, 2
+    loop = watcher(lambda *values: beats.append(values), **parts)
+
+    def one_round(until: float) -> None:
+        ends.append(round(until - began, 3))
+        clock.sleep(5.0 if len(ends) == 2 else until - clock.now())  # the host is frozen
+        loop.stopping = len(ends) == 4
+
+    loop.round = one_round
+    loop.run()
+    assert ends == [0.1, 0.2, 5.1, 5.2]
+    assert beats == [(1, 0, 2)] * 4
+    closed = [each.attribute for each in (loop, loop.replica, loop.path, loop.home)] + [loop.check, loop.forwarding]
+    assert [each.close.call_count for each in closed] == [1] * 6
+
+
+@pytest.mark.parametrize(("here", "answers"), [(True, False), (False, True)])
+def test_each_part_is_told_what_a_round_saw(here: bool, answers: bool) -> None:
+    parts = {name: Mock() for name in ("holder", "sharing", "replica", *LOOKS)}
+    loop = watcher(**parts)
+    loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
+    loop.round(time.monotonic())
+    told = {name: part.work.call_args.args for name, part in parts.items()}
+    assert told == {name: (here,) if name in LOOKS else (here, answers) for name in parts}
+
+
+@pytest.mark.parametrize(
+    ("written", "has_trouble", "is_ready"), [(1, False, True), (0, False, False), (1, True, False)]
+)
+def test_a_service_goes_home_only_to_a_host_that_could_serve_it(
+    written: int, has_trouble: bool, is_ready: bool
+) -> None:
+    check = Mock(**{"has_trouble.return_value": has_trouble})
+    loop = watcher(home=Mock(), replica=Mock(**{"attribute.written": written}), check=check)
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
+    loop.round(time.monotonic())
+    assert loop.home.work.call_args.args == (False, True, is_ready)
