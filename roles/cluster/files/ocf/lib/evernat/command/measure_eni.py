@@ -43,6 +43,7 @@ class Subject:
         self.instance_id = settings.instance_id or find_instance_id(metadata, CALL_SECONDS)
         self.instance_type = metadata.item("instance-type", CALL_SECONDS)
         self.index = 0
+        self._asked = ""  # a state that EC2 was asked for, and has not shown yet
 
     def rehearse(self) -> None:
         """Whether EC2 would let this host detach and attach. Raises ApiError or Refused."""
@@ -61,22 +62,29 @@ class Subject:
         if held is None:
             raise Refused("somebody else has detached the interface")
         self.client.detach(held.attachment_id, False, CALL_SECONDS)
+        self._asked = "available"
         detach = self._wait("available", time.monotonic())
         called = time.monotonic()
-        self.client.attach(interface_id, self.instance_id, self.index, CALL_SECONDS)
+        self._attach()
         answered = time.monotonic()
         attach, link = self._wait_for_both(answered)
         return {"call": answered - called, "detach": detach, "attach": attach, "link": link}
 
     def bring_back(self) -> None:
         """Whatever has happened: the ENI is here, and serves. Raises ApiError, Refused or HostError."""
-        seen = self.client.describe(self.settings.interface_id, CALL_SECONDS)
-        if seen.held is None:
-            self.client.attach(seen.interface_id, self.instance_id, self.index, CALL_SECONDS)
+        if self._asked:
+            self._wait(self._asked, time.monotonic())
+        if self._status() not in ("attaching", "attached"):
+            self._wait("available", time.monotonic())
+            self._attach()
         if host.wait_for_link(str(self.config.mac), Deadline(STEP_SECONDS)) is None:
             raise Refused(f"the interface's link did not come back within {STEP_SECONDS:.0f} s")
         host.prepare(self.config)
         host.configure(self.config)
+
+    def _attach(self) -> None:
+        self.client.attach(self.settings.interface_id, self.instance_id, self.index, CALL_SECONDS)
+        self._asked = "attached"
 
     def _status(self) -> str:
         seen = self.client.describe(self.settings.interface_id, CALL_SECONDS)
@@ -90,6 +98,7 @@ class Subject:
             if before - began > STEP_SECONDS:
                 raise Refused(f"the interface was still {seen} after {STEP_SECONDS:.0f} s, not {status}")
             time.sleep(LOOK_AGAIN)
+        self._asked = ""
         return (before + time.monotonic()) / 2 - began
 
     def _wait_for_both(self, began: float) -> tuple[float, float]:

@@ -1,0 +1,118 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`evernat measure` of a shared interface, from its command line: whenever it ends, the interface serves again."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
+from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import ATTACH, DETACH, ENI, Fate, Model
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from recorded import seen
+
+from aws import connection
+from command import measure, measure_eni, survey, troubles
+from kernel import host
+
+OWN = "i-a"
+
+
+class Host:
+    """It serves. Its link is here from the attach to the detach. interrupt_at: when Ctrl-C is pressed, in seconds."""
+
+    def __init__(self, patch: pytest.MonkeyPatch) -> None:
+        self.clock, self.model = VirtualClock(), Model(OWN)
+        self.began = self.clock.now()
+        self.interrupt_at = float("inf")
+        self.steps: list[str] = []
+        self.troubles: list[Any] = []
+        found, client = seen(), self.model.client(self.clock)
+        found.settings = but(found.settings, interface_id=ENI, instance_id=OWN)
+        client.may_detach = lambda *asked: self.steps.append("may detach")
+        client.may_attach = lambda *asked: self.steps.append("may attach")
+        patch.setattr(measure.os, "geteuid", lambda: 0)
+        patch.setattr(survey, "take", lambda is_root: [found])
+        patch.setattr(troubles, "find_all", lambda surveys: self.troubles)
+        patch.setattr(connection, "to_ec2", lambda *place, **more: client)
+        patch.setattr(measure_eni, "Metadata", lambda: SimpleNamespace(item=lambda name, seconds: "t3.small"))
+        patch.setattr(measure, "run", self.run)
+        patch.setattr(host, "prepare", lambda config: None)
+        patch.setattr(host, "configure", lambda config: self.steps.append("configure"))
+        patch.setattr(host, "wait_for_link", self.wait_for_link)
+        patch.setattr(time, "monotonic", self.clock.now)
+        patch.setattr(time, "sleep", self.sleep)
+
+    def run(self, argv: list[str], seconds: float) -> Any:
+        self.steps.append(" ".join(argv[4:]))
+        return SimpleNamespace(returncode=0)
+
+    def wait_for_link(self, mac: str, deadline: Any) -> Any:
+        return self.model.interface.status == "in-use" or None
+
+    def sleep(self, seconds: float) -> None:
+        self.clock.sleep(seconds)
+        if self.clock.now() - self.began >= self.interrupt_at:
+            self.interrupt_at = float("inf")
+            raise KeyboardInterrupt
+
+    def writes(self) -> list[str]:
+        return [call.action for call in self.model.writes()]
+
+
+@pytest.fixture
+def here(monkeypatch: pytest.MonkeyPatch) -> Host:
+    return Host(monkeypatch)
+
+
+def test_without_interrupt_ec2_is_only_asked(here: Host) -> None:
+    assert measure.main([]) == 0
+    assert (here.steps, here.writes()) == (["may detach", "may attach"], [])
+
+
+def test_pacemaker_looks_away_while_ec2s_times_are_taken(here: Host, tmp_path: Path) -> None:
+    assert measure.main(["--interrupt", "--runs", "2", "--out", str(tmp_path / "out")]) == 0
+    assert here.steps[2:] == ["maintenance-mode --update true", *["configure"] * 3, "maintenance-mode --delete"]
+    polite = {"attachment_id": "eni-attach-1", "force": False}
+    assert [call.arguments for call in here.model.writes()[:2]] == [polite, {"instance_id": OWN, "device_index": 1}]
+    runs = json.loads((tmp_path / "out").read_text())["runs"]
+    assert [[run[step] for step in ("call", "detach", "attach")] for run in runs] == [
+        pytest.approx([0.1, 2.5, 2.0], abs=0.15)
+    ] * 2
+
+
+@pytest.mark.parametrize("age", [0.0, 1.0], ids=["EC2 tells at once", "its answers are old"])
+@pytest.mark.parametrize("seconds", [0.5, 2.0, 4.0, 6.0], ids=["detach begun", "detaching", "attaching", "pause"])
+def test_after_ctrl_c_the_interface_is_back(here: Host, capsys: Any, seconds: float, age: float) -> None:
+    """An interface that is being detached still shows its attachment."""
+    here.interrupt_at, here.model.fate = seconds, lambda caller, action: Fate(age=age)
+    assert measure.main(["--interrupt"]) == 1
+    assert "all is back as it was" in capsys.readouterr().err
+    assert here.writes() == [DETACH, ATTACH]
+    assert here.steps[-2:] == ["configure", "maintenance-mode --delete"]
+
+
+def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: Host, capsys: Any) -> None:
+    here.troubles = [SimpleNamespace(text="nat-b is lost")]
+    assert measure.main(["--interrupt"]) == 1
+    here.troubles = []
+    here.model.set(0.0, attachment=here.model.interface.attachment._replace(instance_id="i-b"))
+    assert measure.main(["--interrupt"]) == 1
+    assert capsys.readouterr().err.splitlines() == [
+        "evernat measure: the pair has troubles: nat-b is lost",
+        "evernat measure: EC2 does not show the interface on this host",
+    ]
+    assert here.steps == []
+
+
+def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, capsys: Any) -> None:
+    here.model.later(here.began + 6.0, lambda: here.model.set(here.began + 6.0, status="available", attachment=None))
+    assert measure.main(["--interrupt"]) == 1
+    assert "somebody else has detached the interface" in capsys.readouterr().err
+    assert here.writes() == [DETACH, ATTACH, ATTACH]
+    assert here.clock.now() - here.began < 10
