@@ -4,6 +4,7 @@
 
 Most have a test file of their own: tests/unit/agent/eip/test_migrate.py is that of the library's eip/migrate.py, and
 tests/unit/plugins/module_utils/test_eni_plan.py that of plugins/module_utils/_eni_plan.py. ELSEWHERE has the others.
+Files such as test_migrate_TOPIC.py belong to it, and so does what ALSO names.
 """
 
 from __future__ import annotations
@@ -37,6 +38,7 @@ ELSEWHERE = {
     "plugins/filter/trial_report.py": "tests/unit/plugins/plugin_utils/test_trial_report.py",
     "plugins/filter/trial_runs.py": "tests/unit/plugins/plugin_utils/test_trial_runs.py",
     "plugins/module_utils/": "tests/unit/plugins",
+    "plugins/module_utils/_addresses.py": "tests/lab/test_modules.py",
     "plugins/module_utils/_call.py": "tests/unit/plugins/module_utils/test_eni_plan.py",
     "plugins/module_utils/_drift.py": "tests/unit/agent/watcher/test_slow_check.py",
     "plugins/module_utils/_look.py": CALLS,
@@ -102,6 +104,17 @@ ELSEWHERE = {
     f"{LIBRARY}watcher/home.py": "tests/unit/agent/watcher/test_claims.py",
     f"{LIBRARY}watcher/talkers.py": "tests/unit/agent/watcher/test_surroundings.py",
 }
+# A file or a folder, and a test that sees it at work with others.
+ALSO = {
+    "plugins/action/nat_pair.py": CALLS,
+    "plugins/action/nat_pair_removal.py": CALLS,
+    "plugins/module_utils/_steps.py": CALLS,
+    "plugins/plugin_utils/_pair/": CALLS,
+    f"{LIBRARY}command/": "tests/expected/test_expected.py::test_what_commands_print",
+    f"{LIBRARY}kernel/host.py": "tests/unit/agent/kernel/test_real_kernel.py",
+    f"{LIBRARY}kernel/netlink.py": "tests/unit/agent/kernel/test_real_kernel.py",
+    f"{LIBRARY}pacemaker/cluster.py": "tests/unit/agent/command",
+}
 
 
 def own_test(file: str) -> str:
@@ -110,21 +123,27 @@ def own_test(file: str) -> str:
     return "/".join(["tests/unit", *(each for each in folders if each[0] != "_"), f"test_{name.lstrip('_')}"])
 
 
-def tests_of(file: str) -> str:
-    """Its own test file, or what ELSEWHERE says. Raises LookupError."""
+def tests_of(file: str) -> list[str]:
+    """Its own test file comes first, or what ELSEWHERE says. Raises LookupError."""
     if not (ROOT / file).exists():
         raise LookupError(f"there is no file {file}.")
-    own = own_test(file)
-    if (ROOT / own).exists():
-        return own
+    own = ROOT / own_test(file)
+    topics = [str(each.relative_to(ROOT)) for each in sorted(own.parent.glob(f"{own.stem}_*.py"))]
+    first = own_test(file) if own.exists() else _elsewhere(file)
+    return [*dict.fromkeys([first, *topics, *(test for place, test in ALSO.items() if file.startswith(place))])]
+
+
+def _elsewhere(file: str) -> str:
     places = [place for place in ELSEWHERE if file.startswith(place)]
     if not places:
-        raise LookupError(f"{file} has no test file {own}, and tests/where.py does not say where it is tested.")
+        raise LookupError(
+            f"{file} has no test file {own_test(file)}, and tests/where.py does not say where it is tested."
+        )
     return ELSEWHERE[max(places, key=len)]
 
 
 if __name__ == "__main__":
     try:
-        print(ROOT / tests_of(str(Path(sys.argv[1]).resolve().relative_to(ROOT))))
+        print(*tests_of(str(Path(sys.argv[1]).resolve().relative_to(ROOT))), sep="\n")
     except LookupError as error:
         sys.exit(f"error: {error}")

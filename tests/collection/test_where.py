@@ -20,8 +20,17 @@ FILES = [each for each in LISTED.split() if not each.endswith(("__init__.py", ".
 
 def test_each_file_is_tested_somewhere() -> None:
     assert len(FILES) > 200
-    assert [file for file in FILES if not (ROOT / where.tests_of(file)).exists()] == []
+    named = {test.partition("::")[0] for file in FILES for test in where.tests_of(file)}
+    assert [test for test in named if not (ROOT / test).exists()] == []
 
 
 def test_what_is_said_to_be_tested_elsewhere_is_there() -> None:
-    assert [place for place in where.ELSEWHERE if not (ROOT / place).exists()] == []
+    assert [place for place in (*where.ELSEWHERE, *where.ALSO) if not (ROOT / place).exists()] == []
+
+
+def test_a_file_has_its_own_test_first_and_then_the_others() -> None:
+    assert where.tests_of(f"{where.LIBRARY}command/move.py") == [
+        "tests/unit/agent/command/test_move.py",
+        "tests/unit/agent/command/test_move_connections.py",
+        "tests/expected/test_expected.py::test_what_commands_print",
+    ]

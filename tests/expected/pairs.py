@@ -109,10 +109,10 @@ def host_per_zone(account: Account) -> None:
 def own_network(account: Account) -> None:
     cidrs = {"cidr": "10.9.0.0/16", "public_cidr": "10.9.1.0/24", "private_cidrs": ["10.9.2.0/24", "10.9.3.0/24"]}
     policy = '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}]}'
-    arn = account.iam.create_policy(PolicyName="company", PolicyDocument=policy)["Policy"]["Arn"]
-    of_company = {"managed_policies": [arn], "role_path": "/network/", "replace_hosts": False}
+    arns = [account.iam.create_policy(PolicyName=name, PolicyDocument=policy)["Policy"]["Arn"] for name in ("a", "b")]
+    of_company = {"managed_policies": arns, "role_path": "/network/", "replace_hosts": False}
     site(account, "site with a VPC of its own", name="nat", network={"zone": "eu-west-1a", **cidrs}, **of_company)
-    site(account, "site without the company's policy", managed_policies=[])
+    site(account, "site without one of the company's policies", managed_policies=arns[:1])
     teardown(account, "teardown")
 
 

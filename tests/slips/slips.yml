@@ -188,6 +188,24 @@
   new: index = int(text)
   test: tests/unit/agent/aws/test_answers.py::test_an_interface_is_read_or_refused
 
+- slip: a stop does not look whether the link is down
+  file: roles/cluster/files/ocf/lib/evernat/service/stop.py
+  old: "if is_up:"
+  new: "if False:"
+  test: tests/unit/agent/service/test_stop.py::test_what_is_left_fails_the_stop
+
+- slip: the route to the internet is written without its MTU
+  file: roles/cluster/files/ocf/lib/evernat/kernel/netlink.py
+  old: "if route.mtu:"
+  new: "if False:"
+  test: tests/unit/agent/kernel/test_real_kernel.py::test_a_shared_interface
+
+- slip: status takes a watcher that hangs for one that works
+  file: roles/cluster/files/ocf/lib/evernat/command/survey.py
+  old: abs(beat.age()) > BEAT_MAX_AGE
+  new: abs(beat.age()) < 0
+  test: tests/unit/agent/command/test_survey.py::test_a_watcher_that_does_not_work
+
 # --- a host per zone --------------------------------------------------------------------------------------------------
 
 - slip: a start takes the Elastic IP also from a host that has just got it
@@ -263,3 +281,9 @@
   old: is_users or address.get("NetworkInterfaceId") not in own
   new: is_users and address.get("NetworkInterfaceId") not in own
   test: tests/expected/test_calls.py::test_what_aws_is_asked_for[shared-interface]
+
+- slip: a teardown leaves a policy on the role, which IAM then refuses to delete
+  file: plugins/plugin_utils/_pair/role.py
+  old: for arn in found.role["AttachedPolicies"]
+  new: for arn in ()
+  test: tests/expected/test_calls.py::test_what_aws_is_asked_for[own-network]

@@ -100,9 +100,9 @@ def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) ->
     assert world.asked == []
     world.rounds(0.2, here=True)
     assert world.asked == ["claim"]  # a question would take its time, and an old answer would be wrong
-    assert world.claimed == [SOONEST + RENEWAL]
+    assert world.claimed == [SOONEST + RENEWAL] == [12.0]
     world.rounds(3600, here=True)
-    assert world.claimed[-1] == LATEST + RENEWAL
+    assert world.claimed[-1] == LATEST + RENEWAL == 37.0
     assert len(world.claimed) < 3600 / LATEST + 60
     assert set(world.asked[1:]) == {"sure", "claim"}
     world.rounds(HEARD_SECONDS, here=True, host_answers=True)

@@ -1,0 +1,14 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""EC2's errors, counted for the metrics."""
+
+from __future__ import annotations
+
+from memory import api_errors
+
+
+def test_each_code_is_counted_until_there_are_too_many() -> None:
+    codes = [f"Invalid{number}.NotFound" for number in range(api_errors.CODES_KEPT)]
+    for code in [*codes, "OneMore", codes[0], "no code\n"]:
+        api_errors.count(code)
+    assert api_errors.read() == {**dict.fromkeys(codes, 1), codes[0]: 2, api_errors.OTHER_CODE: 2}
