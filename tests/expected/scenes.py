@@ -16,6 +16,7 @@ from typing import Any
 
 import yaml
 from ansible_collections.evernat.aws.plugins.module_utils._steps import walk
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
 from answers import MADE, Answers
 from pair_in_aws import PLACE
@@ -51,6 +52,7 @@ MAC = "02:00:00:00:00:64"
 KEY = "0123456789abcdef" * 16
 # What roles/cluster/tasks/configure/look.yml finds on a host that has no cluster, and on one of a pair at work.
 NO_CLUSTER = f"new {KEY}\n"
+DEBIANS_OWN = f"new {KEY}\ninstalled\n"  # the cluster of one host that Debian's packages start
 AT_WORK = f"""new {KEY}
 cluster_name: nat
 installed
@@ -123,6 +125,7 @@ class Scene:
     def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
         holder, is_first = _holder(past), not past[-1]["asked"]
+        status = _status_in_zones(past) if self.inventory in (ZONES, VERIFIED) else _status(holder)
         if name in TOLD:
             return TOLD[name]
         if name == "host_state":
@@ -139,7 +142,7 @@ class Scene:
             questions = arguments["questions"]
             answers = dict.fromkeys(questions["commands"], _said(""))
             if "status" in questions:
-                answers.update(status=_said(_status(holder)))
+                answers.update(status=_said(status))
             if questions.get("egress"):
                 answers.update(egress=_said(questions["egress"]["address"]))
             return {"answers": answers}
@@ -153,7 +156,7 @@ class Scene:
             return _said(json.dumps({"moves": moves, "refused": "", "text": "It is said what moved."}))
         if "evernat measure" in text:
             return _said(json.dumps({"runs": [{"call": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5}]}))
-        known = {"corosync/authkey": self.cluster, "apt-get": self.upgrades, "status --json": _status(holder)}
+        known = {"corosync/authkey": self.cluster, "apt-get": self.upgrades, "status --json": status}
         return _said(next((said for part, said in known.items() if part in text), ""))
 
     def reach(self, handler: Any, note: Callable[[dict[str, Any]], None]) -> None:
@@ -199,16 +202,29 @@ def _holder(past: Sequence[Mapping[str, Any]]) -> str:
     """Who serves, after the planned moves and the faults until now."""
     holder = "nat-a"
     for note in past:
-        commands = [each[""] for each in note["asked"] if "" in each]
-        wanted = [found[1] for found in map(MOVE.search, commands) if found]
         is_fault = note["task"] in (
             "Reset the active host",
             "Reboot the active host",
             "Stop the instance of the active host",
         )
-        if is_fault or any(old in ("", holder) for old in wanted):
+        if is_fault or any(old in ("", holder) for old in _moved_from(note)):
             holder = next(name for name in HOSTS if name != holder)
     return holder
+
+
+def _moved_from(note: Mapping[str, Any]) -> list[str]:
+    """The old host of each planned move of a task; empty where it names none."""
+    commands = [each[""] for each in note["asked"] if "" in each]
+    return [found[1] for found in map(MOVE.search, commands) if found]
+
+
+def _status_in_zones(past: Sequence[Mapping[str, Any]]) -> str:
+    """All hosts serve, but for the one that has given its clients up last."""
+    idle = [old for note in past for old in _moved_from(note)][-1:]
+    names = OF_ZONES["hosts"]
+    hosts = [{"name": name, "online": True, "ready": True, "serves": name not in idle} for name in names]
+    services = [{"name": name, "holder": name, "elastic_ip": f"203.0.113.{at}"} for at, name in enumerate(names, 1)]
+    return json.dumps({"holder": None, "served": True, "hosts": hosts, "services": services, "troubles": []})
 
 
 def _status(holder: str) -> str:
@@ -298,17 +314,25 @@ FENCED = {
 # The playbook that shows what is written on the first host, by the name of its file.
 WRITTEN = {"shared": "site", "settings": "configure", "zones": "configure-zones"}
 TRIAL = {**PAIR, "trial_runs": 1, "trial_folder": "."}
+# The same hosts, each with what `verify` would have told it.
+DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["vars"].items()}
+VERIFIED = {
+    "evernat_hosts": {**OF_ZONES, "hosts": {name: existing.variables(DESCRIBED, name) for name in OF_ZONES["hosts"]}}
+}
 SCENES = {
     "site": Scene("site", is_new=True, cluster=NO_CLUSTER),
     "site-check": Scene("site", ["--check"]),
     "site-other-host": Scene("site", cluster=OTHER_HOST),
     "site-leaving-host": Scene("site", leaving=["nat-b"]),
-    "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING),
+    "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables={}, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check"]),
     "upgrade": Scene("upgrade", upgrades=UPGRADES),
+    "upgrade-zones": Scene(
+        "upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades="restart corosync.service\n"
+    ),
     "teardown": Scene("teardown"),
     "teardown-check": Scene("teardown", ["--check"]),
     "trial": Scene("trial", variables=TRIAL),
