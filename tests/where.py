@@ -14,11 +14,14 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 CALLS = "tests/expected/test_calls.py"
+ON_A_HOST = "tests/expected/test_expected.py::test_what_is_written_on_a_host"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
 SHIPPED = ("playbooks/", "plugins/", "roles/", "terraform/")
 # A file, or a folder for all that is not listed by itself.
 ELSEWHERE = {
-    "playbooks/": "tests/expected",
+    "playbooks/": "tests/expected/test_expected.py::test_what_a_playbook_does",
+    "playbooks/inventory/": "tests/unit/plugins/action/test_nat_pair_parts.py",
+    "playbooks/operator-policy.json": "tests/collection/test_policies.py",
     "plugins/action/": "tests/roles",
     "plugins/action/host_state.py": "tests/roles/test_host_state_module.py",
     "plugins/action/nat_host_ready.py": "tests/roles/test_host_steps.py",
@@ -70,8 +73,11 @@ ELSEWHERE = {
     "roles/": "tests/expected",
     "roles/cluster/files/install.py": "tests/unit/agent/test_install.py",
     "roles/cluster/files/planned_move.py": "tests/unit/agent/test_planned_move.py",
+    "roles/cluster/templates/": ON_A_HOST,
     "roles/monitoring/files/": "tests/monitoring/test_rules.py",
+    "roles/monitoring/templates/": ON_A_HOST,
     "roles/router/files/ports.py": "tests/agent/test_router_ports.py",
+    "roles/router/templates/": ON_A_HOST,
     "terraform/": "tests/terraform",
     LIBRARY: "tests/unit/agent/test_ocf.py",
     f"{LIBRARY}aws/": "tests/unit/agent/aws/test_ec2.py",

@@ -88,7 +88,9 @@ def shared_interface(account: Account) -> None:
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": True})
     teardown(account, "teardown with a protected host")
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": False})
-    teardown(account, "teardown")
+    kept = own(account, "describe_addresses", "Addresses", "nat-10.0.1.101")["AllocationId"]
+    account.variables["provision_elastic_ips"] = [users, kept]
+    teardown(account, "teardown, while the user keeps an Elastic IP that site has made")
     teardown(account, "teardown again")
     verify(account, "verify without a pair")
 
