@@ -20,8 +20,14 @@ SHIPPED = ("playbooks/", "plugins/", "roles/", "terraform/")
 # A file, or a folder for all that is not listed by itself.
 ELSEWHERE = {
     "playbooks/": "tests/expected/test_expected.py::test_what_a_playbook_does",
-    "playbooks/inventory/": "tests/unit/plugins/action/test_nat_pair_parts.py",
+    "playbooks/demand-boundary.json": "tests/collection/test_policies.py",
+    "playbooks/hosts-boundary.json": "tests/collection/test_policies.py",
+    "playbooks/inventory/": "tests/roles/test_several_pairs.py",
+    "playbooks/inventory/existing-zones.yml": "tests/unit/plugins/action/test_nat_pair_parts.py",
+    "playbooks/inventory/existing.tf": "tests/unit/plugins/plugin_utils/test_terraform_example.py",
+    "playbooks/inventory/existing.yml": "tests/unit/plugins/action/test_nat_pair_parts.py",
     "playbooks/operator-policy.json": "tests/collection/test_policies.py",
+    "playbooks/vars/": "tests/unit/plugins/action/test_role_settings.py",
     "plugins/action/": "tests/roles",
     "plugins/action/host_state.py": "tests/roles/test_host_state_module.py",
     "plugins/action/nat_host_ready.py": "tests/roles/test_host_steps.py",
