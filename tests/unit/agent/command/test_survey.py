@@ -41,7 +41,7 @@ class Host:
         }
         self.serves = True
         self.faults: list[str] = []
-        self.missing: Any = []
+        self.missing: list[str] = []
         self.watcher: int | None = 4711
         self.beat: Beat | None = Beat(time.monotonic() + 1, 0, 1, None, "it is here")
         self.is_outdated = False
@@ -83,8 +83,8 @@ class Host:
             raise host.HostError("the kernel's state could not be read")
 
     def check(self, deadline: Any) -> list[str]:
-        if isinstance(self.missing, Exception):
-            raise self.missing
+        if self.missing == ["unknown"]:
+            raise data_path.PathError("no answer within 5 s")
         return self.missing
 
     def write(self, name: str, text: str) -> None:
@@ -143,7 +143,7 @@ def test_the_standby_is_judged_by_its_data_path_alone(here: Host, serves: bool, 
 
 
 def test_what_cannot_be_read_is_no_health(here: Host) -> None:
-    here.missing = data_path.PathError("no answer within 5 s")
+    here.missing = ["unknown"]
     assert here.seen("unjudged") == ("no answer within 5 s",)
     here.faults = ["unreadable"]
     assert here.seen("here", "faults") == (False, ["the kernel's state could not be read"])

@@ -27,15 +27,15 @@ class Wire:
         self.queue: list[bytes | OSError] = []
         self.options: dict[tuple[int, int], bytes] = {}
         self.ends: list[str] = []
-        self.refusal: OSError | None = None
+        self.has_address = True
         self.is_closed = False
 
     def setsockopt(self, level: int, name: int, value: bytes) -> None:
         self.options[level, name] = value
 
     def bind(self, place: tuple[str, int]) -> None:
-        if self.refusal:
-            raise self.refusal
+        if not self.has_address:
+            raise OSError(errno.EADDRNOTAVAIL, "Cannot assign requested address")
         self.ends.append(place[0])
 
     connect = bind
@@ -101,9 +101,9 @@ def test_late_replies_count_once(wire: Wire) -> None:
 
 
 def test_a_host_that_cannot_ask_hears_nobody(wire: Wire, settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    wire.answered, wire.refusal = [1], OSError(errno.EADDRNOTAVAIL, "Cannot assign requested address")
+    wire.answered, wire.has_address = [1], False
     assert not guard.answers(settings)
     assert wire.is_closed
-    wire.refusal = None
+    wire.has_address = True
     monkeypatch.setattr(host, "read_primary", lambda mac: None)
     assert not guard.answers(settings)

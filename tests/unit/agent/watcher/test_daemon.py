@@ -32,7 +32,11 @@ Begin = Callable[..., Any]
 def begin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> Begin:
     """Returns the loop that would run with these parameters."""
     made: list[Watcher] = []
-    monkeypatch.setattr(Watcher, "run", lambda watcher: made.append(watcher))
+
+    def keep(watcher: Watcher) -> None:
+        made.append(watcher)
+
+    monkeypatch.setattr(Watcher, "run", keep)
     monkeypatch.setattr(Follower, "start", lambda follower: None)
     hangup = signal.getsignal(signal.SIGHUP)
 
