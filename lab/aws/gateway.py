@@ -30,7 +30,7 @@ from lab.aws.faults import IMDS, Fault, Faults
 from lab.aws.imds import TOKEN_PATH, Metadata, limit_hops
 from lab.aws.policy import PolicyError
 from lab.aws.settings import ACCOUNT_ID
-from lab.aws.stale import Memory
+from lab.aws.stale import Memory, tags_addresses
 from lab.aws.unseen import Unseen
 from lab.aws.world import Closed, World
 
@@ -227,7 +227,7 @@ class Gateway:
             if not reading:
                 self._memory.remember()
             reply: Reply = self._world.call(act)
-            if not reading and reply.outcome == "ok":
+            if not reading and reply.outcome == "ok" and not tags_addresses(request.action, request.parameters):
                 self._world.changed()
             return reply
         return self._memory.read(key, lambda: self._world.call(act))
