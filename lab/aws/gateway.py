@@ -149,7 +149,7 @@ class Gateway:
     def __call__(self, environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
         request = read_request(environ)
         caller, denied = self._caller(request)
-        faults = self._faults.hitting(request.action, caller.host if caller else "unknown")
+        faults = self._faults.hitting(request.action, caller.host if caller else "unknown", request.is_dry_run)
         try:
             reply = self._answer(request, caller, denied, faults)
         except Dropped as drop:

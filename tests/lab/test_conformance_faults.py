@@ -182,6 +182,17 @@ def test_the_log_as_a_file(tmp_path: Path) -> None:
     assert (line["action"], line["params"], line["outcome"]) == ("CreateVpc", {"CidrBlock": "10.0.0.0/16"}, "ok")
 
 
+def test_a_dry_run_need_not_use_up_a_fault(aws: Account) -> None:
+    number = aws.aws.faults.add(Fault("error", "AllocateAddress", count=1, code="Refused", spares_dry_runs=True))
+    try:
+        with refused("DryRunOperation"):
+            aws.ec2.allocate_address(DryRun=True)
+        with refused("Refused"):
+            aws.ec2.allocate_address()
+    finally:
+        aws.aws.faults.remove(number)
+
+
 def test_stale_reads(aws: Account) -> None:
     """stale_reads: a Describe made before tells the old state for so long, writes see the true one.
 

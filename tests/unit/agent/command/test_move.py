@@ -12,6 +12,7 @@ import sys
 import time
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from recorded import CIB, MONITOR, seen, seen_in_zones
@@ -273,3 +274,67 @@ def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(move, "PROBE_SECONDS", 0.02)
     clients.run()
     assert 0.08 <= clients.without_nat < 1
+
+
+@pytest.fixture
+def steps(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Of a move that root asks for: `send` the connections, and `carry_out`."""
+    made = Mock(**{"carry_out.side_effect": lambda each, deadline: setattr(each, "holder", each.new)})
+    monkeypatch.setattr(move.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(move, "_rests", lambda: True)
+    monkeypatch.setattr(survey, "take", lambda is_root: [seen()])
+    monkeypatch.setattr(move, "_send_connections", made.send)
+    monkeypatch.setattr(move, "_carry_out", made.carry_out)
+    return made
+
+
+def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    assert move.main(["--timeout", "50"]) == move.DONE
+    assert [each[0] for each in steps.mock_calls] == ["send", "carry_out"]
+    assert 0 < steps.carry_out.call_args.args[1].left() <= 50
+    assert capsys.readouterr().out == "The interface went from nat-a to nat-b. The clients had NAT all the time.\n"
+
+
+@pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NOT_SERVED)])
+def test_the_exit_code_says_whether_anybody_serves(steps: Mock, holder: str, code: int) -> None:
+    steps.carry_out.side_effect = lambda each, deadline: setattr(each, "holder", holder)
+    assert move.main([]) == code
+
+
+def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    steps.carry_out.side_effect = KeyboardInterrupt
+    assert move.main([]) == move.NOT_MOVED
+    assert capsys.readouterr().err.startswith("Interrupted")
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "stand_in", "told"),
+    [
+        (os, "geteuid", lambda: 1000, "Only root may move"),
+        (move, "_rests", lambda: False, "Pacemaker was still busy"),
+        (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
+        (survey, "take", lambda is_root: [Survey()], "Pacemaker does not answer on this host"),
+    ],
+)
+def test_what_is_refused_changes_nothing(
+    steps: Mock,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    owner: Any,
+    name: str,
+    stand_in: Any,
+    told: str,
+) -> None:
+    monkeypatch.setattr(owner, name, stand_in)
+    assert move.main([]) != move.DONE
+    assert (told in capsys.readouterr().err, steps.mock_calls) == (True, [])
+
+
+def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
+    """Else it restarts the service on the old host, which has served all the time."""
+    failure = failed("EC2 refused", 9).replace("eni_start", "eip-nat-a_migrate_from")
+    answers(pacemaker, served_by("nat-a", "eip-nat-a", failure=failure))
+    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move._carry_out(made, Deadline(10.0))
+    assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
+    assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"

@@ -18,8 +18,9 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from aws import connection, metadata
 from deadline import Deadline
-from instance import attach, group, own
+from instance import attach, group, own, spot
 from kernel import host
+from kernel.netlink import Netlink
 from module_utils._call import ApiError
 from module_utils._eni_move import MoveError
 
@@ -224,3 +225,49 @@ def test_answers_of_aws() -> None:
         assert group.read_membership(found) == membership
     with pytest.raises(ApiError):
         group.read_status(ElementTree.fromstring("<DescribeInstanceStatusResponse/>"))
+
+
+def test_a_host_reads_what_it_serves_from_its_disk(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(own, "STORED_CIB", str(PACEMAKER / "zones_cib.xml"))
+    monkeypatch.setattr(own, "MACHINES", str(tmp_path / "hosts.json"))
+    monkeypatch.setattr(Netlink, "addresses", lambda self: [Mock(ip="10.0.1.4")])
+    assert own.read() == []
+    (tmp_path / "hosts.json").write_text(HOSTS)
+    assert own.read() == services("10.0.1.4")
+
+
+@pytest.mark.parametrize(("is_here", "brought", "code"), [(True, 1, 0), (False, 0, 0), (False, 1, 1)])
+def test_a_boot_fails_while_an_interface_is_missing(
+    monkeypatch: pytest.MonkeyPatch, is_here: bool, brought: int, code: int
+) -> None:
+    """So that systemd tries it again."""
+    wanted, bring = services("10.0.1.4"), Mock(return_value=brought)
+    monkeypatch.setattr(own, "read", lambda: wanted)
+    monkeypatch.setattr(Netlink, "links", lambda self: [Mock(mac=wanted[0]["mac_address"] if is_here else None)])
+    monkeypatch.setattr(attach, "bring", bring)
+    assert (attach.main(), bring.call_count) == (code, not is_here)
+
+
+@pytest.mark.parametrize(
+    ("job", "is_spot", "tells"),
+    [("poweroff", False, True), ("halt", None, True), ("reboot", False, False), ("poweroff", True, False)],
+)
+def test_the_group_is_told_of_a_host_that_is_switched_off_and_can_come_back(
+    monkeypatch: pytest.MonkeyPatch, job: str, is_spot: bool | None, tells: bool
+) -> None:
+    stop = Mock()
+    monkeypatch.setattr(own, "read", lambda: services("10.0.1.4"))
+    monkeypatch.setattr(group, "run", lambda argv, seconds: Mock(stdout=f"812 {job}.target start waiting\n"))
+    monkeypatch.setattr(spot, "is_spot", lambda metadata: is_spot)
+    monkeypatch.setattr(group, "stop", stop)
+    assert (group.main(["stop"]), stop.called) == (0, tells)
+
+
+def test_a_new_host_waits_for_its_cluster_and_then_listens_for_notices(monkeypatch: pytest.MonkeyPatch) -> None:
+    steps = Mock()
+    monkeypatch.setattr(own, "read", Mock(side_effect=[[], services("10.0.1.4")]))
+    monkeypatch.setattr(group.time, "sleep", steps.sleep)
+    monkeypatch.setattr(spot, "follow", steps.follow)
+    monkeypatch.setattr(group, "boot", steps.boot)
+    assert group.main([]) == 0
+    assert (steps.sleep.call_count, steps.follow.call_count, steps.boot.call_count) == (1, 1, 1)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import subprocess
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -104,3 +105,16 @@ def test_both_hosts_say_that_one_is_taken_back(name: str) -> None:
         assert (trouble.kind, trouble.host, trouble.level) == ("host-lost", name, "info")
         assert trouble.text.startswith(f"AWS takes {name} back at ")
         assert status.exit_code(found, [trouble]) == 0
+
+
+def test_a_spot_instance_asks_for_ever_and_remembers_what_it_has_told(
+    monkeypatch: pytest.MonkeyPatch, log: Recorder
+) -> None:
+    host: Any = Host(monkeypatch, "spot")
+    look, sleep = Mock(side_effect=["told", KeyboardInterrupt]), Mock()
+    monkeypatch.setattr(spot, "look", look)
+    monkeypatch.setattr(spot.time, "sleep", sleep)
+    with pytest.raises(KeyboardInterrupt):
+        spot.follow(host, log)
+    assert [each.args[2] for each in look.call_args_list] == ["", "told"]
+    sleep.assert_called_once_with(spot.ASK_SECONDS)

@@ -30,3 +30,14 @@ def test_whatever_is_printed_is_an_answer(code: int, output: bytes) -> None:
         assert isinstance(commands.sees_others(), bool)
         assert isinstance(commands.is_idle(), bool)
         assert isinstance(commands.attributes_in_cib("nat-a", Deadline(1.0)), dict if code == 0 else type(None))
+
+
+def test_a_command_that_hangs_is_ended_at_the_deadline() -> None:
+    child = commands.begin(["sleep", "600"])
+    assert commands.end(child, Deadline(0.0))[0] == commands.TOO_LATE
+    assert child is not None
+    assert child.returncode == -9
+
+
+def test_a_command_that_is_not_installed_is_told_so() -> None:
+    assert commands.end(commands.begin(["no-such-command"]), Deadline(1.0)) == (commands.NOT_RUN, "it is not installed")
