@@ -74,6 +74,12 @@
   new: return Verdict(FREE, ELSEWHERE)
   test: tests/unit/agent/watcher/test_agent.py::test_the_judgement
 
+- slip: a host claims the Elastic IP that it knows to be the other one's
+  file: roles/cluster/files/ocf/lib/evernat/watcher/claims.py
+  old: "elif self._asked_in_silence and self._lost:"
+  new: "elif False:"
+  test: tests/unit/agent/watcher/test_claims.py::test_who_knows_that_it_has_lost_it_claims_nothing_and_may_take_it_back
+
 - slip: a start that EC2 refuses ends with 7, which Pacemaker takes for a clean state
   file: roles/cluster/files/ocf/lib/evernat/service/mover.py
   old: raise Failure(explain(error)) from error

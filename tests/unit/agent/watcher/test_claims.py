@@ -23,6 +23,7 @@ from watcher.claims import (
     AGAIN_SECONDS,
     ASK_AFTER,
     ASK_LATEST,
+    ASK_SECONDS,
     HEARD_SECONDS,
     LATEST,
     MORE_ANSWERS,
@@ -202,16 +203,38 @@ def test_where_ec2_has_trouble_one_answer_says_too_little(world: World) -> None:
     assert len(world.asked) - asked >= 1 + MORE_ANSWERS
 
 
-def test_who_has_claimed_what_it_had_lost_leaves_it_alone(world: World) -> None:
+@pytest.mark.parametrize("stop", [0.0, 10.0])
+def test_who_has_claimed_what_it_had_lost_leaves_it_alone(world: World, stop: float) -> None:
     """Its claim stands where the other host's was, until that one renews it. So it would read that nobody serves."""
     world.rounds(1, here=True, host_answers=True)
     world.rounds(3, here=True)
     world.lost = True
-    assert world.rounds(SOONEST, here=True)
-    world.rounds(LATEST, here=False)
+    assert world.rounds(SOONEST + stop, here=True)
+    world.rounds(LATEST - stop, here=False)
     assert world.claims.is_claimed() == CLAIMED
     world.rounds(RENEWAL, here=False)
     assert not world.claims.is_claimed()
+
+
+def test_who_knows_that_it_has_lost_it_claims_nothing_and_may_take_it_back(world: World) -> None:
+    """The new host lost its power before the old one had stopped. That one waited 37 s because of its own claim."""
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    assert world.rounds(3, here=True)
+    assert world.claimed == []
+    world.rounds(ASK_AFTER + 0.3, here=False)
+    assert not world.claims.is_claimed()
+
+
+def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    world.rounds(1, here=True, answers=True, host_answers=True)
+    assert world.rounds(1, here=True)
+    world.lost = False
+    assert not world.rounds(ASK_SECONDS, here=True)
+    assert world.claimed == [SOONEST + RENEWAL]
 
 
 def test_a_claim_needs_one_good_answer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:

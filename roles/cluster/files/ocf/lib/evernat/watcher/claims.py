@@ -168,7 +168,10 @@ class Claims:
             if not self._is_starting():  # a start asks for itself
                 is_patient = self._has_trouble  # the first trouble is to be known at once
                 self._begin(lambda: Answer(others=witness.claimed_for(is_patient)))
-        elif self._silent_since is not None:
+        elif self._asked_in_silence and self._lost:  # a claim would be untrue, and hide the other host's
+            self._due = now + ASK_SECONDS
+            self._begin(lambda: Answer(witness.is_lost(False)))
+        elif self._asked_in_silence:
             pause, seconds = claim_for(silent_for)
             self._due = self._renewed_at = now + pause
             asks = doubts or now < self._claimed_until  # the first claim of a silence is enough for a while
@@ -208,8 +211,13 @@ class Claims:
         elif found.is_lost:
             if not self._is_starting():
                 self._lost, self._sure_until = True, 0.0
-                self._hidden_until = self._asked_at + LATEST + RENEWAL if found.claimed else 0.0
+                if found.claimed:
+                    self._hidden_until = self._asked_at + LATEST + RENEWAL
+                elif not self._asked_in_silence:
+                    self._hidden_until = 0.0
         else:
+            if self._lost and self._silent_since is not None:  # it is back, and not claimed yet
+                self._due = now
             self._lost = False
             if found.claimed:
                 self._claimed_until = self._asked_at + found.claimed
