@@ -13,8 +13,9 @@ import re
 import sys
 import time
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -54,7 +55,9 @@ class Account:
         self.aws = aws
         self.variables: dict[str, Any] = {}
         self._endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
-        self.ec2, self.iam = (access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam"))
+        self.ec2, self.iam, self.scaling = (
+            access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam", "autoscaling")
+        )
         self._apis = _ec2.services(self, 3600.0)
         self._lines: list[str] = []
         self._known: set[str] = set()  # reads and results that the text has already
@@ -95,6 +98,13 @@ class Account:
 
     def text(self) -> str:
         return "\n".join([*self._lines[1:], ""])
+
+    @contextmanager
+    def untold(self) -> Iterator[None]:
+        """What happens in the block is not in the text, because another text has it."""
+        before = len(self._lines)
+        yield
+        del self._lines[before:]
 
     def heading(self, text: str) -> None:
         self._lines += ["", f"== {text}"]
