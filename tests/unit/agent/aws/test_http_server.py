@@ -6,8 +6,11 @@ from __future__ import annotations
 
 import http.client
 import io
+import time
 from typing import Any
+from unittest.mock import Mock
 
+import pytest
 from broken import broken, outcome
 from hypothesis import given
 
@@ -39,3 +42,14 @@ def test_an_answer_is_read_or_refused(text: bytes) -> None:
     server = HttpServer("http://ec2.test", "EC2")
     server._connection = connection
     assert isinstance(outcome(ApiError, lambda: server.request("GET", "/", {}, b"", 30.0)), (Answer, ApiError))
+
+
+def test_a_request_waits_for_the_connection_that_is_being_opened(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A second one would cost a start another handshake."""
+    opened = Mock(**{"connect.side_effect": lambda: time.sleep(0.2), "request.side_effect": OSError("asked")})
+    server, connect = HttpServer("http://127.0.0.1:9", "the server"), Mock(return_value=opened)
+    monkeypatch.setattr(server, "_connect", connect)
+    server.open_early(30.0)
+    with pytest.raises(ApiError, match="asked"):
+        server.request("GET", "/", {}, b"", 30.0)
+    assert connect.call_count == 1
