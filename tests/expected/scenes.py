@@ -126,6 +126,8 @@ class Scene:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
         holder, is_first = _holder(past), not past[-1]["asked"]
         status = _status_in_zones(past) if self.inventory in (ZONES, VERIFIED) else _status(holder)
+        if name == "ec2_ami_info" and arguments.get("image_ids"):
+            return {"images": []}  # the hosts have outlived theirs
         if name in TOLD:
             return TOLD[name]
         if name == "host_state":
@@ -304,6 +306,7 @@ SETTINGS = {
     "monitoring_topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat",
     "monitoring_cloudwatch_namespace": "NAT",
 }
+IN_ZONES = {"cluster_hosts_replaced": True, "router_fast_path": True}
 FENCED = {
     "cluster_fencing": "aws",
     "cluster_nodes": [
@@ -326,7 +329,7 @@ SCENES = {
     "site-leaving-host": Scene("site", leaving=["nat-b"]),
     "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
-    "configure-zones": Scene("configure", variables={}, inventory=ZONES),
+    "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check"]),
     "upgrade": Scene("upgrade", upgrades=UPGRADES),
