@@ -63,6 +63,7 @@ class Account:
         self._known: set[str] = set()  # reads and results that the text has already
         self._numbers: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
+        self.ec2.describe_vpcs()  # moto's first call draws more random numbers than later ones
         self._watch(patch)
 
     def client(self, service: str, config: Any = None, **more: Any) -> Any:

@@ -185,6 +185,8 @@ def mishaps(account: Account) -> None:
     account.scaling.suspend_processes(AutoScalingGroupName="nat-a", ScalingProcesses=["Launch"])
     rests = {"InstanceIds": [instance(account, "nat-b")], "ShouldDecrementDesiredCapacity": True}
     account.scaling.enter_standby(AutoScalingGroupName="nat-b", **rests)
+    served = own(account, "describe_addresses", "Addresses", "nat-a")["AllocationId"]
+    ec2.associate_address(AllocationId=served, **named, PrivateIpAddress=interface["PrivateIpAddress"])
     users = [ec2.allocate_address(Domain="vpc")["AllocationId"] for _unused in hosts]
     site(account, "site after somebody's changes, with the user's own Elastic IPs", elastic_ips=users)
     refused(account, "site with another path for the role", role_path="/network/")

@@ -519,3 +519,29 @@ def test_the_old_hosts_part_is_forgotten_once(
     )
     assert begun[1:] in ([], [["crm_resource", "--refresh", "--resource", "eip-nat-a", "--node", "nat-a"]])
     assert bool(monitor.log.lines) is warned
+
+
+def test_a_host_that_may_write_no_mark_takes_it_all_the_same(bench: Callable[..., Bench], log: Recorder) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.errors = "", {"mark": ["UnauthorizedOperation"]}
+    made.take()
+    assert made.ec2.place[2] == ME
+    assert any("may not write evernat:asked" in fields.get("reason", "") for _level, fields in log.lines)
+
+
+def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:
+    bench(PEER).take()
+    assert [fields["step"] for _level, fields in log.lines if "step" in fields] == [
+        "take",
+        "disassociate",
+        "associate",
+        "route",
+        "route",
+    ]
+
+
+def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors, began = {"disassociate": ["RequestLimitExceeded"] * 3}, made.clock.now()
+    made.take()
+    assert (made.ec2.place[2], made.clock.now() > began) == (ME, True)

@@ -136,6 +136,7 @@ CLUSTER = {"nodes": NODES, "services": [{}], "fencing": "none", "subnet_cidr": "
     ("changed", "said"),
     [
         ({}, ""),
+        ({"eni_ip": "10.0.2.5"}, "10.0.2.5"),
         ({"services": []}, "must name exactly two hosts (more only with cluster_services)"),
         ({"fencing": "aws"}, "there are 3 hosts: only two can fence each other. Set it to none."),
         ({"nodes": [{**NODES[0], "second_address": "10.0.9.4"}, *NODES[1:]]}, "all hosts need a second_address"),
