@@ -8,6 +8,7 @@ Calls that are made side by side come one after the other here, so the text is t
 from __future__ import annotations
 
 import importlib
+import itertools
 import json
 import re
 import sys
@@ -30,9 +31,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair import lost_host
 from flows import as_yaml
 
 from lab.aws import Aws, access
-
-# isort: split
-from moto.moto_api._internal import mock_random  # after the lab has prepared moto
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
@@ -63,7 +61,6 @@ class Account:
         self._known: set[str] = set()  # reads and results that the text has already
         self._numbers: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
-        self.ec2.describe_vpcs()  # moto's first call draws more random numbers than later ones
         self._watch(patch)
 
     def client(self, service: str, config: Any = None, **more: Any) -> Any:
@@ -88,12 +85,14 @@ class Account:
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.BETWEEN_LOOKS", PAUSE)
         patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: CONTROLLER)
+        # What is sorted by its id then stands in the order in which it was made.
+        numbers = itertools.count(0xA0000)
+        patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
         patch.delenv("SSH_AUTH_SOCK", raising=False)
 
     def begin(self) -> None:
         """With an empty account, and an empty text."""
         self.aws.reset()
-        mock_random.seed(0)  # whatever is sorted by its id
         for each in (self.variables, self._lines, self._known, self._numbers, self._counts):
             each.clear()
 
