@@ -93,6 +93,18 @@ def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
     ],
 )
 def test_the_closest_route_decides_whether_clients_outside_get_answers(routes: list[dict[str, Any]], said: str) -> None:
-    table = [LOCAL, to("0.0.0.0/0", "igw-1"), *routes]
+    table = [LOCAL, to("0.0.0.0/0", "igw-1"), {"DestinationIpv6CidrBlock": "::/0"}, *routes]
     told = _routes.no_way_back(_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", table)
     assert (said in told, bool(told)) == (True, bool(said))
+
+
+def test_clients_that_no_route_matches_get_no_answers() -> None:
+    assert "has no route back" in _routes.no_way_back(
+        _routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", [LOCAL]
+    )
+
+
+@pytest.mark.parametrize("yes", [True, "true"], ids=["boto3", "a host"])
+def test_a_subnet_without_a_table_of_its_own_has_the_main_one(yes: Any) -> None:
+    main = {"Associations": [{"Main": yes}]}
+    assert _routes.table_of("subnet-1", [main, {"Associations": [{"SubnetId": "subnet-2", "Main": "false"}]}]) is main
