@@ -34,7 +34,11 @@ class Host:
         self._code = moves
         monkeypatch.setattr(spot, "run", self._run)
         monkeypatch.setattr(handover, "run", self._run)
-        monkeypatch.setattr(spot.time, "sleep", lambda seconds: None)
+        self.pauses: list[float] = []
+        self.sent: list[tuple[str, ...]] = []
+        monkeypatch.setattr(spot.time, "sleep", self.pauses.append)
+        monkeypatch.setattr(spot.spool, "read_settings", lambda: {"pair": "nat", "topic": "alerts"})
+        monkeypatch.setattr(spot.spool, "keep", lambda event, to: self.sent.append((to, event["event"], event["host"])))
         monkeypatch.setattr(spot.alert, "to_journal", lambda fields: self.events.append(fields["MESSAGE"]))
 
     def item(self, name: str, timeout: float) -> str:
@@ -57,6 +61,7 @@ def test_other_instances_are_not_asked_again(
     host: Any = Host(monkeypatch, *answers)
     spot.follow(host, log)
     assert set(host.asked) == {"instance-life-cycle"}
+    assert host.pauses == [spot.ASK_SECONDS] * answers.count(NO_ANSWER)
     assert (host.ran, log.lines) == ([], [])
 
 
@@ -78,6 +83,7 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert host.ran[3:] == [handover.OWN_NAME, move]
     assert len(host.events) == len(log.lines) == 1
     assert "AWS takes nat-a back at" in host.events[0]
+    assert host.sent == [("topic", "taken-back", "nat-a")]
 
 
 def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
