@@ -59,6 +59,13 @@ def instance(account: Account, name: str) -> str:
     return own(account, "describe_instances", "Reservations", name)["InstanceId"]
 
 
+def lead_to_home(account: Account, name: str) -> str:
+    """As the start of a service does. Returns the association."""
+    interface = own(account, "describe_network_interfaces", "NetworkInterfaces", name)["NetworkInterfaceId"]
+    address = own(account, "describe_addresses", "Addresses", name)["AllocationId"]
+    return account.ec2.associate_address(AllocationId=address, NetworkInterfaceId=interface)["AssociationId"]
+
+
 def wait_for(account: Account, instance_id: str, state: str) -> None:
     def now() -> str:
         return account.aws.snapshot().instances[instance_id].state
@@ -86,7 +93,8 @@ def shared_interface(account: Account) -> None:
     ec2.assign_private_ip_addresses(NetworkInterfaceId=interface, PrivateIpAddresses=["10.0.1.150"])
     ec2.delete_route(RouteTableId=vpc.private_route_table_id, DestinationCidrBlock="0.0.0.0/0")
     hosts_group = own(account, "describe_security_groups", "SecurityGroups", "nat-hosts")["GroupId"]
-    ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Groups=[hosts_group])
+    its_group = own(account, "describe_security_groups", "SecurityGroups", "nat-nat")["GroupId"]
+    ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Groups=[hosts_group, its_group])
     ssh = {"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}
     ec2.authorize_security_group_ingress(GroupId=hosts_group, **ssh)
     ec2.modify_instance_metadata_options(InstanceId=instance(account, "nat-a"), HttpTokens="optional")
@@ -101,6 +109,9 @@ def shared_interface(account: Account) -> None:
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": True})
     teardown(account, "teardown with a protected host")
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": False})
+    others = ec2.create_network_interface(SubnetId=vpc.public_subnet_id)["NetworkInterface"]["NetworkInterfaceId"]
+    table = ec2.create_route_table(VpcId=vpc.vpc_id)["RouteTable"]["RouteTableId"]
+    ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=others)  # it is to stay
     kept = own(account, "describe_addresses", "Addresses", "nat-10.0.1.101")["AllocationId"]
     account.variables["provision_elastic_ips"] = [users, kept]
     teardown(account, "teardown, while the user keeps an Elastic IP that site has made")
@@ -117,7 +128,12 @@ def host_per_zone(account: Account) -> None:
     site(account, "site in two zones, with a spot instance", name="nat", hosts=hosts[:2], spot=True)
     verify(account, "verify")
     site(account, "site with a third zone", hosts=hosts)
-    site(account, "site without the third zone", hosts=[*hosts[:2], {**hosts[2], "state": "absent"}])
+    account.variables["provision_hosts"] = [*hosts[:2], {**hosts[2], "state": "absent"}]
+    serving = lead_to_home(account, "nat-c")
+    account.heading("site without the third zone, whose host still serves")
+    account.run("nat_pair", routes="without", **OF_SITE)
+    account.ec2.disassociate_address(AssociationId=serving)
+    site(account, "site without the third zone")
     teardown(account, "teardown")
 
 
@@ -185,8 +201,7 @@ def mishaps(account: Account) -> None:
     account.scaling.suspend_processes(AutoScalingGroupName="nat-a", ScalingProcesses=["Launch"])
     rests = {"InstanceIds": [instance(account, "nat-b")], "ShouldDecrementDesiredCapacity": True}
     account.scaling.enter_standby(AutoScalingGroupName="nat-b", **rests)
-    served = own(account, "describe_addresses", "Addresses", "nat-a")["AllocationId"]
-    ec2.associate_address(AllocationId=served, **named, PrivateIpAddress=interface["PrivateIpAddress"])
+    lead_to_home(account, "nat-a")
     users = [ec2.allocate_address(Domain="vpc")["AllocationId"] for _unused in hosts]
     site(account, "site after somebody's changes, with the user's own Elastic IPs", elastic_ips=users)
     refused(account, "site with another path for the role", role_path="/network/")
