@@ -79,7 +79,8 @@ def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.Monke
     ec2, missing = OldEc2(VirtualClock(), 0), list[str]()
     tools: Any = SimpleNamespace(elastic_ip=Client(ec2, EIP))  # type: ignore[arg-type]
     monkeypatch.setattr(host, "missing_for_start", lambda config: missing)
-    assert validate.validate(call, tools) == ocf.OCF_SUCCESS
+    monkeypatch.setattr(validate, "Tools", lambda settings: tools)
+    assert validate.validate(call) == ocf.OCF_SUCCESS
     ec2.refusals = {"AssociateAddress": ApiError("OperationNotPermitted", "says EC2")}
     with pytest.raises(ocf.Failure, match="EC2 would refuse AssociateAddress: OperationNotPermitted: says EC2"):
         validate.validate(call, tools)
