@@ -45,6 +45,12 @@ def test_the_metadata_service_tells_which_instance_this_is(monkeypatch: pytest.M
     assert tools.Tools(settings).instance_id(1.0) == "i-named"
 
 
+def test_the_other_host_is_asked_unless_that_is_under_way(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(guard, "answers", lambda settings: True)
+    assert (tools.Tools(settings).answers(), tools.Tools(settings, lambda: False).answers()) == (True, False)
+
+
 def test_a_stop_ends_as_the_interfaces_stop_does(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     monkeypatch.setattr(stop, "stop", lambda given: 1 if given is call else 0)
     assert agent.stop(call) == 1
