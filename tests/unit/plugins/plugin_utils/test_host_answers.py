@@ -107,6 +107,8 @@ def test_what_was_not_verified_is_told() -> None:
         "whether this host forwards what clients ask was NOT verified: usage: evernat",
         "verify_egress_url is empty: whether the internet sees the Elastic IP was NOT verified.",
     ]
+    assert [text for text in verdict.fine if "forwards" in text] == []
+    assert judge({"host": "nat-b", "egress": {}}, {"status": status()}, []).unverified == []
 
 
 @pytest.mark.parametrize(("holder", "part"), [("nat-a", "the clients of nat-a and nat-b"), ("nat-b", "nobody")])
