@@ -33,8 +33,8 @@ from scenes import SCENES, Scene  # noqa: E402
 # What these do themselves is a part of the play. All others are told what came of them.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")
 SILENT = ("add_host", "assert", "role_settings", "set_fact")  # what they say is seen by what comes next
-# The scenes go well, so these conditions are shown. Nothing else would tell of one that lets a failure pass.
-CONDITIONS = ("until", "failed_when", "changed_when")
+# The scenes go well, so these conditions are shown. Nothing else would tell of one that is wrong in another scene.
+CONDITIONS = ("when", "until", "failed_when", "changed_when")
 HOW = (
     *CONDITIONS,
     "retries",
@@ -78,6 +78,8 @@ class Notes:
         how.update({name: _in_words(how[name]) for name in CONDITIONS if name in how})
         if self._name == "assert":
             self._asked.append({"demands": _in_words(self._task.args["that"])})
+        elif self._name == "group_by":
+            self._asked.append({"joins": self._task.args["key"]})
         if not self._task.retries:
             how.pop("delay", None)  # Ansible's own
         note = {

@@ -192,9 +192,15 @@ class Scene:
             "nat_pair_verify": {"pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws()},
             "nat_replacement": {"lost_hosts": SimpleNamespace(run=keep)},
         }
-        if name == "nat_pair" and self.leaving:
+        if name == "nat_pair":
             make = handler._make
-            handler._make = lambda *given: {**make(*given), "leaving": [self.leaving.pop()]}
+
+            def noted(*given: Any) -> Any:
+                note({name: {key: handler._task.args.get(key) for key in ("routes", "is_served")}})
+                made = make(*given)
+                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
+
+            handler._make = noted
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
         handler.ask, handler._look = ask, look
         handler._display = SimpleNamespace(display=lambda text: note({"says": text}))
@@ -331,7 +337,7 @@ SCENES = {
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
-    "switchover-check": Scene("switchover", ["--check"]),
+    "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
     "upgrade": Scene("upgrade", upgrades=UPGRADES),
     "upgrade-zones": Scene(
         "upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades="restart corosync.service\n"
