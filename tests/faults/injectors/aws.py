@@ -30,12 +30,9 @@ def api(
     code: str = "InternalFailure",
     count: int | None = None,
 ) -> Iterator[None]:
-    """EC2 fails for this host: `what` is one of the emulator's kinds.
-
-    A `count` is for the calls of a move. The regular check's dry runs would use it up.
-    """
+    """EC2 fails for this host: `what` is one of the emulator's kinds."""
     faults = scene.lab.aws.faults
-    number = faults.add(Fault(what, action, instance, count, probability, seconds, code, spares_dry_runs=bool(count)))
+    number = faults.add(Fault(what, action, instance, count, probability, seconds, code))
     try:
         yield
     finally:
