@@ -60,7 +60,7 @@ bootstrap() {
   mkdir -p "$EVERNAT_CACHE" || die "cannot create the cache folder $EVERNAT_CACHE. Set EVERNAT_CACHE to a folder that can be written."
   # base_prefix: a command that is started from inside the virtualenv finds the same one, and makes no second.
   key=$({ "$python" -S -c 'import sys; print(sys.version, sys.base_prefix)'; echo "$ANSIBLE_BUNDLE $ANSIBLE_CORE"
-          cat "$EVERNAT_ROOT"/lab/requirements.txt "$list" "$EVERNAT_ROOT/lab/zipcache.py"; } | sha256sum | cut -c1-12)
+          cat "$EVERNAT_ROOT"/lab/requirements.txt "$list" "$EVERNAT_ROOT"/lab/{bundle,zipcache}.py; } | sha256sum | cut -c1-12)
   VENV=$EVERNAT_CACHE/venv-$kind-$key
   export VENV
   [ -e "$VENV/complete" ] || "$python" -c 'import venv, ensurepip' 2>/dev/null || need_packages python3-venv
@@ -70,7 +70,8 @@ bootstrap() {
 
 # pip compiles nothing, because that takes longer than all the rest. Python compiles the few modules that are used.
 make_virtualenv() {
-  local python=$1 list=$2 amazon=$EVERNAT_CACHE/amazon-aws-of-$ANSIBLE_BUNDLE
+  local python=$1 list=$2 amazon
+  amazon=$EVERNAT_CACHE/amazon-aws-of-$ANSIBLE_BUNDLE-$(sha256sum <"$EVERNAT_ROOT/lab/bundle.py" | cut -c1-12)
   "$python" -m venv "$VENV" &&
     "$VENV/bin/pip" install -q --disable-pip-version-check --no-compile -r "$list" ${ANSIBLE_CORE:+"ansible-core==$ANSIBLE_CORE.*"} &&
     make_once "$amazon" "the collection amazon.aws" bundle_amazon_aws "$amazon" &&

@@ -10,6 +10,8 @@ import os
 import sys
 from typing import Any
 
+from lab.aws import patching
+
 MOTO_VERSION = "5.2.5"
 
 # EC2 checks key pairs, images and instance types; moto only when told to, at import.
@@ -66,7 +68,7 @@ def _remember_methods() -> None:
     """moto lists all methods of its class for each call, which is an eighth of its work."""
     from moto.core import responses
 
-    responses.method_names_from_class = functools.cache(responses.method_names_from_class)
+    patching.replace(responses, "method_names_from_class", functools.cache(responses.method_names_from_class))
 
 
 def reset() -> None:

@@ -36,6 +36,7 @@ class Fault:
     seconds: float = 0.0  # of hang (0: until the client goes) and latency
     code: str = "InternalFailure"  # of error
     status: int = 400  # of error
+    spares_dry_runs: bool = False
 
     def __post_init__(self) -> None:
         if self.kind not in KINDS:
@@ -43,7 +44,9 @@ class Fault:
         if not 0 <= self.probability <= 1:
             raise ValueError(f"probability is {self.probability!r}, not between 0 and 1")
 
-    def concerns(self, action: str, host: str) -> bool:
+    def concerns(self, action: str, host: str, is_dry_run: bool = False) -> bool:
+        if is_dry_run and self.spares_dry_runs:
+            return False
         if self.action is None:
             return action != IMDS and self.host in (None, host)
         return self.action == action and self.host in (None, host)
@@ -85,13 +88,16 @@ class Faults:
                 {"id": number, **asdict(fault), "left": self._left.get(number)} for number, fault in self._rules.items()
             ]
 
-    def hitting(self, action: str, host: str) -> list[Fault]:
+    def hitting(self, action: str, host: str, is_dry_run: bool = False) -> list[Fault]:
         """The faults that this call suffers; their counts go down."""
         with self._lock:
-            return [fault for number, fault in list(self._rules.items()) if self._hits(number, fault, action, host)]
+            rules = [
+                (number, fault) for number, fault in self._rules.items() if fault.concerns(action, host, is_dry_run)
+            ]
+            return [fault for number, fault in rules if self._hits(number, fault)]
 
-    def _hits(self, number: int, fault: Fault, action: str, host: str) -> bool:
-        if not fault.concerns(action, host) or self._left.get(number) == 0:
+    def _hits(self, number: int, fault: Fault) -> bool:
+        if self._left.get(number) == 0:
             return False
         if fault.probability < 1 and self._random.random() >= fault.probability:
             return False

@@ -30,7 +30,7 @@ from lab.aws.faults import IMDS, Fault, Faults
 from lab.aws.imds import TOKEN_PATH, Metadata, limit_hops
 from lab.aws.policy import PolicyError
 from lab.aws.settings import ACCOUNT_ID
-from lab.aws.stale import Memory
+from lab.aws.stale import Memory, tags_addresses
 from lab.aws.unseen import Unseen
 from lab.aws.world import Closed, World
 
@@ -149,7 +149,7 @@ class Gateway:
     def __call__(self, environ: dict[str, Any], start_response: Any) -> Iterable[bytes]:
         request = read_request(environ)
         caller, denied = self._caller(request)
-        faults = self._faults.hitting(request.action, caller.host if caller else "unknown")
+        faults = self._faults.hitting(request.action, caller.host if caller else "unknown", request.is_dry_run)
         try:
             reply = self._answer(request, caller, denied, faults)
         except Dropped as drop:
@@ -227,7 +227,7 @@ class Gateway:
             if not reading:
                 self._memory.remember()
             reply: Reply = self._world.call(act)
-            if not reading and reply.outcome == "ok":
+            if not reading and reply.outcome == "ok" and not tags_addresses(request.action, request.parameters):
                 self._world.changed()
             return reply
         return self._memory.read(key, lambda: self._world.call(act))

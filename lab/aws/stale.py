@@ -12,14 +12,35 @@ import threading
 import time
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
 from lab.aws.world import World
 
 MOST_QUESTIONS = 64
 KEPT = 120.0  # seconds of history
+SHOW_ADDRESSES_TAGS = ("DescribeAddresses", "DescribeTags")
 
 Key = tuple[str, tuple[tuple[str, str], ...]]
+
+
+def tags_addresses(action: str, parameters: Mapping[str, str]) -> bool:
+    """Whether a write changes nothing but tags of Elastic IPs. Hosts that don't hear each other make many of them."""
+    resources = [value for name, value in parameters.items() if name.startswith("ResourceId.")]
+    return action in ("CreateTags", "DeleteTags") and all(each.startswith("eipalloc-") for each in resources)
+
+
+@dataclass
+class Question:
+    """history: moments, and the answer at each. changes: how many the world had had when `remember` last asked."""
+
+    action: str
+    ask: Callable[[], Any]
+    history: list[tuple[float, Any]] = field(default_factory=list)
+    changes: int | None = None
+
+    def may_have_news(self, changes: int) -> bool:
+        return not self.history or self.changes != changes or self.action in SHOW_ADDRESSES_TAGS
 
 
 class Memory:
@@ -28,7 +49,7 @@ class Memory:
     def __init__(self, world: World) -> None:
         self._world = world
         self._guard = threading.Lock()
-        self._questions: OrderedDict[Key, tuple[Callable[[], Any], list[tuple[float, Any]]]] = OrderedDict()
+        self._questions: OrderedDict[Key, Question] = OrderedDict()
 
     def key(self, service: str, parameters: Mapping[str, str], is_hosts: bool) -> Key | None:
         """What identifies a question, None where nothing has to be known of it."""
@@ -46,7 +67,7 @@ class Memory:
         now = time.monotonic()
         moment = now - self._world.settings.stale_reads
         with self._guard:
-            _, history = self._questions.setdefault(key, (ask, []))
+            history = self._questions.setdefault(key, Question(dict(key[1]).get("Action", ""), ask)).history
             self._questions.move_to_end(key)
             while len(self._questions) > MOST_QUESTIONS:
                 self._questions.popitem(last=False)
@@ -60,14 +81,19 @@ class Memory:
         return known[-1] if known else first
 
     def remember(self) -> None:
-        """A write is about to happen: note how things are, for every known question."""
+        """A write is about to happen: note how things are, for every known question.
+
+        To ask them all takes a third of a second, and the write waits for that. So those without news are left out.
+        """
+        changes = self._world.changes
         with self._guard:
-            questions = [(ask, history) for ask, history in self._questions.values()]
             if self._world.settings.stale_reads <= 0:
-                for _unused, history in questions:
-                    history.clear()
+                for question in self._questions.values():
+                    question.history.clear()
                 return
-        for ask, history in questions:
-            answer = ask()
+            questions = [each for each in self._questions.values() if each.may_have_news(changes)]
+        for question in questions:
+            answer = question.ask()
             with self._guard:
-                history.append((time.monotonic(), answer))
+                question.history.append((time.monotonic(), answer))
+                question.changes = changes

@@ -31,6 +31,7 @@ class World:
         self.lock = threading.RLock()
         self.closing = threading.Event()
         self.is_dry_run = False  # of the call that has the lock
+        self.changes = 0  # how often `changed` was called
         self.on_change: Callable[[], None] = lambda: None
         self._later = threading.local()
         self._threads: set[threading.Thread] = set()
@@ -93,6 +94,7 @@ class World:
 
     def changed(self) -> None:
         """Something of the network may look different from now on."""
+        self.changes += 1
         self.on_change()
 
     def hook(self, function: Callable[..., Any], *arguments: Any) -> Any:

@@ -25,7 +25,7 @@ from lab.benchmark.contenders.fcknat import FckNat
 from lab.benchmark.contenders.floor import Floor
 from lab.benchmark.contenders.keepalived import Keepalived, KeepalivedRoute
 from lab.benchmark.contenders.ours import Ours
-from lab.benchmark.contenders.released import Released
+from lab.benchmark.contenders.released import FirstRelease, LastRelease
 from lab.benchmark.contenders.zones import Zones
 from lab.benchmark.figures import delays_of, names_of, save
 from lab.benchmark.picture import takeover_svg
@@ -41,11 +41,12 @@ CONTENDERS: dict[str, type[Contender]] = {
     KEEPALIVED: Keepalived,
     "fck-nat": FckNat,
     FLOOR: Floor,
-    RELEASED: Released,
+    RELEASED: FirstRelease,
+    "last-release": LastRelease,
     "zones": Zones,
     "keepalived-route": KeepalivedRoute,
 }
-ON_DEMAND = (RELEASED, "zones", "keepalived-route")
+ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route")
 USUAL = tuple(name for name in CONTENDERS if name not in ON_DEMAND)
 PEERS = [name for name in USUAL if name not in (OURS, FLOOR)]
 QUICK_CONTENDERS = (OURS, KEEPALIVED)

@@ -232,6 +232,10 @@ class Host:
         """CPU time that all processes of this boot have used. Raises HostError if the host is off."""
         return cgroup.cpu_seconds(self._cgroup_in_use())
 
+    def memory_bytes(self) -> int:
+        """What all its processes have in memory. A page that several share counts by its share (PSS)."""
+        return sum(_proportional_set_size(pid) for pid in self.pids())
+
     def daemon_pid(self, name: str) -> int:
         """The machine's pid of the daemon `name`: of several, the one that systemd started. HostError if none runs."""
         init = self.init_pid()
@@ -400,6 +404,14 @@ def _parent(pid: int) -> int:
         return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
     except OSError:
         return 0
+
+
+def _proportional_set_size(pid: int) -> int:
+    try:
+        lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
+    except OSError:  # it has ended
+        return 0
+    return sum(int(line.split()[1]) * 1024 for line in lines if line.startswith("Pss:"))
 
 
 def _end(nsenter: subprocess.Popen[str]) -> None:

@@ -8,13 +8,15 @@ Calls that are made side by side come one after the other here, so the text is t
 from __future__ import annotations
 
 import importlib
+import itertools
 import json
 import re
 import sys
 import time
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -29,9 +31,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair import lost_host
 from flows import as_yaml
 
 from lab.aws import Aws, access
-
-# isort: split
-from moto.moto_api._internal import mock_random  # after the lab has prepared moto
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
@@ -54,7 +53,9 @@ class Account:
         self.aws = aws
         self.variables: dict[str, Any] = {}
         self._endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
-        self.ec2, self.iam = (access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam"))
+        self.ec2, self.iam, self.scaling = (
+            access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam", "autoscaling")
+        )
         self._apis = _ec2.services(self, 3600.0)
         self._lines: list[str] = []
         self._known: set[str] = set()  # reads and results that the text has already
@@ -84,17 +85,26 @@ class Account:
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.BETWEEN_LOOKS", PAUSE)
         patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: CONTROLLER)
+        # What is sorted by its id then stands in the order in which it was made.
+        numbers = itertools.count(0xA0000)
+        patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
         patch.delenv("SSH_AUTH_SOCK", raising=False)
 
     def begin(self) -> None:
         """With an empty account, and an empty text."""
         self.aws.reset()
-        mock_random.seed(0)  # whatever is sorted by its id
         for each in (self.variables, self._lines, self._known, self._numbers, self._counts):
             each.clear()
 
     def text(self) -> str:
         return "\n".join([*self._lines[1:], ""])
+
+    @contextmanager
+    def untold(self) -> Iterator[None]:
+        """What happens in the block is not in the text, because another text has it."""
+        before = len(self._lines)
+        yield
+        del self._lines[before:]
 
     def heading(self, text: str) -> None:
         self._lines += ["", f"== {text}"]

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from typing import Any
 
@@ -28,6 +29,15 @@ def site(account: Account, heading: str, is_check: bool = False, revision: str =
     account.run("nat_replacement", is_check, revisions)
 
 
+def refused(account: Account, heading: str, **more: Any) -> None:
+    """more: variables of this run alone, without their prefix."""
+    account.heading(heading)
+    usual = account.variables
+    account.variables = {**usual, **{f"provision_{name}": value for name, value in more.items()}}
+    assert account.run("nat_pair", routes="without", **OF_SITE).get("failed"), heading
+    account.variables = usual
+
+
 def verify(account: Account, heading: str) -> None:
     account.heading(heading)
     account.run("nat_pair_verify")
@@ -47,6 +57,13 @@ def own(account: Account, operation: str, kind: str, name: str) -> dict[str, Any
 
 def instance(account: Account, name: str) -> str:
     return own(account, "describe_instances", "Reservations", name)["InstanceId"]
+
+
+def lead_to_home(account: Account, name: str) -> str:
+    """As the start of a service does. Returns the association."""
+    interface = own(account, "describe_network_interfaces", "NetworkInterfaces", name)["NetworkInterfaceId"]
+    address = own(account, "describe_addresses", "Addresses", name)["AllocationId"]
+    return account.ec2.associate_address(AllocationId=address, NetworkInterfaceId=interface)["AssociationId"]
 
 
 def wait_for(account: Account, instance_id: str, state: str) -> None:
@@ -72,8 +89,12 @@ def shared_interface(account: Account) -> None:
     site(account, "site with other wishes, and an Elastic IP of the user's", revision="0a1b2c3d4e5f", **more)
 
     ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, SourceDestCheck={"Value": True})
+    ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Description={"Value": "another one"})
+    ec2.assign_private_ip_addresses(NetworkInterfaceId=interface, PrivateIpAddresses=["10.0.1.150"])
     ec2.delete_route(RouteTableId=vpc.private_route_table_id, DestinationCidrBlock="0.0.0.0/0")
     hosts_group = own(account, "describe_security_groups", "SecurityGroups", "nat-hosts")["GroupId"]
+    its_group = own(account, "describe_security_groups", "SecurityGroups", "nat-nat")["GroupId"]
+    ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Groups=[hosts_group, its_group])
     ssh = {"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}
     ec2.authorize_security_group_ingress(GroupId=hosts_group, **ssh)
     ec2.modify_instance_metadata_options(InstanceId=instance(account, "nat-a"), HttpTokens="optional")
@@ -88,6 +109,9 @@ def shared_interface(account: Account) -> None:
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": True})
     teardown(account, "teardown with a protected host")
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": False})
+    others = ec2.create_network_interface(SubnetId=vpc.public_subnet_id)["NetworkInterface"]["NetworkInterfaceId"]
+    table = ec2.create_route_table(VpcId=vpc.vpc_id)["RouteTable"]["RouteTableId"]
+    ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=others)  # it is to stay
     kept = own(account, "describe_addresses", "Addresses", "nat-10.0.1.101")["AllocationId"]
     account.variables["provision_elastic_ips"] = [users, kept]
     teardown(account, "teardown, while the user keeps an Elastic IP that site has made")
@@ -104,7 +128,12 @@ def host_per_zone(account: Account) -> None:
     site(account, "site in two zones, with a spot instance", name="nat", hosts=hosts[:2], spot=True)
     verify(account, "verify")
     site(account, "site with a third zone", hosts=hosts)
-    site(account, "site without the third zone", hosts=[*hosts[:2], {**hosts[2], "state": "absent"}])
+    account.variables["provision_hosts"] = [*hosts[:2], {**hosts[2], "state": "absent"}]
+    serving = lead_to_home(account, "nat-c")
+    account.heading("site without the third zone, whose host still serves")
+    account.run("nat_pair", routes="without", **OF_SITE)
+    account.ec2.disassociate_address(AssociationId=serving)
+    site(account, "site without the third zone")
     teardown(account, "teardown")
 
 
@@ -114,12 +143,82 @@ def own_network(account: Account) -> None:
     arns = [account.iam.create_policy(PolicyName=name, PolicyDocument=policy)["Policy"]["Arn"] for name in ("a", "b")]
     of_company = {"managed_policies": arns, "role_path": "/network/", "replace_hosts": False}
     site(account, "site with a VPC of its own", name="nat", network={"zone": "eu-west-1a", **cidrs}, **of_company)
-    site(account, "site without one of the company's policies", managed_policies=arns[:1])
+    public = own(account, "describe_subnets", "Subnets", "nat-public")["SubnetId"]
+    account.ec2.modify_subnet_attribute(SubnetId=public, MapPublicIpOnLaunch={"Value": True})
+    less = {"managed_policies": arns[:1], "permissions_boundary": arns[1]}
+    site(account, "site with a policy as its boundary, after somebody has changed a subnet", **less)
     teardown(account, "teardown")
+
+
+def mistakes(account: Account) -> None:
+    """Nothing is made, and each is told."""
+    ec2, vpc = account.ec2, make_account(account.ec2, account.aws.settings.zone, KEY, ["eu-west-1b"])
+    here, there = (zone.public_subnet_id for zone in vpc.zones)
+    typed = {"name": "nat", "subnet_id": here, "route_table_ids": [vpc.private_route_table_id]}
+    account.variables.update({f"provision_{name}": value for name, value in typed.items()})
+    ports = [{"port": 80, "sources": []}, {"port": 81, "sources": ["10.0.0.1/8"]}]
+    wrong = {"eni_ip_count": 0, "open_ports": ports, "tags": {"aws:team": "x"}, "image_owner": "debian"}
+    refused(account, "values that AWS would refuse, and a type that it lacks", instance_type="t3.huge", **wrong)
+    refused(account, "more Elastic IPs than addresses", elastic_ips=["198.51.100.98", "198.51.100.99"])
+
+    other_vpc = ec2.create_vpc(CidrBlock="10.8.0.0/16")["Vpc"]["VpcId"]
+    foreign = ec2.create_subnet(VpcId=other_vpc, CidrBlock="10.8.1.0/24")["Subnet"]["SubnetId"]
+    elsewhere = {"vpc_id": vpc.vpc_id, "subnet_id": foreign, "route_table_ids": ["rtb-0123456789abcdef0"]}
+    refused(account, "a subnet of another VPC, and a table that is not there", **elsewhere)
+    unnamed = {"subnet_id": "", "route_table_ids": []}
+    tagged = {f"{kind}_tags": {"tier": "none"} for kind in ("vpc", "subnet", "route_table")}
+    refused(account, "tags that nothing has", **unnamed, **tagged)
+
+    taker = ec2.create_network_interface(SubnetId=here, PrivateIpAddress=FLOATING_ADDRESS)["NetworkInterface"]
+    users = ec2.allocate_address(Domain="vpc")["AllocationId"]
+    ec2.associate_address(AllocationId=users, NetworkInterfaceId=taker["NetworkInterfaceId"])
+    in_use = {"eni_ip": FLOATING_ADDRESS, "elastic_ips": [users], "key_name": vpc.key_name, "public_key": KEY}
+    refused(account, "an address, an Elastic IP and a key's name that others have", **in_use)
+    unused = ec2.create_route_table(VpcId=vpc.vpc_id)["RouteTable"]["RouteTableId"]
+    hosts = [{"name": "a"}, {"name": "b", "subnet_id": there}]
+    refused(
+        account, "a shared interface in two zones, for a table that nobody uses", hosts=hosts, route_table_ids=[unused]
+    )
+
+
+def mishaps(account: Account) -> None:
+    """What others do to a pair in two zones, and what `site` makes of it."""
+    ec2, vpc = account.ec2, make_account(account.ec2, account.aws.settings.zone, KEY, ["eu-west-1b"])
+    hosts = [
+        {"name": name, "subnet_id": zone.public_subnet_id, "route_table_ids": [zone.private_route_table_id]}
+        for name, zone in zip("ab", vpc.zones)
+    ]
+    with account.untold():
+        site(account, "site", name="nat", hosts=hosts)
+    interface = own(account, "describe_network_interfaces", "NetworkInterfaces", "nat-a")
+    named = {"NetworkInterfaceId": interface["NetworkInterfaceId"]}
+    with_host = {"AttachmentId": interface["Attachment"]["AttachmentId"], "DeleteOnTermination": True}
+    ec2.modify_network_interface_attribute(**named, Attachment=with_host)
+    nobody = json.dumps(
+        {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*", "Action": "sts:AssumeRole"}]}
+    )
+    account.iam.update_assume_role_policy(RoleName="nat-eu-west-1", PolicyDocument=nobody)
+    account.scaling.suspend_processes(AutoScalingGroupName="nat-a", ScalingProcesses=["Launch"])
+    rests = {"InstanceIds": [instance(account, "nat-b")], "ShouldDecrementDesiredCapacity": True}
+    account.scaling.enter_standby(AutoScalingGroupName="nat-b", **rests)
+    lead_to_home(account, "nat-a")
+    users = [ec2.allocate_address(Domain="vpc")["AllocationId"] for _unused in hosts]
+    site(account, "site after somebody's changes, with the user's own Elastic IPs", elastic_ips=users)
+    refused(account, "site with another path for the role", role_path="/network/")
+
+    group = own(account, "describe_security_groups", "SecurityGroups", "nat-hosts")["GroupId"]
+    ec2.create_network_interface(SubnetId=vpc.public_subnet_id, Groups=[group])
+    others = ec2.create_security_group(GroupName="others", Description="of others", VpcId=vpc.vpc_id)["GroupId"]
+    ec2.authorize_security_group_ingress(
+        GroupId=others, IpPermissions=[{"IpProtocol": "-1", "UserIdGroupPairs": [{"GroupId": group}]}]
+    )
+    teardown(account, "teardown while others use the hosts' security group")
 
 
 PAIRS: dict[str, Callable[[Account], None]] = {
     "shared-interface": shared_interface,
     "host-per-zone": host_per_zone,
     "own-network": own_network,
+    "mistakes": mistakes,
+    "mishaps": mishaps,
 }

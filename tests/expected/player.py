@@ -33,8 +33,10 @@ from scenes import SCENES, Scene  # noqa: E402
 # What these do themselves is a part of the play. All others are told what came of them.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")
 SILENT = ("add_host", "assert", "role_settings", "set_fact")  # what they say is seen by what comes next
+# The scenes go well, so these conditions are shown. Nothing else would tell of one that is wrong in another scene.
+CONDITIONS = ("when", "until", "failed_when", "changed_when")
 HOW = (
-    "until",
+    *CONDITIONS,
     "retries",
     "delay",
     "throttle",
@@ -73,8 +75,11 @@ class Notes:
         said = "" if self._name in SILENT and not result.get("failed") else result.get("msg", "")
         self._asked += [{"warns": text} for text in result.get("warnings", ())]
         how = {name: getattr(self._task, name) for name in HOW if getattr(self._task, name)}
-        if "until" in how:
-            how["until"] = " and ".join(how["until"])
+        how.update({name: _in_words(how[name]) for name in CONDITIONS if name in how})
+        if self._name == "assert":
+            self._asked.append({"demands": _in_words(self._task.args["that"])})
+        elif self._name == "group_by":
+            self._asked.append({"joins": self._task.args["key"]})
         if not self._task.retries:
             how.pop("delay", None)  # Ansible's own
         note = {
@@ -108,6 +113,10 @@ class Notes:
         past = [json.loads(line) for line in self._file.read_text().splitlines()] if self._file.exists() else []
         now = {"task": self._task.get_name(), "asked": self._asked[:-1]}
         return {"changed": False, **self._scene.answer(name, arguments, [*past, now])}
+
+
+def _in_words(conditions: Any) -> str:
+    return " and ".join(map(str, conditions if isinstance(conditions, list) else [conditions]))
 
 
 def work_here(worker: Any) -> None:

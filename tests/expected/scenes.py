@@ -126,6 +126,8 @@ class Scene:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
         holder, is_first = _holder(past), not past[-1]["asked"]
         status = _status_in_zones(past) if self.inventory in (ZONES, VERIFIED) else _status(holder)
+        if name == "ec2_ami_info" and arguments.get("image_ids"):
+            return {"images": []}  # the hosts have outlived theirs
         if name in TOLD:
             return TOLD[name]
         if name == "host_state":
@@ -190,9 +192,15 @@ class Scene:
             "nat_pair_verify": {"pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws()},
             "nat_replacement": {"lost_hosts": SimpleNamespace(run=keep)},
         }
-        if name == "nat_pair" and self.leaving:
+        if name == "nat_pair":
             make = handler._make
-            handler._make = lambda *given: {**make(*given), "leaving": [self.leaving.pop()]}
+
+            def noted(*given: Any) -> Any:
+                note({name: {key: handler._task.args.get(key) for key in ("routes", "is_served")}})
+                made = make(*given)
+                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
+
+            handler._make = noted
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
         handler.ask, handler._look = ask, look
         handler._display = SimpleNamespace(display=lambda text: note({"says": text}))
@@ -304,6 +312,7 @@ SETTINGS = {
     "monitoring_topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat",
     "monitoring_cloudwatch_namespace": "NAT",
 }
+IN_ZONES = {"cluster_hosts_replaced": True, "router_fast_path": True}
 FENCED = {
     "cluster_fencing": "aws",
     "cluster_nodes": [
@@ -326,9 +335,9 @@ SCENES = {
     "site-leaving-host": Scene("site", leaving=["nat-b"]),
     "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
-    "configure-zones": Scene("configure", variables={}, inventory=ZONES),
+    "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
-    "switchover-check": Scene("switchover", ["--check"]),
+    "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
     "upgrade": Scene("upgrade", upgrades=UPGRADES),
     "upgrade-zones": Scene(
         "upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades="restart corosync.service\n"

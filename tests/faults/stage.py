@@ -148,6 +148,10 @@ class Stage:
         """The connections are replicated too; failed actions may still be told of."""
         return self.pair.is_sound(with_failures=True) and all(map(self._has_replica, self.pair.lab.pair()))
 
+    def has_findings(self) -> bool:
+        """Whether a monitor is yet to tell of what the slow check has seen."""
+        return False
+
     # --- a case, step by step -----------------------------------------------------------------------------------------
 
     def restore(self) -> None:
@@ -201,7 +205,7 @@ class Stage:
                 if failures and forget:
                     self.pair.run(observer.scene.holder, *self.forget_failures, check=False)
                     self._wait_sound(sound_within)  # Pacemaker asks each host anew what it runs
-                return not failures
+                return not failures and not self.has_findings()
 
             limit = self.timing.spans["retry"] + FORGET_SECONDS
             wait_for("no failed action is left", Stays(is_clean, SOUND_FOR), limit, lambda: "some")

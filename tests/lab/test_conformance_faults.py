@@ -14,6 +14,7 @@ import sys
 import time
 import urllib.request
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,7 @@ from conformance import Account, refused, until
 
 from lab.aws import AwsSettings, Call, CallLog, Fault
 from lab.aws.hooks import Hooks
-from lab.aws.stale import Memory
+from lab.aws.stale import Memory, tags_addresses
 from lab.aws.tls import make_ca, make_cert, server_context
 from lab.aws.world import World
 
@@ -181,6 +182,17 @@ def test_the_log_as_a_file(tmp_path: Path) -> None:
     assert (line["action"], line["params"], line["outcome"]) == ("CreateVpc", {"CidrBlock": "10.0.0.0/16"}, "ok")
 
 
+def test_a_dry_run_need_not_use_up_a_fault(aws: Account) -> None:
+    number = aws.aws.faults.add(Fault("error", "AllocateAddress", count=1, code="Refused", spares_dry_runs=True))
+    try:
+        with refused("DryRunOperation"):
+            aws.ec2.allocate_address(DryRun=True)
+        with refused("Refused"):
+            aws.ec2.allocate_address()
+    finally:
+        aws.aws.faults.remove(number)
+
+
 def test_stale_reads(aws: Account) -> None:
     """stale_reads: a Describe made before tells the old state for so long, writes see the true one.
 
@@ -219,6 +231,26 @@ def test_what_a_host_has_asked_before_is_told_late_from_the_first_moment() -> No
     assert memory.read(key, lambda: state[0]) == "before"
     time.sleep(0.25)
     assert memory.read(key, lambda: state[0]) == "after"
+
+
+def test_a_write_waits_only_for_the_questions_that_may_have_news() -> None:
+    """A claim took seconds while reads lagged, and hosts took that for a trouble of EC2's."""
+    world = World(AwsSettings(stale_reads=5.0), Hooks())
+    memory, asked = Memory(world), list[str]()
+    for action in ("DescribeAddresses", "DescribeRouteTables"):
+        memory.read(("ec2", (("Action", action),)), partial(asked.append, action))
+
+    def asked_by_a_write() -> list[str]:
+        asked.clear()
+        memory.remember()
+        return asked
+
+    assert asked_by_a_write() == ["DescribeAddresses", "DescribeRouteTables"]
+    assert asked_by_a_write() == ["DescribeAddresses"]
+    world.changed()
+    assert asked_by_a_write() == ["DescribeAddresses", "DescribeRouteTables"]
+    tagged = [tags_addresses("CreateTags", {"ResourceId.1": each}) for each in ("eipalloc-1", "eni-1")]
+    assert [*tagged, tags_addresses("ReplaceRoute", {})] == [True, False, False]
 
 
 def another_subnet(aws: Account) -> str:

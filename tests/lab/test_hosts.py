@@ -326,6 +326,18 @@ class TestThrottle:
 
 @pytest.mark.root
 class TestMemory:
+    def test_what_its_processes_have_is_counted(self, pair: Pair) -> None:
+        before = pair.a.memory_bytes()
+        takes = "import time; taken = b'x' * (64 << 20); time.sleep(30)"
+        pair.a.run(["systemd-run", "--unit=takes", "--collect", "python3", "-c", takes], check=True)
+        try:
+            wait_until(
+                "it has 64 MiB more", lambda: 60 << 20 < pair.a.memory_bytes() - before < 100 << 20, 20,
+                lambda: f"{pair.a.memory_bytes()} bytes, and {before} before",
+            )  # fmt: skip
+        finally:
+            pair.a.run(["systemctl", "stop", "takes"])
+
     def test_a_host_without_memory_loses_what_took_it(self, pair: Pair) -> None:
         init = pair.a.init_pid()
         with troubles.out_of_memory(pair.a, 60, ["dbus"]):

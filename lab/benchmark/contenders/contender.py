@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import statistics
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
@@ -23,6 +24,7 @@ START_LIMIT = 30.0  # seconds for traffic to flow
 TAKEOVER_LIMIT = 240.0  # seconds until a contender counts as one that does not come back
 FREEZE_SECONDS = 20.0  # how long the holder's user space stands still
 WATCH_SECONDS = 10.0  # of the client's traffic after the end of a freeze, at least
+MEMORY_SAMPLES = 11  # in the window of the steady state, because a monitor comes and goes
 
 
 class Contender(ABC):
@@ -151,12 +153,15 @@ def seen(record: Record, fault: float) -> dict[str, Any]:
 
 
 def steady(contender: Contender, seconds: float) -> dict[str, Any]:
-    """What a pair costs that does nothing but stand by: its calls and its hosts' CPU over a window."""
+    """What a pair costs that does nothing but stand by: its calls, and its hosts' CPU and memory over a window."""
     lab = contender.lab
     hosts = contender.standing_by()
     mark, start = lab.aws.calls.mark(), time.monotonic()
     cpu = sum(host.cpu_seconds() for host in hosts)
-    _let_pass(start + seconds)
+    memory = []
+    for number in range(1, MEMORY_SAMPLES + 1):
+        _let_pass(start + seconds * number / MEMORY_SAMPLES)
+        memory.append(sum(host.memory_bytes() for host in hosts))
     used, window = sum(host.cpu_seconds() for host in hosts) - cpu, time.monotonic() - start
     calls = [call for call in lab.aws.calls.since(mark) if call.host != "operator"]
 
@@ -168,6 +173,7 @@ def steady(contender: Contender, seconds: float) -> dict[str, Any]:
         "api_calls_per_hour": hourly("ec2", "sts", "iam"),
         "metadata_calls_per_hour": hourly("imds"),
         "cpu_percent_of_one_core": round(100 * used / window, 2),
+        "memory_mib": round(statistics.median(memory) / 2**20, 1),
         "hosts": len(hosts),
         "note": "calls per hour are extrapolated from the window",
     }

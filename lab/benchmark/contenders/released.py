@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""released: evernat.aws as the first release was, built like ours. It shows what has become slower since.
+"""released, last-release: evernat.aws as its first and its last release were, built like ours.
 
-A planned move is what its playbook did: the holder is banned until the other host serves.
+They show what has become slower since. A planned move of the first is what its playbook did: the holder is banned
+until the other host serves.
 """
 
 from __future__ import annotations
@@ -14,19 +15,25 @@ from lab.pair import Pair
 from lab.released import RELEASES, also_typed, unpack
 
 
-class Released(Ours):
-    title = f"evernat.aws, {RELEASES[0]}"
+class LastRelease(Ours):
+    commit = RELEASES[-1]
+    title = f"evernat.aws, {commit}"
 
     def build(self) -> None:
         self.lab.aws.settings.large_account = False  # in one the first release builds no pair
         source = self.lab.state / "released"
         source.mkdir()
-        unpack(RELEASES[0], source)
+        unpack(self.commit, source)
         self.pair = Pair(self.lab)
         self.pair.install(source)
         self.pair.set_variables(also_typed(self.lab.account))
         self.pair.playbook("site")
         self.restore()
+
+
+class FirstRelease(LastRelease):
+    commit = RELEASES[0]
+    title = f"evernat.aws, {commit}"
 
     def switch_over(self) -> float:
         to, moment = self.pair.standby, time.monotonic()

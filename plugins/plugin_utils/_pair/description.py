@@ -301,10 +301,9 @@ def _counts(wanted: Raw, homes: Sequence[Raw]) -> Iterator[str]:
         yield f"provision_eni_ip_count is {count}: set provision_eni_ip to the first of these addresses."
     most = len(homes) or max(count, 1)
     if len(wanted["elastic_ips"]) > most:
-        places = (
-            "hosts with route_table_ids (provision_hosts)" if homes else "private addresses (provision_eni_ip_count)"
-        )
-        yield f"provision_elastic_ips names {len(wanted['elastic_ips'])}, and each of the {most} {places} takes one."
+        each = "host with route_table_ids (provision_hosts)" if homes else "private address (provision_eni_ip_count)"
+        named = len(wanted["elastic_ips"])
+        yield f"provision_elastic_ips names {named}, and the pair takes {most}: one for each {each}."
 
 
 def _refused_by_aws(wanted: Raw) -> Iterator[str]:

@@ -30,9 +30,12 @@ def api(
     code: str = "InternalFailure",
     count: int | None = None,
 ) -> Iterator[None]:
-    """EC2 fails for this host: `what` is one of the emulator's kinds."""
+    """EC2 fails for this host: `what` is one of the emulator's kinds.
+
+    A `count` is for the calls of a move. The regular check's dry runs would use it up.
+    """
     faults = scene.lab.aws.faults
-    number = faults.add(Fault(what, action, instance, count, probability, seconds, code))
+    number = faults.add(Fault(what, action, instance, count, probability, seconds, code, spares_dry_runs=bool(count)))
     try:
         yield
     finally:

@@ -41,6 +41,7 @@ DELAYS = Delays(api=0.05, association=1.0, route=1.0)
 CALLS = 4  # of a takeover, one after the other
 LIGHT = {"udp_interval": 0.02, "tcp_interval": 0.25, "echo_flows": 5, "download_flows": 5}  # there are several clients
 STAYS_AWAY = "cluster_home_after=0"  # a service goes home where the case says so
+FINDINGS = "/run/evernat-eipalloc-*.drift"
 
 
 class Clients:
@@ -125,6 +126,10 @@ class ServicesStage(Stage):
                 if [self._instances[name] for name in active_on(report, service.name)] != [self._where(service)]:
                     return False
         return True
+
+    def has_findings(self) -> bool:
+        """A look may have seen a route that was moved for some seconds. The next one clears that."""
+        return any(self.pair.run(host, "sh", "-c", f"cat {FINDINGS}", check=False) for host in self.pair.lab.pair())
 
     def _where(self, service: Service) -> str | None:
         """The host that its Elastic IP leads to."""

@@ -185,6 +185,78 @@ def test_answers_that_stay_old_are_no_answers(time: VirtualClock, monkeypatch: p
     time.sleep(60)
     with pytest.raises(ApiError, match="did not show what was written before"):
         witness_on(B, ec2, monkeypatch).claimed_for(True)
+    assert len(ec2.calls) < 20
+
+
+@pytest.mark.parametrize(
+    ("place", "is_sure", "writes"),
+    [
+        (PLACES[A], True, []),
+        (PLACES[A], False, ["AssociateAddress"]),
+        (("eni-0cccccccccccccccc", "10.0.9.9"), True, []),
+        (("eni-0cccccccccccccccc", "10.0.9.9"), False, ["CreateTags"]),
+    ],
+)
+def test_only_the_other_host_wins_it_and_only_a_doubt_costs_a_write(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, place: tuple[str, str], is_sure: bool, writes: list[str]
+) -> None:
+    ec2 = OldEc2(time, 0)
+    ec2.lead_to(*place)
+    assert not witness_on(A, ec2, monkeypatch).is_lost(is_sure)
+    assert [call for call in ec2.calls if call != "DescribeAddresses"] == writes
+
+
+class SlowEc2(OldEc2):
+    """Takes `seconds` for the calls of one action, and keeps the time that each of them was given."""
+
+    def __init__(self, time: VirtualClock, action: str, seconds: float) -> None:
+        super().__init__(time, 0)
+        self.action, self.seconds, self.given = action, seconds, list[float]()
+
+    def ask(self, parameters: Any, timeout: float) -> Any:
+        if parameters["Action"] == self.action:
+            self.given.append(timeout)
+            self.time.sleep(min(self.seconds, timeout))
+            if self.seconds > timeout:
+                raise ApiError("Timeout")
+        return super().ask(parameters, timeout)
+
+
+@pytest.mark.parametrize(
+    ("action", "method", "arguments"),
+    [
+        ("DescribeAddresses", "describe_anew", [A]),
+        ("CreateTags", "claim", [A, 30]),
+        ("AssociateAddress", "keep", PLACES[A]),
+    ],
+)
+def test_a_call_that_hangs_is_made_again_within_its_time(
+    time: VirtualClock, action: str, method: str, arguments: Any
+) -> None:
+    ec2: Any = SlowEc2(time, action, 60)
+    began = time.now()
+    with pytest.raises(ApiError, match="Timeout"):
+        getattr(Client(ec2, EIP), method)(*arguments, 5.0)
+    assert len(ec2.given) > 1
+    assert time.now() - began < 5.01
+
+
+@pytest.mark.parametrize(
+    ("action", "seconds", "method", "argument"),
+    [("CreateTags", 0.8, "claim", 30), ("DescribeAddresses", 2.0, "is_lost", True)],
+)
+def test_the_next_question_is_given_more_time_while_ec2_is_slow(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, action: str, seconds: float, method: str, argument: Any
+) -> None:
+    ec2 = SlowEc2(time, action, seconds)
+    ask = partial(getattr(witness_on(A, ec2, monkeypatch), method), argument)
+    with pytest.raises(ApiError, match="Timeout"):
+        ask()
+    ask()
+    ec2.seconds = 0.0
+    ask()
+    ask()
+    assert ec2.given[-1] == ec2.given[0]
 
 
 def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -219,6 +291,14 @@ def test_each_right_that_is_missing_is_named(time: VirtualClock, action: str) ->
     assert action in name
 
 
+@pytest.mark.parametrize("code", ["Timeout", "RequestLimitExceeded"])
+def test_an_ec2_that_cannot_be_asked_has_refused_nothing(time: VirtualClock, code: str) -> None:
+    ec2: Any = OldEc2(time, 0)
+    ec2.refusals = {"CreateTags": ApiError(code)}
+    with pytest.raises(ApiError, match=code):
+        rehearsal.refused(ec2, rehearsal.calls(Association(EIP), *PLACES[B], [TABLE]), 10)
+
+
 def regular_check(ec2: OldEc2, monkeypatch: pytest.MonkeyPatch, is_attached: bool = True) -> Outcome:
     """Of host B, which does not serve."""
     interface, private_ip = PLACES[B]
@@ -247,6 +327,18 @@ def test_the_regular_check_names_what_a_takeover_lacks(
     assert (regular_check(ec2, monkeypatch).trouble, regular_check(ec2, monkeypatch).found) == ("", [])
     ec2.denied = {action}
     assert action in regular_check(ec2, monkeypatch).trouble
+    assert "UnauthorizedOperation" in regular_check(ec2, monkeypatch).trouble
+
+
+def test_a_free_address_is_no_trouble_and_the_check_is_bounded(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2, given = OldEc2(time, 0, holder=""), list[float]()
+    for module in (watched, rehearsal):
+        monkeypatch.setattr(module, "time", time)
+    monkeypatch.setattr(ec2, "rehearse", lambda parameters, timeout: given.append(timeout))
+    assert regular_check(ec2, monkeypatch).trouble == ""
+    assert 0 < max(given) <= 60
 
 
 def test_a_new_instance_without_its_interface_could_not_take_over(

@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import os
 import socket
+import threading
 import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -66,6 +68,41 @@ def test_a_name_that_is_resolved_counts_more(monkeypatch: pytest.MonkeyPatch, po
     addresses.remember(NAME, "127.0.0.2")
     with addresses.connect(NAME, port, 3.0) as connection:
         assert connection.getpeername()[0] == "127.0.0.1"
+
+
+@pytest.mark.parametrize(("patience", "tried"), [(0.0, ["127.0.0.2", "127.0.0.1"]), (60.0, ["127.0.0.1"])])
+def test_a_server_that_has_moved_is_found_by_its_name(
+    monkeypatch: pytest.MonkeyPatch, patience: float, tried: list[str]
+) -> None:
+    """A slow name service is waited for once the last good address has failed. Each try has the time that is left."""
+    failed, seconds = threading.Event(), {}
+
+    def resolve(*arguments: Any, **more: Any) -> Any:
+        assert threading.current_thread().daemon  # one that hangs keeps no program from ending
+        failed.wait(0 if patience else 60)
+        return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", 443))]
+
+    def create(server: tuple[str, int], timeout: float) -> str:
+        seconds[server[0]] = timeout
+        if server[0] == "127.0.0.2":
+            failed.set()
+            raise ConnectionRefusedError
+        return "connected"
+
+    monkeypatch.setattr(addresses, "PATIENCE", patience)
+    monkeypatch.setattr(socket, "getaddrinfo", resolve)
+    monkeypatch.setattr(socket, "create_connection", create)
+    addresses.remember(NAME, "127.0.0.2")
+    assert addresses.connect(NAME, 443, 600.0) == "connected"
+    assert list(seconds) == tried
+    assert all(1 < each <= 600 for each in seconds.values())
+
+
+def test_a_name_without_an_answer_is_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(socket, "getaddrinfo", Mock(return_value=[]))
+    monkeypatch.setattr(socket, "create_connection", Mock())
+    with pytest.raises(socket.timeout, match="could not be resolved in time"):
+        addresses.connect(NAME, 443, 60.0)
 
 
 def test_it_is_written_only_when_it_changes(tmp_path: Path) -> None:

@@ -20,6 +20,7 @@ from aws.endpoint import aws_endpoint, ec2_endpoint
 from aws.http_server import Answer, HttpServer, _http_date, tls_context
 from aws.metadata import Metadata, find_instance_id
 from aws.signature import Credentials, sign
+from memory import api_errors
 from module_utils._call import ApiError
 
 KEYS = Credentials("AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", "")
@@ -139,6 +140,59 @@ def test_describe_names_the_address_too_where_it_is_known() -> None:
     assert "Filter.2.Name=private-ip-address&Filter.2.Value.1=10.0.1.100" in server.bodies[0]
     with pytest.raises(ApiError, match=r"no eni-0123456789abcdef0 with the address 10\.0\.1\.100 in eu-west-1"):
         client.describe("eni-0123456789abcdef0", 3.0)
+
+
+def test_an_interface_whose_address_is_a_secondary_one_is_asked_for_by_its_mac() -> None:
+    for address in ("", "10.0.1.100"):
+        asked = ec2.one_interface("eni-1", address, "02:00:00:00:00:01")
+        assert (asked["Filter.2.Name"], asked["Filter.2.Value.1"]) == ("mac-address", "02:00:00:00:00:01")
+
+
+def test_an_empty_attachment_is_none() -> None:
+    text = DESCRIBED.partition(b"<attachment>")[0] + b"<attachment/>" + DESCRIBED.partition(b"</attachment>")[2]
+    assert client_of((200, text))[0].describe("eni-0123456789abcdef0", 3.0).attachment is None
+
+
+def test_an_answer_without_a_date_is_dated_by_our_clock() -> None:
+    client, _unused, _unused = client_of((200, DESCRIBED), now=None)  # type: ignore[arg-type]
+    client.describe("eni-0123456789abcdef0", 3.0)
+    assert client.attached_for("eni-attach-1") >= 60.0
+
+
+def test_each_request_of_a_call_has_only_what_is_left_of_its_time() -> None:
+    metadata, asked = metadata_of((200, b"T"), (200, b"role"), (200, CREDENTIALS))
+    server = FakeServer((200, b"<r/>"))
+    ec2.Ec2("eu-west-1", server, metadata.credentials).detach("eni-attach-1", False, 3.0)  # type: ignore[arg-type]
+    assert max(asked.timeouts + server.timeouts) <= 3.0
+
+
+def test_only_ec2s_own_errors_are_counted_and_a_yes_to_a_dry_run_is_none() -> None:
+    for service, code in (("ec2", "RequestLimitExceeded"), ("ec2", "DryRunOperation"), ("sns", "Throttling")):
+        server: Any = FakeServer((400, error_xml(code)))
+        with pytest.raises(ApiError):
+            ec2.Ec2("eu-west-1", server, Fetches(), lambda: NOW, service).ask({}, 3.0)
+    assert api_errors.read() == {"RequestLimitExceeded": 1}
+
+
+@pytest.mark.parametrize("codes", [["InternalError"], ["SignatureDoesNotMatch"] * 3])
+def test_a_write_is_sent_again_only_where_the_clock_was_the_reason(codes: list[str]) -> None:
+    """EC2 may have acted on one that failed. And a clock is corrected once."""
+    client, server, _unused = client_of(*((400, error_xml(code)) for code in codes), now=NOW + 600)
+    while server.answers:
+        with pytest.raises(ApiError, match=codes[0]):
+            client.detach("eni-attach-1", False, 3.0)
+    assert len(server.bodies) == len(codes)
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "There is no route defined for '0.0.0.0/0'",
+        "Instance 'i-1' already has an interface attached at device index '1'",
+    ],
+)
+def test_a_missing_route_and_a_slot_in_use_are_no_findings_of_a_rehearsal(message: str) -> None:
+    client_of((400, error_xml("InvalidParameterValue", message)))[0].rehearse({}, 3.0)
 
 
 def test_the_age_of_an_attachment_does_not_depend_on_our_clock() -> None:
@@ -396,6 +450,13 @@ def test_why_there_are_no_credentials_is_told() -> None:
     text = b'{"Code":"InstanceProfileNotFound","Message":"hidden"}'
     metadata, _unused = metadata_of((200, b"T"), (200, b"role"), (200, text))
     with pytest.raises(ApiError, match=r"gave no credentials for role role: InstanceProfileNotFound$"):
+        metadata.credentials(3.0)
+
+
+@pytest.mark.parametrize("code", ["Success", "hidden/key", "h" * 61])
+def test_what_is_no_reason_for_having_no_credentials_is_not_shown(code: str) -> None:
+    metadata, _unused = metadata_of((200, b"T"), (200, b"role"), (200, f'{{"Code":"{code}"}}'.encode()))
+    with pytest.raises(ApiError, match=r"for role role$"):
         metadata.credentials(3.0)
 
 
@@ -681,5 +742,7 @@ def test_a_denial_begins_with_what_was_denied() -> None:
     denied = f"{user} is not authorized to perform: ec2:AttachNetworkInterface on resource: {resource} as no policy"
     assert answers.essence(denied) == f"this host's role may not do ec2:AttachNetworkInterface on {resource}"
     assert answers.essence(f"{user} is not authorized to perform: ec2:X") == "this host's role may not do ec2:X"
+    for rest in ("because no policy allows it", "on resource:"):
+        assert answers.essence(f"{user} is not authorized to perform: ec2:X {rest}").endswith("may not do ec2:X")
     for other in ("You are not authorized.", "", f"{user} is not authorized to perform: "):
         assert answers.essence(other) == other

@@ -6,8 +6,12 @@ from __future__ import annotations
 
 import http.client
 import io
+import socket
+import time
 from typing import Any
+from unittest.mock import Mock
 
+import pytest
 from broken import broken, outcome
 from hypothesis import given
 
@@ -39,3 +43,36 @@ def test_an_answer_is_read_or_refused(text: bytes) -> None:
     server = HttpServer("http://ec2.test", "EC2")
     server._connection = connection
     assert isinstance(outcome(ApiError, lambda: server.request("GET", "/", {}, b"", 30.0)), (Answer, ApiError))
+
+
+def test_a_request_waits_for_the_connection_that_is_being_opened(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A second one would cost a start another handshake."""
+    opened = Mock(**{"connect.side_effect": lambda: time.sleep(0.2), "request.side_effect": OSError("asked")})
+    server, connect = HttpServer("http://127.0.0.1:9", "the server"), Mock(return_value=opened)
+    monkeypatch.setattr(server, "_connect", connect)
+    server.open_early(30.0)
+    with pytest.raises(ApiError, match="asked"):
+        server.request("GET", "/", {}, b"", 30.0)
+    assert connect.call_count == 1
+
+
+@pytest.mark.parametrize("error", [ApiError("Timeout"), socket.timeout(), OSError(), http.client.BadStatusLine("")])
+def test_a_connection_that_has_failed_is_broken_off_and_not_used_again(
+    monkeypatch: pytest.MonkeyPatch, error: Exception
+) -> None:
+    """A late answer to one request would be taken for that of the next."""
+    made = [Mock(**{"request.side_effect": error}) for _unused in range(2)]
+    server = HttpServer("http://127.0.0.1:9", "the server")
+    monkeypatch.setattr(server, "_connect", Mock(side_effect=made))
+    for connection in made:
+        with pytest.raises(ApiError):
+            server.request("GET", "/", {}, b"", 30.0)
+        assert (connection.request.call_count, connection.sock.shutdown.call_count) == (1, 1)
+
+
+def test_a_connection_that_is_kept_has_the_time_of_each_request() -> None:
+    """Not the three seconds in which it was to be opened."""
+    server = HttpServer("http://127.0.0.1:9", "the server")
+    kept = server._connection = Mock(timeout=3.0, **{"getresponse.return_value.getheader.return_value": None})
+    server.request("GET", "/", {}, b"", 30.0)
+    assert (kept.timeout, kept.sock.settimeout.call_args.args) == (30.0, (30.0,))

@@ -5,13 +5,19 @@
 from __future__ import annotations
 
 import time
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
+from aws import connection
 from command import cloudwatch
 from command.cloudwatch import ACTIVE, Meter, rows
+from kernel import proc, tracking
+from kernel.data_path import DataPath
+from memory import throttled
 
 from .test_top import CLIENT, NETWORKS, OTHER, message, table
 
@@ -147,3 +153,41 @@ def test_without_settings_it_ends(monkeypatch: pytest.MonkeyPatch, capsys: pytes
     monkeypatch.setattr(cloudwatch, "SETTINGS", "/nonexistent/cloudwatch.json")
     assert cloudwatch.main([]) == 3
     assert "monitoring_cloudwatch_namespace is not set" in capsys.readouterr().err
+
+
+def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    (tmp_path / "statistics").write_text(
+        "entries insert_failed drop\n00000009 0000000a 00000001\n00000009 00000002 00000001\n"
+    )
+    monkeypatch.setattr(tracking, "STATISTICS", str(tmp_path / "statistics"))
+    monkeypatch.setattr(DataPath, "tell", lambda self, verb: {"counters": ["asked=70 answered=50"]}[verb])
+    monkeypatch.setattr(throttled, "recall", lambda: Mock(totals={"pps": 100, "conntrack": 200}))
+    monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: SimpleNamespace(name="ens6"))
+    monkeypatch.setattr(proc, "link_counter", lambda link, name: {"rx_dropped": 1, "tx_dropped": 2}[name])
+    assert cloudwatch.Host(Mock()).counters() == {
+        "ConnectionAttemptCount": 70,
+        "ConnectionEstablishedCount": 50,
+        "ErrorPortAllocation": 12,
+        "PacketsDropCount": 303,
+    }
+
+
+def test_it_sends_each_minute_until_another_release_is_installed(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    settings, current, connect, sleep = tmp_path / "settings", tmp_path / "current", Mock(), Mock()
+    settings.write_text('{"namespace": "NAT", "region": "eu-west-1"}')
+    current.symlink_to("this release")
+    connect.return_value.ask.side_effect = lambda parameters, seconds: current.unlink()
+    minutes = Mock(**{"next.side_effect": [OSError("no table"), [("nat", UP, 1, "Bytes", 0.0)]]})
+    monkeypatch.setattr(cloudwatch, "SETTINGS", str(settings))
+    monkeypatch.setattr(cloudwatch, "CURRENT", str(current))
+    monkeypatch.setattr(cloudwatch, "Log", Mock())
+    monkeypatch.setattr(cloudwatch, "Minutes", Mock(return_value=minutes))
+    monkeypatch.setattr(cloudwatch.connections, "Ends", MagicMock)
+    monkeypatch.setattr(connection, "to_service", connect)
+    monkeypatch.setattr(time, "sleep", sleep)
+    assert cloudwatch.main([]) == 0
+    connect.assert_called_once_with("monitoring", "eu-west-1")
+    assert connect.return_value.ask.call_args.args[0]["Namespace"] == "NAT"
+    assert (connect.return_value.server.close.call_count, sleep.call_args.args) == (1, (60,))

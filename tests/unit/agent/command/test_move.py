@@ -12,6 +12,7 @@ import sys
 import time
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from recorded import CIB, MONITOR, seen, seen_in_zones
@@ -20,7 +21,8 @@ from command import move, survey
 from command.move import Refused
 from command.survey import Survey
 from deadline import Deadline
-from pacemaker import commands
+from memory import moves
+from pacemaker import cluster, commands
 
 BANNED = '<ban id="cli-ban-eni-on-nat-b" resource="eni" node="nat-b" weight="-1000000" promoted-only="false"/>'
 
@@ -84,11 +86,21 @@ def test_what_is_not_known_is_named(arguments: list[str], told: str) -> None:
         planned([seen()], *arguments)
 
 
+def test_of_three_hosts_one_gets_only_what_it_stands_in_for() -> None:
+    surveys = seen_in_zones()
+    surveys[1].cluster.hosts["nat-c"] = surveys[1].cluster.hosts.pop("nat-a")
+    for arguments in (["nat-c"], ["nat-c", "--service", "nat-b"]):
+        assert planned(surveys, *arguments) == [("nat-b", "nat-b", "nat-c")]
+    with pytest.raises(Refused, match="nat-c does not stand in for nat-a"):
+        planned(surveys, "nat-c", "--service", "nat-a")
+
+
 @pytest.mark.parametrize(
-    "arguments", [["a", "b"], ["a", "--from", "b"], ["--from"], ["--now"], ["--timeout", "soon"], ["--timeout=0"]]
+    "typed", ["a b", "a --from b", "--from", "--service", "--timeout", "--now", "--now 5", "--timeout x", "--timeout=0"]
 )
-def test_wrong_arguments_change_nothing(arguments: list[str], capsys: pytest.CaptureFixture[str]) -> None:
-    assert move.main(arguments) == 3
+def test_wrong_arguments_change_nothing(typed: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert move._options(typed.split()) is None
+    assert move.main(typed.split()) == 3
     assert capsys.readouterr().err.endswith(move.USAGE)
     assert move.main(["--help"]) == 0
 
@@ -134,7 +146,16 @@ def test_a_pair_whose_site_run_ended_early_is_told_to_go_on() -> None:
 def test_a_trouble_of_the_old_host_is_a_reason_to_move() -> None:
     ill = seen()
     ill.faults, ill.drift = ["a rule is missing"], ["the source/dest check is on"]
+    ill.cluster.hosts["nat-a"].failed = "monitor: a rule is missing"
     assert against(ill) == []
+
+
+def test_a_preferred_old_host_would_get_it_back_and_maintenance_keeps_it_there() -> None:
+    preferred, maintained = seen(), seen()
+    preferred.cluster.preferred = ["nat-a"]
+    maintained.cluster.is_maintained, maintained.cluster.takers = True, {"nat-b": False}
+    assert against(preferred)[0].startswith("nat-a is preferred")
+    assert against(maintained)[0].startswith("Pacemaker is in maintenance mode")
 
 
 def failed(reason: str, call: int) -> str:
@@ -174,6 +195,7 @@ def test_an_idle_pacemaker_is_not_waited_for(pacemaker: Path, state: str, waits:
     (pacemaker / "crmadmin").chmod(0o755)
     assert move._rests()
     assert (pacemaker / "asked").exists() == waits
+    assert not waits or (pacemaker / "asked").read_text() == "crm_resource --wait --timeout 30s\n"
 
 
 def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> None:
@@ -215,6 +237,44 @@ def test_it_is_over_when_the_new_host_is_lost(pacemaker: Path) -> None:
     assert move._did(made).startswith(told)
 
 
+def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Then it is told what the clients have noticed, and how long each step of this move took."""
+    joining, shared, barred, there = told = [seen_in_zones()[0].cluster for _unused in range(4)]
+    joining.hosts["nat-b"].online, joining.hosts["nat-b"].joins = False, True
+    for pair in (shared, barred, there):
+        pair.holder, pair.is_shared = "nat-b", pair is shared
+        pair.hosts["nat-b"].attributes["barred"] = str(int(pair is barred))
+    made, steps = move.Move(seen_in_zones()[0], "nat-a", "nat-b"), Mock()
+    steps.parse.side_effect, steps.Request.return_value.problem = told, ""
+    steps.Clients.return_value.without_nat = 1.26
+    for owner, name in ((cluster, "parse"), (move, "Request"), (move, "Clients"), (commands, "begin"), (time, "sleep")):
+        monkeypatch.setattr(owner, name, getattr(steps, name))
+    monkeypatch.setattr(commands, "end", lambda child, deadline: (0, ""))
+    moves.note({"at": time.time() + 600, "phases": {"routes": 0.5}})
+    moves.note({"at": 1.0, "phases": {"routes": 9.0}})
+    move._carry_out(made, Deadline(600.0))
+    done = [each[0] for each in steps.mock_calls]
+    assert done[-4:] == ["begin", "parse", "Request().end", "Clients().join"]
+    assert (done.count("parse"), done.count("sleep"), made.is_lost) == (4, 3, False)
+    data = made.as_data()
+    assert (data["holder"], data["without_nat"], data["phases"]) == ("nat-b", 1.3, {"routes": 0.5})
+
+
+def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -> None:
+    (pacemaker / "attrd_updater").write_text('#!/bin/sh\necho refused; [ "$5" = --delete ]\n')
+    answers(pacemaker, served_by("nat-a"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    move._carry_out(made, Deadline(0.0))
+    assert made.failed == "Pacemaker did not take the request: refused"
+
+
+def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) -> None:
+    request = move.Request(seen().service, "nat-b")
+    group = os.getpgid(request._child.pid)
+    request.end()
+    assert group != os.getpgrp()
+
+
 def test_it_ends_in_time(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-a"))
     made = move.Move(seen(), "nat-a", "nat-b")
@@ -246,6 +306,8 @@ def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pyt
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(commands, "begin", lambda argv, takes_input=False: None)
     monkeypatch.setattr(survey, "take", lambda is_root: [seen()])
+    for step in ("_send_connections", "_carry_out"):
+        monkeypatch.setattr(move, step, Mock(side_effect=AssertionError("a check moves nothing")))
     assert move.main(["--check"]) == 0
     assert capsys.readouterr().out == "The interface would go from nat-a to nat-b.\n"
     assert move.main(["--check", "--json"]) == 0
@@ -256,20 +318,97 @@ def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pyt
     assert capsys.readouterr().err == "Nothing was changed: nat-c is none of the hosts nat-a and nat-b.\n"
 
 
-def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A probe or two that were lost are no outage."""
-    probes = iter([True, False, False, True, False, False, False, False, True])
-    settings = seen().settings
-    assert settings
-    clients = move.Clients(settings)
+@pytest.mark.parametrize(("looks", "seconds"), [("h..o", 0), ("h..h....o", 5), ("o?...h", 5), ("h..", 0), ("h...", 4)])
+def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch, looks: str, seconds: int) -> None:
+    """A look a second: it is here, the other host answers, nobody does, or the kernel can't be read.
 
-    def is_here() -> Any:
-        there = next(probes, None)
-        clients.is_over = there is None
-        return there is not False
+    A probe or two that were lost are no outage.
+    """
+    clients, clock = move.Clients(seen().settings), [1000.0]
 
-    monkeypatch.setattr(clients, "_is_here", is_here)
-    monkeypatch.setattr(clients, "_probes", type("Silent", (), {"ask": lambda self, until: (False, False)})())
-    monkeypatch.setattr(move, "PROBE_SECONDS", 0.02)
+    def now() -> str:
+        return looks[int(clock[0]) - 1000]
+
+    def look(config: Any) -> str:
+        if now() == "?":
+            raise move.host.HostError
+        return now()
+
+    def pause(until: float) -> None:
+        clock[0] += 1
+        clients.is_over = clock[0] - 1000 == len(looks)
+
+    monkeypatch.setattr(move, "time", Mock(monotonic=lambda: clock[0]))
+    monkeypatch.setattr(move, "pause", pause)
+    monkeypatch.setattr(move.host, "look", look)
+    monkeypatch.setattr(move.host, "is_stopped", lambda view, config: view != "h")
+    monkeypatch.setattr(clients, "_probes", Mock(ask=lambda until: (now() == "o", False)))
     clients.run()
-    assert 0.08 <= clients.without_nat < 1
+    assert clients.without_nat == seconds
+
+
+@pytest.fixture
+def steps(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Of a move that root asks for: `send` the connections, and `carry_out`."""
+    made = Mock(**{"carry_out.side_effect": lambda each, deadline: setattr(each, "holder", each.new)})
+    monkeypatch.setattr(move.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(move, "_rests", lambda: True)
+    monkeypatch.setattr(survey, "take", lambda is_root: [seen() if is_root else Survey()])
+    monkeypatch.setattr(move, "_send_connections", made.send)
+    monkeypatch.setattr(move, "_carry_out", made.carry_out)
+    return made
+
+
+def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    assert move.main(["--timeout", "50"]) == move.DONE
+    assert [each[0] for each in steps.mock_calls] == ["send", "carry_out"]
+    assert 0 < steps.carry_out.call_args.args[1].left() <= 50
+    assert capsys.readouterr().out == "The interface went from nat-a to nat-b. The clients had NAT all the time.\n"
+
+
+@pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NOT_SERVED)])
+def test_the_exit_code_says_whether_anybody_serves(steps: Mock, holder: str, code: int) -> None:
+    steps.carry_out.side_effect = lambda each, deadline: setattr(each, "holder", holder)
+    assert move.main([]) == code
+    done, other = move.Move(seen(), "nat-b", "nat-b"), move.Move(seen(), holder, "nat-b")
+    assert move.exit_code([done, other], checks=False) == code  # of two services
+
+
+def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    steps.carry_out.side_effect = KeyboardInterrupt
+    assert move.main([]) == move.NOT_MOVED
+    assert signal.getsignal(signal.SIGTERM) is signal.default_int_handler  # as by Ctrl-C
+    assert capsys.readouterr().err.startswith("Interrupted")
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "stand_in", "told"),
+    [
+        (os, "geteuid", lambda: 1000, "Only root may move"),
+        (move, "_rests", lambda: False, "Pacemaker was still busy"),
+        (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
+        (survey, "take", lambda is_root: [Survey()], "Pacemaker does not answer on this host"),
+    ],
+)
+def test_what_is_refused_changes_nothing(
+    steps: Mock,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    owner: Any,
+    name: str,
+    stand_in: Any,
+    told: str,
+) -> None:
+    monkeypatch.setattr(owner, name, stand_in)
+    assert move.main([]) != move.DONE
+    assert (told in capsys.readouterr().err, steps.mock_calls) == (True, [])
+
+
+def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
+    """Else it restarts the service on the old host, which has served all the time."""
+    failure = failed("EC2 refused", 9).replace("eni_start", "eip-nat-a_migrate_from")
+    answers(pacemaker, served_by("nat-a", "eip-nat-a", failure=failure))
+    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move._carry_out(made, Deadline(10.0))
+    assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
+    assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import os
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -15,7 +16,7 @@ from recorded import CIB, MONITOR, ZONES_CIB, ZONES_MONITOR
 
 from command import outdated, replaced, survey
 from kernel import data_path, host, obstacles, tracking
-from memory import findings, moves, restarts, throttled
+from memory import api_errors, findings, moves, restarts, throttled
 from pacemaker import commands, daemons
 from watcher import fast_path
 from watcher.heartbeat import Beat
@@ -49,7 +50,7 @@ class Host:
             patch.setattr(survey, name, str(folder / name))
         patch.setattr(findings, "FILE", f"{folder}/{{1}}")
         stand_ins: dict[Any, dict[str, Any]] = {
-            commands: {"begin": lambda argv, **how: " ".join(argv), "end": lambda asked, *more: self.said[asked]},
+            commands: {"begin": self.begin, "end": lambda asked, *more: self.said[asked]},
             host: {"look": self.look, "is_stopped": lambda *seen: not self.serves, "faults": lambda *seen: self.faults},
             data_path.DataPath: {
                 "is_as_it_was": lambda path: False,
@@ -77,6 +78,10 @@ class Host:
         for owner, functions in stand_ins.items():
             for name, function in functions.items():
                 patch.setattr(owner, name, function)
+
+    def begin(self, argv: list[str], takes_input: bool = False) -> str:
+        assert takes_input == (argv == commands.SIMULATE)
+        return " ".join(argv)
 
     def look(self, config: host.LinkConfig) -> None:
         if self.faults == ["unreadable"]:
@@ -107,6 +112,7 @@ def test_each_source_has_its_field(here: Host) -> None:
     here.write("MACHINES", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
     for kind in ("drift", "ec2", "clock", "rights", "not-forwarding"):
         here.write(kind, f"of {kind}\n")
+    api_errors.count("Timeout")
     moves.note({"at": 1.0, "eni": "eni-1"})
     moves.note({"at": 2.0, "eip": "eipalloc-of-another-service"})
     expected = {
@@ -124,7 +130,14 @@ def test_each_source_has_its_field(here: Host) -> None:
     assert [move["at"] for move in found.moves] == [1.0]
     assert found.cluster.takers == {"nat-b": True}
     assert vars(found.replication) == {"replicated": 21, "received": 79, "errors": 2}
-    assert found.uptime > 0
+    assert found.errors == {"Timeout": 1}
+
+
+def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    stat = f"1 (systemd) {'0 ' * 19}{100 * os.sysconf('SC_CLK_TCK')} 0 0"
+    monkeypatch.setattr(survey, "_read", lambda path: stat if path == "/proc/1/stat" else "")
+    monkeypatch.setattr(time, "clock_gettime", lambda which: 112.0)
+    assert here.seen("uptime") == (12.0,)
 
 
 def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
@@ -183,9 +196,39 @@ def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer:
     assert here.seen("cluster")[0].takers == takers
 
 
+@pytest.mark.parametrize(
+    ("command", "answer", "why"),
+    [
+        (commands.MONITOR, (102, ""), "ended with 102"),
+        (commands.MONITOR, (0, "?"), "no XML"),
+        (commands.CIB, (1, ""), ""),
+    ],
+)
+def test_half_an_answer_of_pacemaker_is_none(here: Host, command: Any, answer: Any, why: str) -> None:
+    here.said[" ".join(command)] = answer
+    found, told, name = here.seen("cluster", "no_cluster", "name")
+    assert (found, why in told, name) == (None, True, "nat-a")
+
+
+def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    here.said.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB, commands.OWN_NAME)})
+    here.write("STORED_CIB", ZONES_CIB)
+    monkeypatch.setattr(survey, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
+    assert [each.name for each in survey.take(True)] == ["nat-b", "nat-b"]
+
+
+def test_a_second_conntrackd_is_asked_itself(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(type(here.seen("settings")[0]), "link", 2)
+    second = "conntrackd -C /etc/conntrackd/conntrackd-2.conf -s"
+    here.said.update({second: (1, "it does not run"), f"{second} queue": (1, "")})
+    assert here.seen("no_replication") == ("it does not run",)
+
+
 def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
     here.said["corosync-cfgtool -n"] = (0, LINKS.format("disconnected"))
     assert here.seen("cut_from") == (["nat-b"],)
+    here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('id="2" online="true"', 'id="2" online="false"'))
+    assert here.seen("cut_from") == ([],)  # it is lost altogether
 
 
 @pytest.mark.parametrize(
@@ -199,7 +242,7 @@ def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], wh
 
 
 def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(here: Host) -> None:
-    here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"'))
+    here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"', 1))
     assert here.seen("closed_by") == (["a chain of others"],)
 
 

@@ -8,12 +8,15 @@ import json
 import socket
 import struct
 import time
+from types import SimpleNamespace
 from typing import Any
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
 from command import top
 from kernel import connections
+from kernel.data_path import DataPath
 from kernel.netlink import NLMSG_DONE
 
 Carried = "tuple[int, int, int, int] | None"
@@ -130,3 +133,56 @@ def test_a_hundred_thousand_connections_are_read_within_two_seconds() -> None:
     seen.close(each for _unused in range(1000) for each in connections.read(piece))
     assert seen.all.connections == 100_000
     assert time.process_time() - began < 2
+
+
+def served(name: str) -> list[Any]:
+    return [(SimpleNamespace(name=name), Mock(private_ip="10.0.1.100"))]
+
+
+def test_a_service_has_the_clients_that_the_data_path_leads_to_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    told = ["10.0.2.0/24 10.0.1.100", "10.0.3.9 10.0.1.101", "half"]
+    monkeypatch.setattr(DataPath, "tell", lambda self, verb: told if verb == "clients" else [])
+    assert top.networks_of(served("nat-a")) == NETWORKS[:1]
+    assert top.networks_of(served("")) == [(0x0A000200, 0x0A0002FF, ""), (0x0A000309, 0x0A000309, "")]
+    told.clear()
+    with pytest.raises(OSError, match="does not tell the clients' networks"):
+        top.networks_of(served(""))
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_it_shows_what_was_carried_between_two_readings(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], is_lost: bool
+) -> None:
+    """One connection stays, one ends during the first reading, and one after it."""
+    ends = MagicMock(lost=is_lost, **{"hear.return_value": 1})
+    ends.__enter__.return_value = ends
+    ends.pieces = [message(CLIENT, 2, (9, 9000, 9, 9000), 2), message(CLIENT, 3, (2, 30, 2, 40), 3)]
+    first = [message(CLIENT, 1, (1, 100, 1, 200)), message(CLIENT, 3, (1, 10, 1, 10), 3)]
+    monkeypatch.setattr(connections, "Ends", lambda: ends)
+    monkeypatch.setattr(connections, "dump", Mock(side_effect=[first, [message(CLIENT, 1, (2, 600, 2, 900))]]))
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.survey, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+    assert top.main(["--json", "--seconds", "7"]) == top.DONE
+    told = json.loads(capsys.readouterr().out)
+    (client,) = told["clients"]
+    assert (client["address"], client["sent"], client["received"], told["whole"]) == (CLIENT, 520, 730, not is_lost)
+    assert 0 < ends.hear.call_args_list[1].args[0] <= 7
+
+
+@pytest.mark.parametrize(
+    ("user", "networks", "code", "told"),
+    [
+        (1000, [[]], top.FAILED, "Only root"),
+        (0, [[]], top.DONE, "serves no clients"),
+        (0, OSError, top.FAILED, "not be read"),
+    ],
+)
+def test_it_says_why_there_is_nothing_to_show(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], user: int, networks: Any, code: int, told: str
+) -> None:
+    monkeypatch.setattr(top.os, "geteuid", lambda: user)
+    monkeypatch.setattr(top.survey, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", Mock(side_effect=networks))
+    assert top.main([]) == code
+    assert told in "".join(capsys.readouterr())

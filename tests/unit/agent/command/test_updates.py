@@ -7,7 +7,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from recorded import seen
+from recorded import seen, seen_in_zones
 
 from command import outdated, survey, troubles, updates
 from watcher.judge import ELSEWHERE
@@ -47,6 +47,18 @@ def test_what_apt_reads_and_what_waits(monkeypatch: pytest.MonkeyPatch, tmp_path
     assert (tmp_path / "WAITING").read_text().split() == ["corosync", "pacemaker-cli-utils"]
     assert updates.settings(restart=True) == "Unattended-Upgrade::Package-Blacklist {  };\n"
     assert updates.main([]) == 2
+
+
+@pytest.mark.parametrize(("holder", "is_held"), [("nat-a", True), ("nat-b", False)])
+def test_one_service_that_is_here_holds_the_clusters_packages_back(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, holder: str, is_held: bool
+) -> None:
+    own, other = seen_in_zones("nat-a")
+    own.cluster.holder, own.here = holder, holder == "nat-a"
+    monkeypatch.setattr(updates, "SETTINGS", str(tmp_path / "apt.conf"))
+    monkeypatch.setattr(survey, "take", lambda _is_root: [own, other])
+    assert updates.main(["hold"]) == 0
+    assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
 
 
 def test_a_restart_that_waits_is_told_on_each_host() -> None:

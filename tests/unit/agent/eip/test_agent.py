@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -16,13 +17,17 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from old_ec2 import OldEc2
 
 import ocf
+import service.start
 import service.stop
+from aws import connection
 from deadline import Deadline
-from eip import agent, history, packets, validate, watched
+from eip import agent, history, migrate, packets, validate, watched
 from eip.client import Client
+from eip.elastic_ip import ElasticIp
 from kernel import host
 from kernel.netlink import Address
 from module_utils._call import ApiError
+from service import guard
 
 from .test_elastic_ip import EIP, PARAMETERS
 
@@ -74,10 +79,41 @@ def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.Monke
     ec2, missing = OldEc2(VirtualClock(), 0), list[str]()
     tools: Any = SimpleNamespace(elastic_ip=Client(ec2, EIP))  # type: ignore[arg-type]
     monkeypatch.setattr(host, "missing_for_start", lambda config: missing)
-    assert validate.validate(call, tools) == ocf.OCF_SUCCESS
+    monkeypatch.setattr(validate, "Tools", lambda settings: tools)
+    assert validate.validate(call) == ocf.OCF_SUCCESS
     ec2.refusals = {"AssociateAddress": ApiError("OperationNotPermitted", "says EC2")}
     with pytest.raises(ocf.Failure, match="EC2 would refuse AssociateAddress: OperationNotPermitted: says EC2"):
         validate.validate(call, tools)
     missing.append("the rules of the router are missing")
     with pytest.raises(ocf.Failure, match="the rules of the router are missing"):
         validate.validate(call, tools)
+
+
+def test_a_start_asks_the_other_host_and_ec2_while_it_is_loaded(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    start, early = Mock(), Mock()
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(guard, "answers", lambda settings: settings is call.settings)
+    monkeypatch.setattr(Client, "describe_early", early)
+    monkeypatch.setattr(service.start, "start", start)
+    assert agent.start(call) is start.return_value
+    given, tools, mover = start.call_args.args
+    assert (given, mover, tools.answers(), early.call_count) == (call, ElasticIp, True, 1)
+
+
+def test_each_half_of_a_planned_move_has_its_action(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    monkeypatch.setattr(migrate, "to", lambda call: "gives")
+    monkeypatch.setattr(migrate, "begin", lambda call: "takes")
+    assert (agent.migrate_to(call), agent.migrate_from(call)) == ("gives", "takes")
+
+
+@pytest.mark.parametrize(("level", "code"), [("", 0), ("9", 0), ("10", 6)])
+def test_validate_all_asks_ec2_from_level_10_on(
+    monkeypatch: pytest.MonkeyPatch, call: Any, level: str, code: int
+) -> None:
+    monkeypatch.setattr(validate, "validate", lambda call: 6)
+    call.environ["OCF_CHECK_LEVEL"] = level
+    assert agent.validate_all(call) == code
+
+
+def test_it_is_the_other_hosts_address_that_answers_for_the_service(call: Any) -> None:
+    assert call.settings.ip_elsewhere == PARAMETERS["peer_ip"]

@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from eip.client import Client
+from eip.client import Client, eagerly
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
 TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}
@@ -35,3 +35,8 @@ def test_what_ec2_is_asked(method: str, arguments: list[Any], action: str, param
     ec2 = Mock(clock_error=0.0, **{"ask.return_value": ElementTree.fromstring(ANSWER)})
     getattr(Client(ec2, "eipalloc-1"), method)(*arguments)
     assert [call.args[0] for call in ec2.ask.call_args_list] == [{"Action": action, **parameters}]
+
+
+def test_a_claim_is_tried_again_at_once_at_first_and_more_slowly_later() -> None:
+    longest = Mock(uniform=max)
+    assert [eagerly(times, longest) for times in (1, 8, 20)] == [0.1, 0.1, 0.7]

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import os
+import threading
 import time
 from collections.abc import Callable
 from types import SimpleNamespace
@@ -18,7 +19,7 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 import ocf
 from deadline import Deadline
-from eip import claim, history
+from eip import claim, elastic_ip, history, watched
 from eip.agent import AGENT
 from eip.association import HERE, LOOK_AGAIN, LOST, TAKE, Association, next_step
 from eip.client import Client
@@ -301,6 +302,101 @@ def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) 
         denied.take()
 
 
+@pytest.mark.parametrize(
+    ("action", "code", "fenced", "calls"),
+    [
+        ("describe", "RequestLimitExceeded", False, "describe mark describe disassociate associate"),
+        ("describe", "Timeout", False, "describe mark describe disassociate associate"),
+        ("disassociate", "RequestLimitExceeded", True, "describe disassociate disassociate associate"),
+        ("disassociate", "InvalidAssociationID.NotFound", False, "describe disassociate associate"),
+        ("disassociate", "UnauthorizedOperation", False, "describe disassociate associate"),
+    ],
+)
+def test_a_start_after_one_that_failed_gets_over_an_error(
+    bench: Callable[..., Bench], action: str, code: str, fenced: bool, calls: str
+) -> None:
+    """It does not begin anew after a refusal. The other host's claim counts only if that host was not fenced."""
+    made = bench(PEER)
+    made.service.failed, made.ec2.errors[action] = 1, [code]
+    made.ec2.before = lambda called: made.ec2.end() if called == "associate" else None
+    made.take(fenced)
+    assert made.ec2.calls == [*calls.split(), "route", "route"]
+
+
+@pytest.mark.parametrize(("asker", "age", "claimed"), [(ME, 60, ""), (PEER, 0, ""), (ME, 5, f"{PEER} 998")])
+def test_an_answer_that_may_hide_a_claim_is_asked_for_anew(
+    bench: Callable[..., Bench], asker: str, age: float, claimed: str
+) -> None:
+    """One that is old, of unknown age, or of a moment at which the last claim still held."""
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.claim = claim.mark(EIP, asker, time.time() - age)["Tag.1.Value"], claimed
+    made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 1030") if action == "mark" else None
+    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+        made.take()
+
+
+def test_a_claim_that_was_withdrawn_keeps_nobody_off(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.claim = f"{PEER} 1030"
+    made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 0") if action == "mark" else None
+    made.take()
+    assert made.ec2.place[2] == ME
+
+
+def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    answers = [Association(EIP, mark=a_mark()), Association(EIP, "old", PEER_ENI, PEER_IP), Association(EIP)]
+    made.ec2.describe = lambda timeout: answers.pop(0)  # type: ignore[method-assign]
+    made.ec2.errors["associate"], began = ["Resource.AlreadyAssociated"], made.clock.now()
+    made.take()
+    assert made.ec2.place[2] == ME
+    assert made.clock.now() - began == pytest.approx(elastic_ip.LOOK_SECONDS)
+
+
+@pytest.mark.parametrize(
+    ("action", "code", "reason"),
+    [
+        ("associate", "Resource.AlreadyAssociated", "gave up after"),
+        ("route", "RequestLimitExceeded", "could not be put here"),
+        ("route", "Timeout", "could not be put here"),
+    ],
+)
+def test_errors_without_end_fail_the_start_and_ec2_is_not_hammered(
+    bench: Callable[..., Bench], action: str, code: str, reason: str
+) -> None:
+    made = bench()
+    made.ec2.errors[action] = [code] * 1000  # more than the pauses leave time for
+    with pytest.raises(ocf.Failure, match=reason):
+        made.take()
+
+
+def test_no_call_is_given_more_time_than_the_start_has(bench: Callable[..., Bench]) -> None:
+    made, given = bench(PEER), set[float]()
+    made.ec2.mark, made.ec2.errors = "", {"mark": ["UnauthorizedOperation"]}
+    made.ec2.wait = lambda action, timeout: given.add(timeout)
+    made.service.take(False, Deadline(1.0, made.clock.now))
+    assert given == {1.0}
+
+
+def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
+    def late(target: Any, args: Any, daemon: bool) -> Any:
+        return SimpleNamespace(start=lambda: None, join=lambda timeout: target(*args))
+
+    monkeypatch.setattr(elastic_ip, "threading", SimpleNamespace(Thread=late))
+    made = bench()
+    made.take()
+    assert made.ec2.routes == dict.fromkeys(TABLES, OWN_ENI)
+
+
+@pytest.mark.parametrize("link", [None, "ens6"])
+def test_the_link_is_needed_and_does_not_tell_who_has_the_address(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, link: str | None
+) -> None:
+    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: link)
+    service = bench(PEER).service
+    assert (service.wait_until_here(Deadline(30)), service.is_ours()) == (bool(link), False)
+
+
 def test_a_table_that_may_not_be_changed_keeps_no_others_waiting(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.ec2.errors["route"] = ["InvalidRouteTableID.NotFound"]
@@ -338,7 +434,7 @@ def test_a_planned_move_waits_for_the_metadata_service(bench: Callable[..., Benc
 
     made.service._tools.instance_id = instance_id
     made.service.take_by_plan(Deadline(140, made.clock.now))
-    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+    assert (made.ec2.place, made.service.instance_id) == ((OWN_ENI, OWN_IP, ME), ME)
 
 
 def test_a_refusal_ends_a_planned_move(bench: Callable[..., Bench]) -> None:
@@ -402,6 +498,21 @@ def test_an_early_look_is_the_first_one() -> None:
     client.describe_early()
     assert [client.describe(1.0).association_id for _unused in range(2)] == ["eipassoc-1", "eipassoc-2"]
     assert len(ec2.asked) == 2
+
+
+def test_an_early_look_runs_in_the_background() -> None:
+    ec2: Any = Answers()
+    askers = []
+
+    def ask(parameters: Any, timeout: float) -> Any:
+        askers.append(threading.current_thread())
+        raise ApiError("Timeout")
+
+    ec2.ask, client = ask, Client(ec2, EIP)
+    client.describe_early()
+    with pytest.raises(ApiError):
+        client.describe(1.0)
+    assert [each is threading.current_thread() for each in askers] == [False, True]
 
 
 def test_a_table_without_a_default_route_gets_one() -> None:
@@ -479,6 +590,11 @@ def test_who_no_longer_serves_no_longer_answers(monkeypatch: pytest.MonkeyPatch)
     assert kernel.gone == [f"group {CONFIG.mark}", CONFIG.mark, OWN_IP]
 
 
+def test_the_hosts_own_interface_is_known_by_its_mac(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(netlink, "Netlink", KernelWithBoth)
+    assert (watched.has_interface(str(CONFIG.mac)), watched.has_interface("02:00:00:00:00:02")) == (True, False)
+
+
 def test_the_groups_of_other_services_stay(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = KernelWithBoth()
     kernel.group = 71
@@ -514,8 +630,35 @@ def test_the_old_hosts_part_is_forgotten_once(
     history.clear(monitor)
     history.clear(monitor)
     assert len(begun) == asked
+    assert begun[0][:-1] == [*commands.CIB, "--xpath"]
     assert begun[0][-1].startswith(
         "//node_state[@uname='nat-a']//lrm_resource[@id='eip-nat-a']/lrm_rsc_op[@operation='migrate_to']"
     )
     assert begun[1:] in ([], [["crm_resource", "--refresh", "--resource", "eip-nat-a", "--node", "nat-a"]])
     assert bool(monitor.log.lines) is warned
+
+
+def test_a_host_that_may_write_no_mark_takes_it_all_the_same(bench: Callable[..., Bench], log: Recorder) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.errors = "", {"mark": ["UnauthorizedOperation"]}
+    made.take()
+    assert made.ec2.place[2] == ME
+    assert any("may not write evernat:asked" in fields.get("reason", "") for _level, fields in log.lines)
+
+
+def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:
+    bench(PEER).take()
+    assert [fields["step"] for _level, fields in log.lines if "step" in fields] == [
+        "take",
+        "disassociate",
+        "associate",
+        "route",
+        "route",
+    ]
+
+
+def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors, began = {"disassociate": ["RequestLimitExceeded"] * 3}, made.clock.now()
+    made.take()
+    assert (made.ec2.place[2], made.clock.now() > began) == (ME, True)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -97,6 +98,25 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     assert bench.given <= 180 - migrate.EFFECT_MAX  # what is left is for its effect, or to undo it
     (move,) = moves.read()
     assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a planned move")
+    assert (move["forced"], move["seconds"], move["connections"]) == (False, 0.0, 20)
+
+
+def test_without_replication_conntrackd_is_not_asked(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(migrate, "Tools", lambda settings: bench.tools)
+    bench.call.settings.replication = False
+    assert migrate.begin(bench.call) == ocf.OCF_SUCCESS
+    assert bench.steps == [step for step in MOVE if "conn" not in step]
+
+
+@pytest.mark.parametrize(("faults", "steps"), [([], MOVE[8:]), (["no address"], MOVE), (host.HostError("?"), MOVE)])
+def test_only_a_host_that_is_known_to_serve_skips_the_move(
+    bench: Bench, monkeypatch: pytest.MonkeyPatch, faults: Any, steps: list[str]
+) -> None:
+    monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link="ens6"))
+    monkeypatch.setattr(host, "faults", Mock(side_effect=[faults]))
+    bench.tools.elastic_ip = SimpleNamespace(keep=lambda *_unused: True)
+    assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
+    assert bench.steps == steps
 
 
 def test_a_move_that_is_over_leaves_its_traces(bench: Bench, tmp_path: Any) -> None:

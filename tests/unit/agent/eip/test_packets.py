@@ -39,6 +39,7 @@ def test_both_hosts_get_the_packets_until_the_end(told: list[str], tmp_path: Pat
     assert told[0] == "add element ip evernat moving_70 { 0.0.0.0/0 timeout 200s }"
     assert told[1:] == (["add element ip evernat_fast moving { 70 timeout 200s }"] if fast else [])
     assert (tmp_path / "flush").exists() is fast
+    assert not fast or (tmp_path / "flush").read_text() == "1"
     told.clear()
     assert packets.mirror(MARK, begins=False) == ""
     assert told == [

@@ -17,13 +17,13 @@ import ocf
 import service.stop
 from deadline import Deadline
 from early import HOLDS, Early
-from eni import agent, interface, stop, validate
+from eni import agent, interface, stop, validate, witness
 from kernel import data_path, host, tracking
-from memory import failed_starts
+from memory import failed_starts, moves
 from module_utils._call import ApiError
 from module_utils._eni_plan import Attachment, Interface
 from pacemaker.commands import is_alone
-from service import mover, start
+from service import mover, repair, start
 from service.tools import Tools
 
 ENI = "eni-0123456789abcdef0"
@@ -226,8 +226,8 @@ class Bench:
         self.tools.attrd = self._attrd  # type: ignore[assignment]
 
     def _attrd(self, arguments: list[str], deadline: Deadline) -> tuple[bool, str]:
-        name, action = arguments[1:]
-        assert action == "--delete"
+        option, name, action = arguments
+        assert (option, action) == ("--name", "--delete")
         self.forgotten.append(name)
         return True, ""
 
@@ -375,15 +375,28 @@ def test_start_takes_it_from_a_silent_holder(bench: Callable[..., Bench]) -> Non
     made = bench(PEER)
     assert made.start() == ocf.OCF_SUCCESS
     assert made.writes() == ["detach", f"attach {ME} 1"]
-    assert made.log.last()["previous"] == PEER
+    assert (made.log.last()["previous"], made.log.last()["attachment"]) == (PEER, f"eni-attach-{ME}")
+    assert "warning" not in [level for level, _fields in made.log.lines]
+
+
+def test_a_move_is_remembered_with_what_its_steps_took(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER, replication=True)
+    began = made.clock.now()
+    made.start()
+    (move,) = moves.read()
+    assert (move["previous"], move["why"], move["connections"]) == (PEER, "the other host was lost", 20480)
+    took = pytest.approx(made.clock.now() - began, abs=0.01)
+    assert (move["seconds"], sum(move["phases"].values()), made.log.last()["seconds"]) == (took,) * 3
 
 
 def test_start_is_done_if_it_runs_already(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.host.link, made.host.configured = ENI, True
+    failed_starts.begin(ENI)  # one that was killed at its very end
     assert made.start() == ocf.OCF_SUCCESS
     assert made.ec2.calls == []
     assert made.host.steps == []
+    assert (made.forgotten, failed_starts.undo(ENI)) == (["fail-count-eni#start_0"], 0)
 
 
 def test_start_never_takes_it_from_a_holder_that_answers(bench: Callable[..., Bench]) -> None:
@@ -444,6 +457,30 @@ def test_what_the_other_host_has_given_up_is_attached_before_it_is_read(bench: C
     assert made.start() == ocf.OCF_SUCCESS
     assert made.ec2.calls[:2] == [f"attach {ME} 1", "describe"]
     assert made.log.last()["previous"] is None
+
+
+@pytest.mark.parametrize("why", ["fenced", "failed"])
+def test_after_a_fence_or_a_failed_start_it_is_read_first(bench: Callable[..., Bench], why: str) -> None:
+    made = bench()
+    service = interface.Interface(made.call("start"), made.tools)
+    service.failed = int(why == "failed")
+    service.take(why == "fenced", Deadline(60, made.clock.now))
+    assert made.ec2.calls[0] == "describe"
+
+
+def test_the_journal_has_each_write_and_no_other_step(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.start()
+    assert [each["step"] for level, each in made.log.lines if level != "debug" and "step" in each] == [
+        "detach",
+        "attach",
+    ]
+
+
+@pytest.mark.parametrize(("holder", "is_ours"), [(ME, True), (PEER, False), (None, False)])
+def test_ec2_tells_whether_a_link_that_is_here_stays(bench: Callable[..., Bench], holder: str, is_ours: bool) -> None:
+    made = bench(holder)
+    assert interface.Interface(made.call("start"), made.tools).is_ours() is is_ours
 
 
 def test_start_waits_for_the_end_of_the_holddown(bench: Callable[..., Bench]) -> None:
@@ -560,9 +597,29 @@ def test_start_refuses_where_the_host_cannot_forward(bench: Callable[..., Bench]
     assert made.ec2.calls == []
 
 
+def test_start_repairs_what_keeps_the_host_from_forwarding(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made = bench()
+    made.host.missing = ["no SNAT rule to 10.0.1.100"]
+    monkeypatch.setattr(repair, "apply_for_start", lambda call, path, missing: made.host.missing.clear())
+    assert made.start() == ocf.OCF_SUCCESS
+
+
+def test_a_start_keeps_time_to_give_it_back(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
+    made, left = bench(), []
+    made.ec2.plugs = made.ec2.attaches = False
+    monkeypatch.setattr(interface.Interface, "give_back", lambda self, deadline: left.append(deadline.left()))
+    with pytest.raises(ocf.Failure, match="no link with the MAC"):
+        made.start(180.0)
+    assert left == [pytest.approx(start.GIVE_BACK_MAX)]
+
+
 def test_a_link_that_never_comes_is_given_back(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.ec2.plugs = False
+    told = [ME]
+    made.tools.instance_id = lambda timeout: told.pop()  # the metadata service is needed only once
     with pytest.raises(ocf.Failure, match=r"attached, but no link with the MAC .* it was detached again"):
         made.start()
     assert made.writes() == [f"attach {ME} 1", "detach"]
@@ -631,6 +688,18 @@ def test_an_instance_id_that_comes_late_is_waited_for(bench: Callable[..., Bench
     assert made.start() == ocf.OCF_SUCCESS
 
 
+def test_the_metadata_service_is_given_some_seconds_for_each_try(bench: Callable[..., Bench]) -> None:
+    made, given = bench(), list[float]()
+
+    def tell(timeout: float) -> str:
+        given.append(timeout)
+        return ME
+
+    made.tools.instance_id = tell
+    made.start()
+    assert given == [mover.LOOK_SECONDS]
+
+
 def test_no_instance_id_is_a_failure_with_a_reason(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.id_errors = ["ConnectionError"] * 1000
@@ -649,7 +718,7 @@ def test_what_ec2_refuses_for_a_moment_is_asked_for_again(bench: Callable[..., B
     made.ec2.errors[action] = ["UnauthorizedOperation"] * times
     began = made.clock.now()
     assert made.start() == ocf.OCF_SUCCESS
-    assert made.clock.now() - began < 2.0
+    assert 0.99 * sum(mover.REFUSED_PAUSES[:times]) < made.clock.now() - began < 2.0
     assert made.host.configured
 
 
@@ -674,6 +743,19 @@ def test_a_link_is_waited_for_while_ec2_attaches(bench: Callable[..., Bench]) ->
     with pytest.raises(ocf.Failure, match="no link with the MAC"):
         made.start(180.0)
     assert made.clock.now() - began > 160
+
+
+@pytest.mark.parametrize(("errors", "waits"), [(0, 1), (2, 3)])
+def test_a_link_is_waited_for_while_ec2_is_silent_and_not_once_it_goes_to_the_other_host(
+    bench: Callable[..., Bench], errors: int, waits: int
+) -> None:
+    made = bench()
+    made.ec2._hold(PEER, "attaching")
+    made.ec2.errors["describe"] = ["Timeout"] * errors
+    service = interface.Interface(made.call("start"), made.tools)
+    service.instance_id = ME
+    assert not service.wait_until_here(Deadline(60, made.clock.now))
+    assert made.host.steps == ["wait_for_link"] * waits
 
 
 @pytest.mark.parametrize("seconds", [1.0, 60.0])
@@ -777,8 +859,32 @@ def test_stop_detaches_without_force_serves_until_the_link_leaves_and_takes_it_d
 def test_stop_never_forces(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.ec2.stuck = True
+    began = made.clock.now()
     assert made.stop() == ocf.OCF_SUCCESS
     assert made.writes() == ["detach"]
+    assert made.clock.now() - began < 1.0  # nor does it wait for EC2's end
+
+
+def test_a_host_that_served_asks_for_the_detach_again_even_if_it_is_alone(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made = bench(ME)
+    made.alone, made.id_errors = True, ["Timeout"]
+    monkeypatch.setattr(stop, "Tools", lambda settings: made.tools)
+    assert stop.stop(made.call("stop")) == ocf.OCF_SUCCESS
+    assert made.writes() == ["detach"]
+
+
+def test_a_metadata_service_that_hangs_does_not_hold_a_stop_up(bench: Callable[..., Bench]) -> None:
+    made = bench(ME)
+
+    def hang(timeout: float) -> str:
+        made.clock.sleep(timeout)
+        raise ApiError("Timeout")
+
+    made.tools.instance_id, began = hang, made.clock.now()
+    assert made.stop() == ocf.OCF_SUCCESS
+    assert made.clock.now() - began <= stop.STOP_ASK_SECONDS + stop.STOP_API_SECONDS
 
 
 def test_stop_leaves_another_hosts_attachment_alone(bench: Callable[..., Bench]) -> None:
@@ -875,10 +981,14 @@ def test_validate_all_level_0_looks_at_nothing(bench: Callable[..., Bench]) -> N
     assert made.ec2.calls == []
 
 
-def test_validate_all_level_10_asks_for_the_rights(bench: Callable[..., Bench]) -> None:
-    made = bench(PEER)
-    assert validate.validate(made.call("validate-all"), made.tools) == ocf.OCF_SUCCESS
-    assert made.ec2.calls == ["describe", "may_attach", "may_detach"]
+@pytest.mark.parametrize(("holder", "more"), [(PEER, ["may_detach"]), (None, [])])
+def test_validate_all_level_10_asks_for_the_rights(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, holder: str | None, more: list[str]
+) -> None:
+    made = bench(holder)
+    monkeypatch.setattr(validate, "Tools", lambda settings: made.tools)
+    assert validate.validate(made.call("validate-all")) == ocf.OCF_SUCCESS
+    assert made.ec2.calls == ["describe", "may_attach", *more]
 
 
 @pytest.mark.parametrize(
@@ -899,3 +1009,16 @@ def test_validate_all_level_10_tells_what_is_wrong(
     prepare(made)
     with pytest.raises(ocf.Failure, match=reason):
         validate.validate(made.call("validate-all"), made.tools)
+
+
+# EC2 as a witness
+
+
+@pytest.mark.parametrize(("age", "since"), [(60.0, 940.0), (None, None)])
+def test_ec2_tells_since_when_the_holder_has_it(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, age: float | None, since: float | None
+) -> None:
+    ec2: Any = bench(ME).ec2
+    ec2.age = age
+    monkeypatch.setattr(witness, "time", VirtualClock())
+    assert witness.look(ec2, ENI, ME).since == since

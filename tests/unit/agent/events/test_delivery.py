@@ -10,11 +10,12 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from aws import ec2
+from aws import connection, ec2
 from aws.http_server import Answer, HttpServer
 from events import alert as alerts
 from events import delivery
@@ -277,3 +278,10 @@ def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, lo
     assert there.tries == 5
     assert away.tries < 5 + 600 / 30  # less and less often
     assert len(log.lines) == 1  # once, not each time
+
+
+@pytest.mark.parametrize(("code", "raised"), [("InvalidParameter", delivery.Refused), ("Throttling", ApiError)])
+def test_only_what_sns_will_never_take_is_dropped(monkeypatch: pytest.MonkeyPatch, code: str, raised: Any) -> None:
+    monkeypatch.setattr(connection, "to_service", lambda name, region: Mock(**{"ask.side_effect": ApiError(code)}))
+    with pytest.raises(raised, match=code):
+        delivery._publish({"pair": "nat", "event": "serves"}, {"topic": "arn:aws:sns:eu-west-1:123456789012:ops"})

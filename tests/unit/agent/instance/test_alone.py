@@ -7,12 +7,14 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from eni.witness import AILING, NOBODY, OFF, OURS, RUNS, Sight
 from instance import alone
+from kernel.netlink import Link, Netlink
 from module_utils._call import ApiError
 
 CIB = Path(__file__).parents[1] / "pacemaker" / "cib.xml"
@@ -81,9 +83,10 @@ def test_a_host_that_has_the_interface_serves_at_once(machine: Machine) -> None:
 
 
 def test_a_free_interface_is_taken_when_the_other_host_had_its_time(machine: Machine) -> None:
-    machine.who = NOBODY
+    machine.who, machine.at = NOBODY, 30.0
     assert alone.main() == 0
-    assert machine.cancelled_at == pytest.approx(alone.JOIN_SECONDS)
+    assert machine.cancelled_at == pytest.approx(30.0 + alone.JOIN_SECONDS)
+    assert [level for level, _fields in machine.log.lines] == ["notice"]
 
 
 def test_it_waits_for_a_host_that_runs_and_says_so_once(machine: Machine) -> None:
@@ -97,3 +100,9 @@ def test_a_host_without_a_cluster_does_nothing(machine: Machine, monkeypatch: py
     monkeypatch.setattr(alone, "STORED_CIB", "/nowhere/cib.xml")
     assert alone.main() == 0
     assert machine.at == 0
+
+
+def test_the_interface_is_here_only_if_the_kernel_shows_its_link(monkeypatch: pytest.MonkeyPatch) -> None:
+    links = [Link(3, "ens6", "02:00:00:00:00:01", True, True)]
+    monkeypatch.setattr(Netlink, "links", Mock(side_effect=[links, links, OSError("no buffer space")]))
+    assert [alone._is_here(f"02:00:00:00:00:0{last}") for last in (1, 2, 1)] == [True, False, False]

@@ -18,8 +18,9 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from aws import connection, metadata
 from deadline import Deadline
-from instance import attach, group, own
+from instance import attach, group, own, spot
 from kernel import host
+from kernel.netlink import Netlink
 from module_utils._call import ApiError
 from module_utils._eni_move import MoveError
 
@@ -67,7 +68,15 @@ def test_the_interface_of_a_running_instance_is_left_there() -> None:
     with pytest.raises(MoveError, match="i-old"):
         attach.attach(model.client(clock), clock, ENI, OWN, clock.now() + 60)
     assert clock.now() <= 1060
+    assert len(model.calls) <= 2 * 60 / attach.AGAIN_SECONDS
     assert not model.writes()
+
+
+def test_corosync_does_not_wait_for_an_attachment_that_ec2_refuses() -> None:
+    model, clock = Model(holder=None, full=True), VirtualClock()
+    with pytest.raises(MoveError, match="AttachmentLimitExceeded"):
+        attach.attach(model.client(clock), clock, ENI, OWN, clock.now() + 60)
+    assert clock.now() < 1010
 
 
 @pytest.mark.parametrize(("link", "code", "ran"), [("ens6", 0, [["/bin/router", "apply"]]), (None, 1, [])])
@@ -177,7 +186,7 @@ def test_only_a_host_that_a_person_stops_enters_standby(
     group.stop(aws, log)
     assert aws.moves == moves
     assert aws.notes == []  # a write would have Pacemaker plan anew while it hands the service over
-    assert aws.at <= group.STOP_SECONDS
+    assert aws.at <= (0 if seen in ([STOPPED], [TERMINATED]) else group.STOP_SECONDS)
     assert bool(log.lines) == (bool(moves) or seen == [NO_ANSWER])
 
 
@@ -206,6 +215,33 @@ def test_a_host_that_boots_leaves_standby(
     assert len(log.lines) == lines
 
 
+def test_a_group_that_does_not_answer_is_asked_seldom_and_for_ever(
+    monkeypatch: pytest.MonkeyPatch, log: Recorder
+) -> None:
+    aws: Any = Aws(monkeypatch, *[NO_ANSWER] * 9, ("nat-a", "Standby"))
+    pauses: list[float] = []
+    monkeypatch.setattr(group.time, "sleep", pauses.append)
+    group.boot(aws, log)
+    assert pauses == [5, 10, 20, 40, 80, 160, 300, 300, 300]
+
+
+@pytest.mark.parametrize(
+    ("sees_others", "is_idle", "own_id", "writes"),
+    [(True, True, OWN, True), (False, True, OWN, False), (True, False, OWN, False), (True, True, NO_ANSWER, False)],
+)
+def test_a_host_says_which_instance_it_is_only_to_a_whole_cluster_at_rest(
+    monkeypatch: pytest.MonkeyPatch, sees_others: bool, is_idle: bool, own_id: Any, writes: bool
+) -> None:
+    """A write on a host that is alone would make the settings of an old image look newer."""
+    run = Mock(**{"return_value.returncode": 0})
+    monkeypatch.setattr(group, "sees_others", lambda: sees_others)
+    monkeypatch.setattr(group, "is_idle", lambda: is_idle)
+    monkeypatch.setattr(group, "run", run)
+    assert group.introduce(Mock(**{"own_id.side_effect": [own_id]})) is writes
+    note = f"crm_attribute --lifetime forever --name instance --update {OWN}"
+    assert [" ".join(call.args[0]) for call in run.call_args_list] == [note] * writes
+
+
 def test_answers_of_aws() -> None:
     described = ElementTree.fromstring(
         "<DescribeInstanceStatusResponse xmlns='http://ec2.amazonaws.com/doc/2016-11-15/'><instanceStatusSet><item>"
@@ -224,3 +260,51 @@ def test_answers_of_aws() -> None:
         assert group.read_membership(found) == membership
     with pytest.raises(ApiError):
         group.read_status(ElementTree.fromstring("<DescribeInstanceStatusResponse/>"))
+
+
+def test_a_host_reads_what_it_serves_from_its_disk(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(own, "STORED_CIB", str(PACEMAKER / "zones_cib.xml"))
+    monkeypatch.setattr(own, "MACHINES", str(tmp_path / "hosts.json"))
+    monkeypatch.setattr(Netlink, "addresses", lambda self: [Mock(ip="10.0.1.4")])
+    assert own.read() == []
+    (tmp_path / "hosts.json").write_text(HOSTS)
+    assert own.read() == services("10.0.1.4")
+
+
+@pytest.mark.parametrize(("is_here", "brought", "code"), [(True, 1, 0), (False, 0, 0), (False, 1, 1)])
+def test_a_boot_fails_while_an_interface_is_missing(
+    monkeypatch: pytest.MonkeyPatch, is_here: bool, brought: int, code: int
+) -> None:
+    """So that systemd tries it again."""
+    wanted, bring = services("10.0.1.4"), Mock(return_value=brought)
+    monkeypatch.setattr(own, "read", lambda: wanted)
+    monkeypatch.setattr(Netlink, "links", lambda self: [Mock(mac=wanted[0]["mac_address"] if is_here else None)])
+    monkeypatch.setattr(attach, "bring", bring)
+    assert (attach.main(), bring.call_count) == (code, not is_here)
+
+
+@pytest.mark.parametrize(
+    ("job", "is_spot", "tells"),
+    [("poweroff", False, True), ("halt", None, True), ("reboot", False, False), ("poweroff", True, False)],
+)
+def test_the_group_is_told_of_a_host_that_is_switched_off_and_can_come_back(
+    monkeypatch: pytest.MonkeyPatch, job: str, is_spot: bool | None, tells: bool
+) -> None:
+    stop = Mock()
+    monkeypatch.setattr(own, "read", lambda: services("10.0.1.4"))
+    monkeypatch.setattr(group, "run", lambda argv, seconds: Mock(stdout=f"812 {job}.target start waiting\n"))
+    monkeypatch.setattr(spot, "is_spot", lambda metadata: is_spot)
+    monkeypatch.setattr(group, "stop", stop)
+    assert (group.main(["stop"]), stop.called) == (0, tells)
+    monkeypatch.setattr(own, "read", list)  # a host without a cluster
+    assert (group.main(["stop"]), stop.call_count) == (0, tells)
+
+
+def test_a_new_host_waits_for_its_cluster_and_then_listens_for_notices(monkeypatch: pytest.MonkeyPatch) -> None:
+    steps = Mock()
+    monkeypatch.setattr(own, "read", Mock(side_effect=[[], services("10.0.1.4")]))
+    monkeypatch.setattr(group.time, "sleep", steps.sleep)
+    monkeypatch.setattr(spot, "follow", steps.follow)
+    monkeypatch.setattr(group, "boot", steps.boot)
+    assert group.main([]) == 0
+    assert (steps.sleep.call_count, steps.follow.call_count, steps.boot.call_count) == (1, 1, 1)

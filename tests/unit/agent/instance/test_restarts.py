@@ -30,8 +30,11 @@ class Machine:
     def _run(self, argv: list[str], seconds: float) -> Any:
         daemon = restarts.DAEMONS.get(argv[-1])
         numbers = [number for number, name in self.processes.items() if name == daemon]
-        said = self.want if argv[0] == "dpkg-query" else "".join(numbers[:1])
-        return subprocess.CompletedProcess(argv, 0, said, "")
+        said = {
+            "dpkg-query --show --showformat=${db:Status-Want} corosync": self.want,
+            f"systemctl show --property=MainPID --value {argv[-1]}": "".join(numbers[:1]),
+        }
+        return subprocess.CompletedProcess(argv, 0, said[" ".join(argv)], "")
 
 
 @pytest.fixture
@@ -69,5 +72,6 @@ def test_what_was_restarted_since_waits_no_more(machine: Machine, capsys: pytest
     policy.main(["corosync.service", "restart"])
     policy.main(["conntrackd.service", "restart"])
     machine.processes = {"90": "corosync", "73": "conntrackd"}
+    assert "corosync.service is not restarted now" in capsys.readouterr().err
     assert policy.main(["waiting"]) == 0
     assert capsys.readouterr().out == "conntrackd.service\n"

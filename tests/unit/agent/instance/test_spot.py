@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import subprocess
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -33,7 +34,11 @@ class Host:
         self._code = moves
         monkeypatch.setattr(spot, "run", self._run)
         monkeypatch.setattr(handover, "run", self._run)
-        monkeypatch.setattr(spot.time, "sleep", lambda seconds: None)
+        self.pauses: list[float] = []
+        self.sent: list[tuple[str, ...]] = []
+        monkeypatch.setattr(spot.time, "sleep", self.pauses.append)
+        monkeypatch.setattr(spot.spool, "read_settings", lambda: {"pair": "nat", "topic": "alerts"})
+        monkeypatch.setattr(spot.spool, "keep", lambda event, to: self.sent.append((to, event["event"], event["host"])))
         monkeypatch.setattr(spot.alert, "to_journal", lambda fields: self.events.append(fields["MESSAGE"]))
 
     def item(self, name: str, timeout: float) -> str:
@@ -56,6 +61,7 @@ def test_other_instances_are_not_asked_again(
     host: Any = Host(monkeypatch, *answers)
     spot.follow(host, log)
     assert set(host.asked) == {"instance-life-cycle"}
+    assert host.pauses == [spot.ASK_SECONDS] * answers.count(NO_ANSWER)
     assert (host.ran, log.lines) == ([], [])
 
 
@@ -77,6 +83,7 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert host.ran[3:] == [handover.OWN_NAME, move]
     assert len(host.events) == len(log.lines) == 1
     assert "AWS takes nat-a back at" in host.events[0]
+    assert host.sent == [("topic", "taken-back", "nat-a")]
 
 
 def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
@@ -104,3 +111,16 @@ def test_both_hosts_say_that_one_is_taken_back(name: str) -> None:
         assert (trouble.kind, trouble.host, trouble.level) == ("host-lost", name, "info")
         assert trouble.text.startswith(f"AWS takes {name} back at ")
         assert status.exit_code(found, [trouble]) == 0
+
+
+def test_a_spot_instance_asks_for_ever_and_remembers_what_it_has_told(
+    monkeypatch: pytest.MonkeyPatch, log: Recorder
+) -> None:
+    host: Any = Host(monkeypatch, "spot")
+    look, sleep = Mock(side_effect=["told", KeyboardInterrupt]), Mock()
+    monkeypatch.setattr(spot, "look", look)
+    monkeypatch.setattr(spot.time, "sleep", sleep)
+    with pytest.raises(KeyboardInterrupt):
+        spot.follow(host, log)
+    assert [each.args[2] for each in look.call_args_list] == ["", "told"]
+    sleep.assert_called_once_with(spot.ASK_SECONDS)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a start and a stop leave in the real kernel, as `ip` shows it. A user namespace gives the right to do so."""
+"""The real kernel: what a start and a stop leave in it, and what is read of it. A user namespace gives the rights."""
 
 from __future__ import annotations
 
@@ -17,18 +17,30 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
 OWN_NETWORK = ("unshare", "--map-root-user", "--net")
 BLACKHOLE = "blackhole default proto kernel metric 9999"
 FROM_ADDRESS = "90: from 10.0.1.100 lookup 100 proto kernel"
+HOW: dict[str, Any] = {
+    "capture_output": True,
+    "text": True,
+    "timeout": 300,
+    "env": {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin"},
+}
+
+
+def need(what: str, *argv: str) -> None:
+    tried = subprocess.run(["env", *OWN_NETWORK, *argv], check=False, **HOW)
+    if tried.returncode:
+        pytest.skip(f"this user can't make a network namespace with {what}: {tried.stderr.strip()}")
+
+
+def told_by(program: str, *arguments: str) -> dict[str, Any]:
+    need("links", "ip", "link", "add", "type", "veth")
+    steps = [sys.executable, str(Path(__file__).with_name(program)), str(LIBRARY), *arguments]
+    done = subprocess.run([*OWN_NETWORK, *steps], check=False, **HOW)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
 
 
 def played(kind: str) -> dict[str, Any]:
-    how: dict[str, Any] = {"capture_output": True, "text": True, "timeout": 300}
-    how["env"] = {**os.environ, "PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin"}
-    tried = subprocess.run(["env", *OWN_NETWORK, "ip", "link", "add", "type", "veth"], check=False, **how)
-    if tried.returncode:
-        pytest.skip(f"this user can't make a network namespace with links: {tried.stderr.strip()}")
-    steps = [sys.executable, str(Path(__file__).with_name("link_steps.py")), str(LIBRARY), kind]
-    done = subprocess.run([*OWN_NETWORK, *steps], check=False, **how)
-    assert done.returncode == 0, done.stderr
-    told = json.loads(done.stdout)
+    told = told_by("link_steps.py", kind)
     assert (told["again"], told["changed"], told["is_gone"]) == (told["serves"], [True, False], [False, True])
     assert [told["prepared"][key] for key in ("routes", "rules", "is_stopped")] == [[BLACKHOLE], [FROM_ADDRESS], True]
     assert [told[step]["is_stopped"] for step in ("serves", "stopped")] == [False, True]
@@ -58,3 +70,14 @@ def test_a_hosts_own_interface_stays_up() -> None:
     assert serves["faults"] == ["no SNAT rule to 198.51.100.7"]
     assert (stopped["link"], stopped["addresses"]) == ([True, 9001, "default"], ["169.254.69.69/32"])
     assert (stopped["routes"], stopped["rules"]) == (serves["routes"], [FROM_ADDRESS])
+
+
+def test_a_clients_connection_and_who_is_in_its_way() -> None:
+    need("rules and a TUN device", "sh", "-c", "nft add table ip tried && ip tuntap add mode tun")
+    told = told_by("filter_steps.py")
+    assert told["stages"] == ["untranslated", "unanswered", "passed", "kept back", "stayed"]
+    others = ["inet other input", "inet other forward"]
+    assert told["droppers"] == [[], others, ["ip strict early", *others]]
+    assert (told["links"], told["rules"]) == (["ens6", ""], ["7: from 10.0.2.0/24 blackhole"])
+    assert (told["snat"], told["counted"]) == ([True, False], {"left": 2})
+    assert ("10.0.1.100 192.0.2.20" in told["ends"], told["clients"]) == (True, ["10.0.1.100"])

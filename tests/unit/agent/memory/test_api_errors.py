@@ -4,6 +4,9 @@
 
 from __future__ import annotations
 
+import fcntl
+from pathlib import Path
+
 from memory import api_errors
 
 
@@ -12,3 +15,11 @@ def test_each_code_is_counted_until_there_are_too_many() -> None:
     for code in [*codes, "OneMore", codes[0], "no code\n"]:
         api_errors.count(code)
     assert api_errors.read() == {**dict.fromkeys(codes, 1), codes[0]: 2, api_errors.OTHER_CODE: 2}
+
+
+def test_one_process_counts_at_a_time_and_half_a_line_is_left_out() -> None:
+    Path(api_errors.FILE).write_text("Unavailable 7\nTime")
+    with open(api_errors.FILE) as other:
+        fcntl.flock(other, fcntl.LOCK_EX)
+        api_errors.count("Unavailable")
+    assert api_errors.read() == {"Unavailable": 7}

@@ -55,3 +55,7 @@ def test_without_a_place_to_write_to_nothing_fails(monkeypatch: pytest.MonkeyPat
     assert failed_starts.begin(ENI) == 0
     assert failed_starts.undo(ENI) == 0
     failed_starts.forget(ENI)
+
+
+def test_the_pause_begins_after_three_failures_and_doubles_up_to_ten_seconds() -> None:
+    assert [failed_starts.pause(failed) for failed in (0, 3, 4, 5, 6, 7, 8, 100)] == [0, 0, 1, 2, 4, 8, 10, 10]

@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who serves while something moves, by what crm_mon tells."""
+"""What is read out of Pacemaker's answers: who serves while something moves, what has failed, and since when."""
 
 from __future__ import annotations
+
+from typing import Any
 
 import pytest
 
@@ -29,6 +31,9 @@ STATES = {
         {"nat-a": [(-1, "stop", -1)], "nat-b": [(8, "migrate_from", 0)]},
         "nat-b",
     ),
+    "it was stopped before": ("Started", "", ["nat-b"], {"nat-b": [(4, "stop", 0), (5, "start", 0)]}, "nat-b"),
+    "it stops alone": ("Stopping", "", ["nat-b"], {"nat-b": [(5, "start", 0)]}, ""),
+    "both start": ("Starting", "", ["nat-a", "nat-b"], {}, ""),
     "it stops": ("Stopping", "Stopping", ["nat-b"], {"nat-b": [(5, "start", 0), (-1, "stop", -1)]}, ""),
 }
 
@@ -50,3 +55,112 @@ def test_who_serves(name: str) -> None:
     found = cluster.parse(monitor, "<cib/>")
     assert found.holder == holder
     assert found.is_shared is (len(hosts) > 1)
+
+
+def parsed(monitor: str, cib: str = "") -> cluster.Cluster:
+    return cluster.parse(f"<r>{NODES}{monitor}</r>", f"<cib>{cib}</cib>")
+
+
+def eni(state: str = 'role="Started" managed="true"') -> str:
+    return f'<resources><resource id="eni" {state}><node name="nat-a"/></resource></resources>'
+
+
+def history(attributes: str = "", done: str = "") -> str:
+    of_eni = f'<resource_history id="eni" {attributes}>{done}</resource_history>'
+    return f'<node_history><node name="nat-a">{of_eni}</node></node_history>'
+
+
+OPTIONS = '<summary><current_dc with_quorum="false"/><cluster_options {}/></summary>'
+FENCINGS = '<fence_event status="success" target="nat-a"/><fence_event status="pending" target="nat-b"/>'
+FENCES = (
+    '<resource id="idle" resource_agent="stonith:fence_aws" role="Stopped"/><resource id="other" role="Stopped"/>'
+    '<resource id="runs" resource_agent="stonith:fence_aws" role="Started"><node name="nat-a"/></resource>'
+)
+FAILED = eni('role="Started" failed="true"')
+
+
+@pytest.mark.parametrize(
+    ("monitor", "name", "value"),
+    [
+        (OPTIONS.format('no-quorum-policy="ignore"'), "is_quorate", True),
+        (OPTIONS.format('no-quorum-policy="stop"'), "is_quorate", False),
+        (OPTIONS.format('maintenance-mode="true"') + eni(), "is_maintained", True),
+        (eni('managed="false"'), "is_maintained", True),
+        (eni('role="Migrating"'), "is_shared", True),
+        (f"<fence_history>{FENCINGS}</fence_history>", "fencing", ["nat-b"]),
+        (f"<resources>{FENCES}</resources>", "idle_fences", ["idle"]),
+        (FAILED + history(done='<operation_history call="6" task="monitor" rc="0"/>'), "holder", "nat-a"),
+        (FAILED + history(done='<operation_history call="5" task="start" rc="0"/>'), "holder", ""),
+    ],
+)
+def test_what_crm_mon_tells_of_the_pair(monitor: str, name: str, value: Any) -> None:
+    assert getattr(parsed(monitor), name) == value
+
+
+@pytest.mark.parametrize(
+    ("count", "most", "is_given_up"), [("2", 3, False), ("3", 3, True), ("INFINITY", 1000000, True)]
+)
+def test_pacemaker_gives_a_host_up_after_so_many_failures(count: str, most: int, is_given_up: bool) -> None:
+    assert (
+        parsed(history(f'fail-count="{count}" migration-threshold="{most}"')).hosts["nat-a"].is_given_up is is_given_up
+    )
+
+
+@pytest.mark.parametrize(
+    ("operation", "code", "told"),
+    [
+        ("eni_start_0", 1, "eni start: Timed Out"),
+        ("fence_monitor_60000", 1, "fence monitor: Timed Out"),
+        ("eni_monitor_5000", 190, ""),  # it complains, and serves
+    ],
+)
+def test_what_has_failed_is_told_also_without_a_reason(operation: str, code: int, told: str) -> None:
+    failure = f'<failure node="nat-a" op_key="{operation}" exitcode="{code}" exitstatus="Timed Out"/>'
+    assert parsed(f"<failures>{failure}</failures>").hosts["nat-a"].failed == told
+
+
+def state(name: str, *operations: tuple[str, str, int], status: int = 0, crmd: str = "online") -> str:
+    """operations: of which resource, what, and when."""
+    done = "".join(
+        f'<lrm_resource id="{of}"><lrm_rsc_op operation="{task}" op-status="{status}" last-rc-change="{at}"/>'
+        "</lrm_resource>"
+        for of, task, at in operations
+    )
+    return f'<status><node_state uname="{name}" crmd="{crmd}">{done}</node_state></status>'
+
+
+def test_a_host_serves_since_its_own_last_start() -> None:
+    own = ("eni", "start", 100), ("eni", "migrate_from", 200), ("eni", "monitor", 300), ("watch", "start", 400)
+    assert parsed(eni(), state("nat-a", *own) + state("nat-b", ("eni", "start", 500))).since == 200
+
+
+@pytest.mark.parametrize(("crmd", "joined"), [("90", 90), ("online", 100), ("0", 100)])
+def test_a_host_has_joined_when_pacemaker_says_or_else_with_its_first_operation(crmd: str, joined: int) -> None:
+    cib = state("nat-a", ("eni", "monitor", 300), ("watch", "start", 100), crmd=crmd)
+    assert parsed("", cib).hosts["nat-a"].joined == joined
+
+
+@pytest.mark.parametrize(
+    ("name", "of", "task", "moves"),
+    [
+        ("nat-a", "eni", "start", True),
+        ("nat-a", "eni", "monitor", False),
+        ("nat-a", "watch", "start", False),
+        ("lost", "eni", "start", False),
+    ],
+)
+def test_only_a_members_start_or_stop_of_the_service_is_a_move(name: str, of: str, task: str, moves: bool) -> None:
+    lost = '<nodes><node name="lost" online="false" pending="true"/></nodes>'
+    found = parsed(lost, state(name, (of, task, 100), status=-1))
+    assert (found.step is not None, found.hosts["lost"].joins) == (moves, False)
+
+
+@pytest.mark.parametrize("action", ["start", "move", "recover", "migrate"])
+def test_a_host_could_take_over_only_if_the_scheduler_names_it(action: str) -> None:
+    answer = f'<r><actions><rsc_action action="{action}" resource="eni" source="nat-a" dest="nat-b"/></actions></r>'
+    assert [cluster.takes(answer, name) for name in ("nat-a", "nat-b")] == [False, True]
+
+
+def test_one_of_two_links_that_is_lost_is_told() -> None:
+    links = "   LINK: 0 udp (10.0.1.4->10.0.2.4) enabled connected\n   LINK: 1 udp (10.0.1.5->10.0.2.5) enabled\n"
+    assert cluster.lost_links(f"nodeid: 2 reachable\n{links}") == ["2"]

@@ -5,6 +5,8 @@
 from __future__ import annotations
 
 import subprocess
+from pathlib import Path
+from unittest import mock
 
 import pytest
 from broken import broken
@@ -30,3 +32,109 @@ def test_whatever_is_printed_is_an_answer(code: int, output: bytes) -> None:
         assert isinstance(commands.sees_others(), bool)
         assert isinstance(commands.is_idle(), bool)
         assert isinstance(commands.attributes_in_cib("nat-a", Deadline(1.0)), dict if code == 0 else type(None))
+
+
+def test_a_command_that_hangs_is_ended_at_the_deadline() -> None:
+    child = commands.begin(["sleep", "600"])
+    assert commands.end(child, Deadline(0.0))[0] == commands.TOO_LATE
+    assert child is not None
+    assert child.returncode == -9
+
+
+def test_a_command_that_is_not_installed_is_told_so() -> None:
+    assert commands.end(commands.begin(["no-such-command"]), Deadline(1.0)) == (commands.NOT_RUN, "it is not installed")
+
+
+AWAY = 102, ""  # Pacemaker does not run
+LATE = programs.TOO_LATE, ""
+
+
+def answer(monkeypatch: pytest.MonkeyPatch, said: dict[str, tuple[int, str]]) -> list[float]:
+    """said: the exit code and the output of each command. Returns the seconds that they are given."""
+    given_seconds = []
+
+    def run(argv: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
+        given_seconds.append(seconds)
+        return subprocess.CompletedProcess(argv, *said[" ".join(argv)])
+
+    monkeypatch.setattr(programs, "run", run)
+    return given_seconds
+
+
+@pytest.mark.parametrize(
+    ("said", "is_alone", "sees_others"),
+    [
+        ((0, "nat-a\n"), True, False),
+        ((0, "nat-a \n"), True, False),
+        ((0, "nat-b nat-a\n"), False, True),
+        ((0, "nat-a nat-b nat-c \n"), False, True),
+        ((0, ""), False, False),  # it has not joined yet
+        ((1, "error: Could not connect to controller\n"), False, False),
+        (AWAY, False, False),
+        (LATE, False, False),
+    ],
+)
+def test_a_host_that_cannot_ask_pacemaker_is_neither_alone_nor_in_company(
+    monkeypatch: pytest.MonkeyPatch, said: tuple[int, str], is_alone: bool, sees_others: bool
+) -> None:
+    """One that is alone takes the other host for fenced."""
+    answer(monkeypatch, {"crm_node -p": said})
+    assert (commands.is_alone(1.0), commands.sees_others()) == (is_alone, sees_others)
+
+
+@pytest.mark.parametrize(
+    ("said", "has_lost"),
+    [((0, "1 nat-a member\n2 nat-b lost\n"), True), ((0, "1 nat-a member\n2 lost member\n"), False), (AWAY, False)],
+)
+def test_a_host_is_lost_if_pacemaker_says_so(
+    monkeypatch: pytest.MonkeyPatch, said: tuple[int, str], has_lost: bool
+) -> None:
+    answer(monkeypatch, {"crm_node -l": said})
+    assert commands.has_lost_a_host(1.0) is has_lost
+
+
+@pytest.mark.parametrize(
+    ("who", "state", "is_idle"),
+    [
+        ((0, "Designated Controller is: nat-b\n"), (0, "Controller on nat-b in state S_IDLE: ok\n"), True),
+        ((0, "Designated Controller is: nat-b\n"), (0, "Controller on nat-b in state S_POLICY_ENGINE: ok\n"), False),
+        ((0, "Designated Controller is: nat-b\n"), LATE, False),
+        (AWAY, AWAY, False),
+    ],
+)
+def test_pacemaker_is_idle_if_the_host_that_decides_says_so(
+    monkeypatch: pytest.MonkeyPatch, who: tuple[int, str], state: tuple[int, str], is_idle: bool
+) -> None:
+    answer(monkeypatch, {"crmadmin -D": who, "crmadmin -S nat-b": state})
+    assert commands.is_idle() is is_idle
+
+
+@pytest.mark.parametrize(("left", "seconds"), [(1.0, 1.0), (600.0, commands.ATTRD_SECONDS)])
+def test_a_question_takes_neither_more_time_than_is_left_nor_all_of_it(
+    monkeypatch: pytest.MonkeyPatch, left: float, seconds: float
+) -> None:
+    said = {"crm_node -p": LATE, "crm_node -l": LATE, "attrd_updater --refresh": LATE, "attrd_updater -Q": (0, "so")}
+    given_seconds, deadline = answer(monkeypatch, said), Deadline(left, lambda: 0.0)
+    assert not commands.is_alone(left)
+    assert not commands.has_lost_a_host(left)
+    assert [commands.attrd([option], deadline) for option in ("--refresh", "-Q")] == [(False, ""), (True, "so")]
+    assert given_seconds == [seconds] * 4
+
+
+def test_a_hosts_attributes_are_what_cibadmin_prints_without_its_warnings(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    asked = "--query --xpath //node_state[@uname='nat-a']/transient_attributes"
+    warning = """echo '<nvpair id="3" name="ignored" value="1"/>' >&2"""
+    (tmp_path / "cibadmin").write_text(f"""#!/bin/sh\n[ "$*" = "{asked}" ] && {warning} && echo '{CIB.decode()}'\n""")
+    (tmp_path / "cibadmin").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert commands.attributes_in_cib("nat-a", Deadline(60.0, lambda: 0.0)) == {"barred": "0", "path": "1"}
+
+
+def test_a_slow_command_has_its_time_and_its_complaint_is_kept() -> None:
+    child = commands.begin(["sh", "-c", "echo no DC >&2; exit 102"])
+    assert child is not None
+    with mock.patch.object(child, "communicate", wraps=child.communicate) as waits:
+        assert commands.end(child, Deadline(60.0, lambda: 0.0)) == (102, "no DC\n")
+    assert waits.call_args.kwargs["timeout"] == 60.0

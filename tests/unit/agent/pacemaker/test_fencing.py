@@ -235,3 +235,13 @@ def test_it_tells_what_it_is(arguments: list[str], options: dict[str, str], caps
     assert root.get("name") == fencing.NAME
     assert {action.get("name") for action in root.iter("action")} == {"off", "monitor", "metadata"}
     assert "plug" in {parameter.get("name") for parameter in root.iter("parameter")}
+
+
+def test_comments_and_blank_lines_are_no_options() -> None:
+    assert fencing.options_of([" action = off\n", "\n", " #plug=i-1\n"]) == {"action": "off"}
+
+
+def test_a_fencing_is_in_the_log_and_a_monitor_is_not(monkeypatch: pytest.MonkeyPatch, log: Any) -> None:
+    monkeypatch.setattr(fencing, "Log", lambda *_unused: log)
+    assert run(action="monitor", region="eu-west-1") == run(**OFF) == 0
+    assert [(level, fields["plug"]) for level, fields in log.lines] == [("notice", PEER)]

@@ -9,18 +9,20 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
+from unittest.mock import Mock, call
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
+from ansible_collections.evernat.aws.tests.unit.virtual_time import Over, VirtualClock
 from broken import broken, outcome
 from hypothesis import given
 
 from deadline import Deadline
 from replication import conntrackd, notes
-from replication.commit import Commit
-from replication.follower import Follower, is_whole
+from replication.commit import COMMIT_SECONDS, REFUSED_SECONDS, Commit
+from replication.follower import Follower, OneOfSeveral, is_whole
 from watcher.attribute import Attribute, Replica
 
 STATISTICS = """cache internal:
@@ -108,7 +110,14 @@ def test_the_cache_and_the_traffic_are_read() -> None:
 
 
 @pytest.mark.parametrize(
-    "text", ["", STATISTICS.partition("UDP traffic")[0], STATISTICS.partition("cache external")[0]]
+    "text",
+    [
+        "",
+        STATISTICS.partition("UDP traffic")[0],
+        STATISTICS.partition("cache external")[0],
+        STATISTICS.partition("Pckts sent")[0],
+        STATISTICS.partition("UDP traffic")[0] + "UDP traffic Pckts recv",
+    ],
 )
 def test_no_number_is_made_up(text: str) -> None:
     with pytest.raises(conntrackd.ReplicaError, match="told neither of"):
@@ -156,6 +165,8 @@ def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: s
         (sample(0, 0, 10), sample(2, 0, 10), sample(3, 0, 10), False),
         # Too early: the request may have got lost, and conntrackd sees to that within two seconds.
         (sample(0, 0, 10), sample(1, 0, 11), sample(2, 0, 12), False),
+        (sample(100, 0, 10), sample(101, 0, 11), sample(102, 0, 12), False),
+        (sample(0, 0, 10), sample(3, 0, 12), sample(3, 0, 13), False),
         # The answer is coming in, and has come.
         (sample(0, 0), sample(2, 100_000, 3000), sample(3, 300_000, 9000), False),
         (sample(0, 0), sample(3, 300_000, 9000), sample(4, 300_000, 9001), True),
@@ -218,6 +229,38 @@ def test_a_restarted_daemon_begins_anew(daemon: Conntrackd) -> None:
     assert daemon.asked == ["-n", "-n"]
     daemon.steps(4)
     assert daemon.follower.whole
+
+
+@pytest.mark.parametrize(("number", "errors"), [(2, {}), (1, {"-s": "can't connect"})])
+def test_all_is_asked_for_again_after_a_quick_restart_or_an_error(
+    daemon: Conntrackd, number: int, errors: dict[str, str]
+) -> None:
+    daemon.steps(5)
+    daemon.number, daemon.errors = number, errors
+    daemon.steps(1)
+    daemon.errors = {}
+    daemon.steps(1)
+    assert (daemon.asked, daemon.follower.whole) == (["-n", "-n"], False)
+
+
+def test_it_follows_in_the_background_each_second_and_at_a_change(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    threads = Mock()
+    changed = threads.Event.return_value
+    changed.wait.side_effect = [True, Over]
+    monkeypatch.setattr("replication.follower.threading", threads)
+    monkeypatch.setattr(conntrackd, "run_command", daemon)
+    monkeypatch.setattr(conntrackd, "identity", lambda: 1)
+    follower = Follower()
+    follower.observe(here=False, answers=True)
+    follower.start()
+    threads.Thread.return_value.start.assert_called_once()
+    assert threads.Thread.call_args.kwargs["daemon"]
+    with pytest.raises(Over):
+        threads.Thread.call_args.kwargs["target"]()
+    assert changed.mock_calls == [call.set(), call.wait(1.0), call.clear(), call.wait(1.0)]
+    assert daemon.asked == ["-n"]
 
 
 def test_a_peer_that_falls_silent_is_noticed_and_asked_again_when_it_is_back(daemon: Conntrackd) -> None:
@@ -310,6 +353,30 @@ def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(dae
     assert "-F" not in daemon.asked
     daemon.steps(10)
     assert daemon.asked.count("-F") == 1
+
+
+@pytest.mark.parametrize("here", [False, True])
+def test_the_other_host_must_serve_without_a_break_before_they_are_cleared(daemon: Conntrackd, here: bool) -> None:
+    Path(notes.MARK).write_text("50.0")
+    for seen, seconds in (((False, True), 1), ((here, False), 5), ((False, True), 1)):
+        daemon.follower.observe(*seen)
+        daemon.steps(seconds)
+    assert "-F" not in daemon.asked
+
+
+def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleared(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = Mock(return_value=STATISTICS.format(flows=1, received=1))
+    monkeypatch.setattr(conntrackd, "run_command", run)
+    monkeypatch.setattr(conntrackd, "identity", lambda link: link)
+    daemon.follower = OneOfSeveral("eipalloc-1", "198.51.100.1", lambda: nullcontext(True), link=2)
+    monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
+    notes.mark(50.0, "eipalloc-1")
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(10)
+    others = [each.args[0] for each in run.call_args_list if each.args[0][:-1] != conntrackd.command(2)]
+    assert others == [["conntrack", "-D", "-f", "ipv4", "--reply-dst", "198.51.100.1"]]
 
 
 def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
@@ -501,6 +568,44 @@ def test_a_commit_that_is_refused_is_asked_for_again(daemon: Conntrackd, times: 
     assert daemon.asked[0] == "-c"
     assert commit.error == ""
     assert commit.seconds is not None
+
+
+@pytest.fixture
+def threads(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """A commit's thread, which the test runs itself."""
+    made = Mock()
+    monkeypatch.setattr("replication.commit.threading", made)
+    return made
+
+
+@pytest.mark.usefixtures("daemon")
+def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = VirtualClock()
+    monkeypatch.setattr("replication.commit.time", clock)
+    run = Mock(side_effect=[conntrackd.ReplicaError("busy")] * 100)
+    commit = Commit(run, clock.now)
+    threads.Thread.call_args.kwargs["target"]()
+    assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(REFUSED_SECONDS, abs=0.3))
+
+
+@pytest.mark.parametrize(("command", "fast_path"), [(None, ""), ("router", "missing")])
+def test_without_a_fast_path_only_conntrackd_is_asked(
+    daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, command: str, fast_path: str
+) -> None:
+    monkeypatch.setattr("replication.commit.FAST_PATH", str(tmp_path / fast_path))
+    monkeypatch.setattr(conntrackd, "run_command", daemon)
+    commit = Commit(now=lambda: daemon.now, data_path=command)
+    daemon.now += 0.5
+    threads.Thread.call_args.kwargs["target"]()
+    assert (daemon.asked, commit.seconds) == (["-c", "-R"], 0.5)
+
+
+def test_a_commit_holds_a_start_up_for_some_seconds_at_most(daemon: Conntrackd, threads: Mock) -> None:
+    commit = Commit(daemon, lambda: daemon.now)
+    daemon.now += 4
+    commit.join(Deadline(90, lambda: daemon.now))
+    threads.Event.return_value.wait.assert_called_once_with(COMMIT_SECONDS - 4)
+    assert threads.Thread.call_args.kwargs["daemon"]  # nor the agent's end
 
 
 @pytest.mark.usefixtures("daemon")

@@ -9,6 +9,7 @@ import time
 import types
 from pathlib import Path
 from typing import Any, Callable
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
@@ -197,6 +198,35 @@ def test_what_cannot_be_repaired_is_a_failure(
     assert log.last()["repaired"] == (RULE if part == "host" else FAULT[0])
 
 
+@pytest.mark.parametrize("kind", ["faults", "lesser"])
+def test_a_repair_that_takes_a_moment_is_waited_for_and_no_longer(
+    machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch, kind: str
+) -> None:
+    found = getattr(machine, kind)
+    found.append("not there yet")
+    machine.mends_host, sleep = False, Mock(side_effect=lambda seconds: found.clear())
+    monkeypatch.setattr(time, "sleep", sleep)
+    assert (monitor(), sleep.call_count) == (ocf.OCF_SUCCESS, 1)
+
+
+@pytest.mark.parametrize(("works", "why"), [(True, "the kernel refuses"), (False, "apply ended with 4")])
+def test_a_repair_that_fails_tells_its_first_error_at_once(
+    machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch, works: bool, why: str
+) -> None:
+    machine.faults, machine.command_works = list(FAULT), works
+    monkeypatch.setattr(host, "configure", Mock(side_effect=host.HostError("the kernel refuses")))
+    monkeypatch.setattr(time, "sleep", lambda seconds: pytest.fail("there is nothing to wait for"))
+    with pytest.raises(ocf.Failure, match=why):
+        monitor()
+
+
+@pytest.mark.usefixtures("machine")
+def test_rules_that_cannot_be_read_are_told(monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
+    assert monitor() == ocf.OCF_SUCCESS
+    monkeypatch.setattr(data_path, "fingerprint", Mock(side_effect=PathError("Cannot allocate memory")))
+    assert monitor() == ocf.OCF_DEGRADED
+
+
 def test_a_command_that_does_not_work_is_told_and_fails_nothing(
     machine: Machine, monitor: Callable[..., int], capsys: pytest.CaptureFixture[str], log: Recorder
 ) -> None:
@@ -299,6 +329,21 @@ def test_the_other_host_tells_what_it_may_not_or_cannot_repair(
     assert log.lines == []
 
 
+@pytest.mark.parametrize(("codes", "why"), [((1, 4, 1), "apply ended with 4"), ((1, 0, 4), "check ended with 4")])
+def test_the_other_host_tells_which_part_of_its_repair_failed(
+    reserve: Callable[..., int],
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    codes: Any,
+    why: str,
+) -> None:
+    done = [subprocess.CompletedProcess(["path", "check"], code, RULE, "") for code in codes]
+    done[1].args[1] = "apply"
+    monkeypatch.setattr(data_path.programs, "run", Mock(side_effect=done))
+    assert reserve() == ocf.OCF_DEGRADED
+    assert why in capsys.readouterr().err
+
+
 def test_a_start_is_not_kept_waiting_by_the_other_hosts_check(
     machine: Machine, reserve: Callable[..., int], settings: Any
 ) -> None:
@@ -318,6 +363,9 @@ def test_a_start_puts_back_what_keeps_its_host_from_forwarding(machine: Machine,
     with pytest.raises(ocf.Failure, match=r"cannot forward: no SNAT rule .*; /usr.* apply ended with 4: no such luck"):
         repair.apply_for_start(call, path, ["no SNAT rule to 10.0.1.100"])
     machine.steps.clear()
+    log.lines.clear()
+    repair.apply_for_start(call, DataPath(None, "eni-1"), ["no SNAT rule to 10.0.1.100"])
+    assert log.lines == []  # without a command nothing was repaired
     settings.repair = False
     repair.apply_for_start(call, path, ["no SNAT rule to 10.0.1.100"])
     assert machine.steps == []

@@ -72,6 +72,7 @@ def test_link_and_address_go_between_what_the_service_does(kernel: Kernel, setti
     assert stop.stop(call(settings, log), after=note, before=note) == ocf.OCF_SUCCESS
     assert seen == [(True, True, True), (True, False, True)]
     assert [address.ip for address in kernel.held] == ["10.0.1.4"]
+    assert [level for level, _fields in log.lines] == ["notice"]
     assert (log.last()["action"], log.last()["rc"], lock.last_deed(settings.service_id)) == ("stop", 0, "stop")
 
 

@@ -14,6 +14,7 @@ import time
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Callable, ClassVar, Optional
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -25,9 +26,11 @@ from aws.endpoint import address_of, ec2_endpoint
 from deadline import Deadline
 from eni import watched
 from kernel import data_path, host, icmp, netlink
+from memory import findings
+from module_utils._drift import Finding
 from pacemaker import commands
 from service import repair
-from watcher import agent, heartbeat, loop
+from watcher import account, agent, heartbeat, loop
 from watcher import daemon as daemon_module
 from watcher.attribute import UPDATE_SECONDS, Attribute
 from watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
@@ -928,3 +931,37 @@ def test_an_interface_that_leaves_after_a_stop_is_no_loss(monkeypatch: pytest.Mo
         with lock.Lock("eni-1", Deadline(0.0), deed):
             assert daemon_module._may_leave("eni-1")
         assert daemon_module._may_leave("eni-1") == (deed == "stop")
+
+
+def test_a_stop_ends_the_wish_to_have_the_service_at_home(call: Callable[..., ocf.Call], attrd: Attrd) -> None:
+    agent.stop(call("stop", home_after=60))
+    assert attrd.asked[-1] == ("wanted", "--delete")
+
+
+@pytest.mark.parametrize("is_outdated", [False, True])
+def test_a_monitor_replaces_the_daemon_of_another_release(
+    call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch, is_outdated: bool
+) -> None:
+    reloaded = Mock()
+    monkeypatch.setattr(agent, "_trouble", lambda call: "")
+    monkeypatch.setattr(heartbeat, "is_outdated", lambda path: is_outdated)
+    monkeypatch.setattr(agent, "reload_agent", reloaded)
+    assert agent.monitor(call("monitor")) == ocf.OCF_SUCCESS
+    assert reloaded.called == is_outdated
+
+
+def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    asked = Mock(**{"rehearse.return_value": "", "look_from_standby.return_value": account.Outcome([])})
+    asked.find.return_value = [Finding("routes", "still so")]
+    monkeypatch.setattr(account, "of", lambda settings: asked)
+    monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
+    findings.write("eni-1", ["over by now", "still so"])
+    findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
+    validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))
+    assert agent.validate_all(validation) == ocf.OCF_SUCCESS
+    assert (findings.read("eni-1"), findings.read("eni-1", findings.TROUBLE)) == (["still so"], [])
+    asked.rehearse.return_value = "the clock is wrong"
+    with pytest.raises(ocf.Failure, match="the clock is wrong"):
+        agent.validate_all(validation)

@@ -9,6 +9,7 @@ import re
 import time
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -316,3 +317,21 @@ def test_firewall_rules_that_keep_the_connections_from_the_standby_are_named() -
     assert trouble.kind == "replication"
     assert "UDP port 3780" in trouble.remedy
     assert "'inet filter input'" in trouble.remedy
+
+
+def test_the_watcher_takes_from_a_trace_what_blocks_its_own_service(monkeypatch: pytest.MonkeyPatch) -> None:
+    told = [
+        {"service": "nat-a", "passes": True, "text": "", "remedy": ""},
+        {"service": "nat-b", "passes": False, "text": "a chain drops them", "remedy": "remove it"},
+        {"service": None, "passes": False, "text": "no route", "remedy": "apply it"},
+    ]
+    run = Mock(return_value=Mock(stdout=json.dumps(told)))
+    monkeypatch.setattr(forwarding, "run", run)
+    assert [forwarding.trace(service) for service in ("nat-a", "nat-b", "")] == [
+        [],
+        ["not-forwarding: a chain drops them", "remove it"],
+        ["not-forwarding: no route", "apply it"],
+    ]
+    assert run.call_args.args[0] == ["/usr/local/bin/evernat", "trace", "--json"]
+    run.return_value.stdout = "half of an answer"
+    assert forwarding.trace("nat-b") == []

@@ -11,7 +11,8 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-from watcher.judge import Patience
+from module_utils._drift import ELASTIC_IP
+from watcher.judge import BARRED, CLAIMED, FREE, Patience
 from watcher.loop import Watcher
 
 LOOKS = ("check", "forwarding", "throttling", "fast_path")
@@ -63,3 +64,22 @@ def test_a_service_goes_home_only_to_a_host_that_could_serve_it(
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
     loop.round(time.monotonic())
     assert loop.home.work.call_args.args == (False, True, is_ready)
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_the_host_that_serves_is_barred_once_ec2_names_the_other_one(is_lost: bool) -> None:
+    check = Mock(finds=lambda kind: kind == ELASTIC_IP)
+    loop = watcher(claims=Mock(**{"work.return_value": is_lost}), check=check)
+    loop.probes.configure_mock(**{"is_here.return_value": True, "ask.return_value": (False, True)})
+    loop.round(time.monotonic())
+    assert loop.claims.work.call_args.args == (True, False, True, True)
+    assert loop.attribute.set.call_args.args[0].value == (BARRED if is_lost else FREE)
+
+
+@pytest.mark.parametrize(("claim", "value"), [("", FREE), (CLAIMED, BARRED)])
+def test_a_silent_host_keeps_what_it_claims(claim: str, value: int) -> None:
+    loop = watcher(claims=Mock(**{"work.return_value": False, "is_claimed.return_value": claim}))
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, False)})
+    for _unused in range(12):
+        loop.round(time.monotonic())
+    assert loop.attribute.set.call_args.args[0].value == value

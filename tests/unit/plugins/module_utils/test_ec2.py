@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import random
 from typing import Any
+from unittest import mock
 
 import botocore.exceptions
 import botocore.parsers
@@ -14,6 +15,7 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import (
     Ec2,
+    Iam,
     connect_by,
     to_api_error,
     to_interface,
@@ -58,6 +60,7 @@ def test_the_engine_moves_an_interface_with_it() -> None:
         (refusal("InternalError", status=500), "InternalError", True, False),
         (refusal("EC2ThrottledException", status=503), "EC2ThrottledException", False, True),
         (refusal("ServerInternal", status=500), "InternalError", True, False),
+        (refusal("RequestTimeout", status=503), "RequestTimeout", True, False),
         (refusal("502", "Bad Gateway", status=502), "InternalError", True, False),
         (refusal("503", "Service Unavailable", status=503), "Unavailable", False, True),
         (refusal("429", "Too Many Requests", status=429), "RequestLimitExceeded", False, True),
@@ -178,3 +181,28 @@ def test_result() -> None:
     assert result["association"]["public_ip"] == "198.51.100.7"
     assert result["attachment"]["instance_id"] == A
     assert "tag_set" not in result
+
+
+def test_a_profiles_policies_include_its_roles_own() -> None:
+    boto = mock.Mock()
+    boto.get_instance_profile.return_value = {"InstanceProfile": {"Roles": [{"RoleName": "nat"}]}}
+    boto.list_role_policies.return_value = {"PolicyNames": ["own"]}
+    boto.get_role_policy.return_value = {"PolicyDocument": {"Statement": []}}
+    boto.list_attached_role_policies.return_value = {"AttachedPolicies": []}
+    assert Iam(lambda cap: boto, VirtualClock(), 2000).policies("nat") == {"own": {"Statement": []}}
+
+
+def test_a_role_that_may_not_be_read_is_not_taken_for_a_missing_one() -> None:
+    boto = mock.Mock()
+    iam = Iam(lambda cap: boto, VirtualClock(), 2000)
+    boto.get_instance_profile.side_effect = refusal("NoSuchEntity")
+    boto.get_role.side_effect = [refusal("NoSuchEntity"), refusal("AccessDenied")]
+    assert iam.role("nat") == {"role": {}, "profile": {}}
+    with pytest.raises(ApiError, match="AccessDenied"):
+        iam.role("nat")
+
+
+def test_who_asks_for_the_latest_records_gets_no_further_pages() -> None:
+    boto = mock.Mock()
+    boto.describe_scaling_activities.side_effect = [{"Activities": ["latest"], "NextToken": "more"}]
+    assert make(boto)[0].ask("describe_scaling_activities", MaxRecords=1)["Activities"] == ["latest"]

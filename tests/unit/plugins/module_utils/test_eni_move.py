@@ -128,12 +128,13 @@ def test_an_instance_that_is_full_is_an_error() -> None:
     assert caught.value.code == FULL
 
 
-def test_force_once_after_the_grace() -> None:
-    model, clock = Model(stuck=True), VirtualClock()
-    outcome = run(model, clock=clock, detach_grace=5)
+@pytest.mark.parametrize(("grace", "force_delay"), [(5, 0.5), (30, 0.5), (5, 20)])
+def test_force_once_after_the_grace(grace: float, force_delay: float) -> None:
+    model, clock = Model(stuck=True, force_delay=force_delay), VirtualClock()
+    outcome = run(model, clock=clock, detach_grace=grace)
     assert forces(model) == [False, True]
     polite, forced = (call for call in model.calls if call.action == DETACH)
-    assert 5 <= forced.sent - polite.ended < 5.2
+    assert grace <= forced.sent - polite.ended < grace + 0.2
     assert outcome.forced
     assert outcome.interface.holder == B
 
@@ -149,6 +150,7 @@ def test_never_forced_ends_at_the_deadline_and_says_what_is_stuck() -> None:
     with pytest.raises(MoveError) as caught:
         run(model, clock=clock, seconds=30, force="never")
     assert clock.now() == pytest.approx(1030)
+    assert caught.value.duration == pytest.approx(30)
     assert forces(model) == [False]
     assert caught.value.code == "Timeout"
     assert str(caught.value) == (
@@ -225,6 +227,34 @@ def test_a_throttled_force_is_sent_again() -> None:
     model = Model(stuck=True, fate=Faults(detach=[Fate(), THROTTLED]))
     run(model)
     assert forces(model) == [False, True, True]
+    _polite, first, second = (call for call in model.calls if call.action == DETACH)
+    assert second.sent - first.ended <= 1
+
+
+def test_a_force_that_ec2_refuses_for_good_is_an_error() -> None:
+    model = Model(stuck=True, fate=Faults(detach=[Fate(), error("OperationNotPermitted")]))
+    with pytest.raises(MoveError, match="was refused: OperationNotPermitted"):
+        run(model)
+
+
+@pytest.mark.parametrize(
+    ("later", "code"), [([error("UnauthorizedOperation")], "UnauthorizedOperation"), ([error(FULL)] * 999, FULL)]
+)
+def test_a_lost_attach_excuses_only_a_full_instance_and_not_for_long(later: list[Fate], code: str) -> None:
+    with pytest.raises(MoveError) as caught:
+        run(Model(holder=None, fate=Faults(attach=[DROPPED, *later])))
+    assert caught.value.code == code
+
+
+def test_an_attachment_whose_end_was_read_is_not_forced_for_older_reads() -> None:
+    model = Model(detach_delay=2.5)
+    model.fate = lambda caller, action: Fate(age=2.0 if ATTACH in model.actions() else 0.0)
+    assert run(model, detach_grace=3.5).interface.holder == B
+    assert forces(model) == [False]
+
+
+def test_the_previous_holder_is_the_one_that_the_caller_has_read() -> None:
+    assert run(Model(holder=None), seen=Model().interface).previous_instance_id == A
 
 
 def test_an_accepted_attach_that_does_not_show_yet_is_not_repeated() -> None:
@@ -459,8 +489,8 @@ def test_reads_are_as_dense_as_the_wait_is_short() -> None:
 
 
 def test_a_throttled_api_is_asked_once_a_second_from_then_on() -> None:
-    reads = reads_while_it_is_stuck(30, describe=[Fate(), Fate(), THROTTLED])
-    assert all(interval >= 1.0 for _waited, interval in reads[2:])
+    reads = reads_while_it_is_stuck(30, describe=[Fate(), Fate(), THROTTLED, BROKEN])
+    assert all(interval >= 1.0 for _waited, interval in reads[3:])
 
 
 def test_a_call_gets_no_more_than_what_is_left() -> None:
@@ -480,6 +510,7 @@ def test_a_force_that_is_denied_because_the_attachment_is_gone() -> None:
     model = Model(fate=Ec2(detach=[Fate(), error("UnauthorizedOperation")]))
     outcome = run(model, detach_grace=5)
     assert forces(model) == [False, True]
+    assert not outcome.forced
     assert outcome.interface.holder == B
 
 

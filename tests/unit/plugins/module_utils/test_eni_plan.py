@@ -83,6 +83,7 @@ EXACT: list[tuple[str, Interface, Wanted, dict[str, Any], Step]] = [
     ("from: left it during the move", FREE, to(B, from_instance_id=A), {"saw_from": True}, Attach(1)),
     ("from: there already", held(B), to(B, from_instance_id=A), {}, Done()),
     ("nobody: free", FREE, to(None), {}, Done()),
+    ("nobody: nearly free, not to be waited for", FREE._replace(status="detaching"), to(None, wait=False), {}, Done()),
     ("nobody: held", held(A), to(None), {}, Detach("eni-attach-1", False)),
     ("nobody: leaving, not to be waited for", held(A, "detaching"), to(None, wait=False), {}, Done()),
     ("nobody: accepted, not to be waited for", held(A), to(None, wait=False), detaching_since(1, now=1), Done()),
@@ -178,9 +179,10 @@ def test_prediction(interface: Interface, wanted: Wanted, actions: list[Any], ho
     assert all(action.result == "predicted" for action in predicted)
 
 
-def test_prediction_refuses_as_the_move_would() -> None:
-    with pytest.raises(MoveError, match="not held by i-c") as caught:
-        predict(held(A), to(B, from_instance_id=C))
+@pytest.mark.parametrize(("interface", "text"), [(held(A), "not held by i-c"), (FREE, "i-c neither")])
+def test_prediction_refuses_as_the_move_would(interface: Interface, text: str) -> None:
+    with pytest.raises(MoveError, match=text) as caught:
+        predict(interface, to(B, from_instance_id=C))
     assert caught.value.code == "NotHeldBy"
 
 

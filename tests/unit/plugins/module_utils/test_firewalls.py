@@ -22,7 +22,8 @@ def entry(way: str, protocol: str = ALL, cidr: str = ANY, ports: tuple[int, int]
 def acl(*entries: Entry) -> list[dict[str, Any]]:
     numbered = [{"RuleNumber": number, **each} for number, each in enumerate(entries, 100)]
     last = [{**entry(way, RuleAction="deny"), "RuleNumber": 32767} for way in ("in", "out")]
-    return [{"NetworkAclId": "acl-1", "Associations": [{"SubnetId": "subnet-1"}], "Entries": [*last, *numbered]}]
+    subnets = [{"SubnetId": "subnet-0"}, {"SubnetId": "subnet-1"}]
+    return [{"NetworkAclId": "acl-1", "Associations": subnets, "Entries": [*last, *numbered]}]
 
 
 def pair(*entries: Entry) -> list[str]:
@@ -57,6 +58,13 @@ HALVES = ((1024, 40000), (40001, 65535))
             [OUT, LOCAL, *(entry("in", ports=span, protocol=kind) for kind in (TCP, UDP) for span in HALVES)],
             id="in two parts",
         ),
+        pytest.param(
+            [*(entry("in", cidr=f"203.0.113.{last}/32", RuleAction="deny") for last in range(30)), entry("in"), OUT],
+            id="many single addresses are kept away",
+        ),
+        pytest.param([entry("in", cidr="10.0.2.0/25", RuleAction="deny"), entry("in"), OUT], id="some clients alone"),
+        pytest.param([entry("in", CidrBlock=None, RuleAction="deny"), entry("in"), OUT], id="no IPv6"),
+        pytest.param([entry("in", ports=(0, 0)), OUT], id="a rule for all protocols has no ports"),
     ],
 )  # fmt: skip
 def test_an_acl_that_lets_all_pass_that_the_pair_needs(entries: list[Entry]) -> None:
@@ -79,6 +87,10 @@ def test_an_acl_that_lets_all_pass_that_the_pair_needs(entries: list[Entry]) -> 
         (
             [entry("in", TCP, ports=(3389, 3389), RuleAction="deny"), entry("in"), OUT],
             ["no TCP answers in to the ports 3389: the pair sends from 1024-65535"],
+        ),
+        (
+            [OUT, LOCAL, entry("in", UDP), entry("in", TCP, "203.0.113.0/24", LINUX)],
+            ["no TCP answers in from the internet"],
         ),
         ([entry("in"), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
         ([entry("in"), entry("out", UDP), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
@@ -129,6 +141,7 @@ def rule(protocol: str, *cidrs: str, **more: Any) -> dict[str, Any]:
 
 
 OPEN = [rule("tcp", ANY), rule("udp", ANY)]
+OF_SITE = {"Tags": [{"Key": "evernat:pair", "Value": "nat"}]}
 ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [{"GroupId": "sg-hosts"}]}
 
 
@@ -147,10 +160,12 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
             [("the security group sg-1 lets nothing of the clients 10.0.2.0/24 in", True)],
         ),
         (
-            [{**group(*OPEN), "Tags": [{"Key": "evernat:pair", "Value": "nat"}]}],
+            [{**group(*OPEN), **OF_SITE}],
             [("the security group sg-1 lets only a part of what the clients 10.0.2.0/24 send in", False)],
         ),
         ([group(rule("tcp", "10.0.2.0/28"))], []),  # as somebody else wants it
+        ([{**group(*OPEN), **OF_SITE}, group()], []),
+        ([group(ECHO, rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
         ([group(rule("-1", *CLIENTS), out=())], [("the security group sg-1 lets nothing out", True)]),
     ],
 )  # fmt: skip
@@ -169,3 +184,35 @@ def test_what_the_security_groups_keep_back_is_named(groups: list[Any], told: li
 )
 def test_ports_are_written_as_people_write_them(spans: list[tuple[int, int]], text: str) -> None:
     assert firewalls.told(sum(firewalls.ports(*span) for span in spans)) == text
+
+
+@pytest.mark.parametrize("whom", [{"IpRanges": [{"CidrIp": VPC}]}, {"UserIdGroupPairs": [{"GroupId": "sg-hosts"}]}])
+@pytest.mark.parametrize(("protocol", "port", "gaps"), [("udp", 5405, 0), ("udp", 5404, 1), ("tcp", 5405, 1)])
+def test_corosync_needs_its_protocol_and_its_port(whom: dict[str, Any], protocol: str, port: int, gaps: int) -> None:
+    groups = [group(ECHO, rule(protocol, FromPort=port, ToPort=port, **whom))]
+    told = "the security group sg-1 lets no Corosync (UDP 5405) in from the other host"
+    assert [gap.text for gap in firewalls.groups_of_hosts(groups, ["10.0.1.5"])] == [told] * gaps
+
+
+@pytest.mark.parametrize(
+    ("groups", "told"),
+    [
+        ([{**group(*OPEN), **OF_SITE}], ""),
+        ([{**group(rule("tcp", ANY, FromPort=22, ToPort=22)), **OF_SITE}], ""),
+        ([{**group(OPEN[0]), **OF_SITE}], "AWS leaves TCP untracked, and should leave TCP and UDP"),
+        ([{**group(), **OF_SITE}, group(OPEN[0])], ""),
+    ],
+)
+def test_groups_that_site_has_made_leave_all_flows_untracked_or_none(groups: list[Any], told: str) -> None:
+    assert firewalls.tracking_problem(groups).partition(":")[0] == told
+
+
+@pytest.mark.parametrize(
+    ("leads_to", "state", "is_stopped"),
+    [("igw-1", "create-complete", False), ("igw-1", "delete-complete", True), ("", "delete-complete", True),
+     ("tgw-1", "delete-complete", False)],
+)  # fmt: skip
+def test_whom_vpc_block_public_access_stops(leads_to: str, state: str, is_stopped: bool) -> None:
+    subnet = {"SubnetId": "subnet-1", "BlockPublicAccessStates": {"InternetGatewayBlockMode": "block-ingress"}}
+    made = {"ResourceArn": "arn:subnet/subnet-1", "InternetGatewayExclusionMode": "allow-bidirectional", "State": state}
+    assert bool(firewalls.block_public_access(subnet, leads_to, [made])) is is_stopped

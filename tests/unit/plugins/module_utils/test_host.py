@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import random
 from typing import Any
+from unittest import mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2
-from ansible_collections.evernat.aws.plugins.module_utils._host import launch, start
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._host import launch, launched, start
+from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused, Step, carry_out
+from ansible_collections.evernat.aws.plugins.modules import nat_host
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
@@ -61,6 +63,11 @@ def test_tags_are_on_all_that_a_launch_makes() -> None:
     assert {"KeyName", "UserData"}.isdisjoint(wanted)
 
 
+def test_the_disk_is_encrypted_and_goes_with_its_host() -> None:
+    (disk,) = launch(PARAMS)["BlockDeviceMappings"]
+    assert disk == {"DeviceName": "/dev/xvda", "Ebs": {"Encrypted": True, "DeleteOnTermination": True}}
+
+
 def test_a_lost_answer_starts_no_second_host() -> None:
     boto = Boto()
     boto.prepared["run_instances"] = [refusal("InternalError", status=500)]
@@ -84,6 +91,7 @@ def test_a_host_that_is_there_is_left() -> None:
         # The default group stands in for the pair's, which is yet to be made.
         (refusal("UnauthorizedOperation", "arn:aws:ec2:x:1:security-group/sg-0"), {"security_group_ids": []}, ""),
         (refusal("UnauthorizedOperation", "arn:aws:ec2:x:1:security-group/sg-1"), {}, "security-group/sg-1"),
+        (refusal("Unsupported"), {"security_group_ids": []}, "refuses to start nat-a"),
     ],
 )
 def test_check_mode_asks_ec2(answer: Exception, more: dict[str, Any], said: str) -> None:
@@ -109,3 +117,24 @@ class SoldOut(Boto):
 def test_without_a_spot_instance_the_pair_gets_another_one() -> None:
     assert launch({**PARAMS, "spot": True})["InstanceMarketOptions"] == {"MarketType": "spot"}
     assert started(SoldOut(), spot=True)["instance_ids"] == ["i-new"]
+
+
+@pytest.mark.parametrize(("kind", "launches"), [(Boto, 1), (SoldOut, 2)])
+def test_a_spot_launch_is_followed_by_another_only_if_ec2_has_none_left(kind: type[Boto], launches: int) -> None:
+    boto, step = kind(), Step("", "ec2", "run_instances", launch({**PARAMS, "spot": True}))
+    assert carry_out(launched(step), {"ec2": Ec2(lambda cap: boto, VirtualClock(), 2000)})[1]["Instances"]
+    assert len(boto.calls) == launches
+
+
+def test_the_module_has_check_mode_hides_the_user_data_and_tells_a_refusal() -> None:
+    boto = Boto()
+    boto.prepared["run_instances"] = [refusal("Unsupported")]
+    with mock.patch(f"{Ec2.__module__}.AnsibleAWSModule") as made:
+        module = made.return_value
+        module.configure_mock(params={**PARAMS, "wait_timeout": 60}, check_mode=True)
+        module.client.return_value, module.fail_json.side_effect = boto, SystemExit
+        with pytest.raises(SystemExit):
+            nat_host.main()
+    assert made.call_args.kwargs["supports_check_mode"]
+    assert made.call_args.kwargs["argument_spec"]["user_data"]["no_log"]
+    module.fail_json.assert_called_once_with(msg="EC2 refuses to start nat-a: Unsupported: no")

@@ -48,6 +48,8 @@ def host(tmp_path: Path) -> Path:
 def test_what_the_cluster_writes_while_it_runs_is_the_same_revision() -> None:
     for later in (
         cib(epoch=2),
+        cib().replace("</nodes>", '<node id="2" uname="nat-b"/></nodes>'),
+        cib().replace("\n", ""),
         cib(constraints=BANNED),
         cib(defaults=HOLDER.format("holder")),
         cib(defaults=HOLDER.format("holder-nat-a")),
@@ -72,6 +74,8 @@ def test_packages_and_the_roles_files_count_and_no_others(host: Path) -> None:
     assert now("b 1", "a 1") == first
     assert now("a 2", "b 1") != first
     (host / "etc/motd").write_text("changed")
+    (host / "etc/evernat/__pycache__").mkdir()
+    (host / "etc/evernat/__pycache__/a.pyc").touch()
     assert now("a 1", "b 1") == first
     (host / "etc/corosync/authkey").write_text("changed")
     second = now("a 1", "b 1")

@@ -92,10 +92,11 @@ def test_the_same_again_changes_nothing(check_mode: bool) -> None:
     boto = FakeBoto()
     task(boto)
     boto.calls.clear()
-    result = task(boto, check_mode)
+    result = task(boto, check_mode, device_index=1)
     assert not boto.writes()
     assert result["changed"] is False
     assert result["actions"] == []
+    assert result["forced"] is False
     assert result["diff"]["before"] == result["diff"]["after"]
 
 
@@ -113,8 +114,8 @@ def test_detach(check_mode: bool) -> None:
 
 @pytest.mark.parametrize("check_mode", [False, True])
 def test_detach_from_one_that_does_not_hold_it(check_mode: bool) -> None:
-    boto = FakeBoto()
-    result = task(boto, check_mode, state="detached", instance_id=None, from_instance_id=B)
+    boto = FakeBoto(interface(ENI, attachment(A, 1, DeleteOnTermination=True)))
+    result = task(boto, check_mode, state="detached", instance_id=None, from_instance_id=B, device_index=2)
     assert result["changed"] is False
     assert not boto.writes()
 
@@ -158,6 +159,7 @@ REFUSED: list[tuple[str, dict[str, Any], dict[str, Any], str]] = [
     ("primary", {}, {"eni_id": "eni-i-a"}, "eni-i-a is the primary interface of i-a"),
     ("no instance", {}, {"instance_id": "i-9"}, "there is no instance i-9"),
     ("terminated", {"i_b": {"zone": "eu-west-1a", "state": "terminated"}}, {}, "i-b is terminated"),
+    ("ending", {"i_b": {"zone": "eu-west-1a", "state": "shutting-down"}}, {}, "i-b is shutting-down"),
     ("other zone", {"i_b": {"zone": "eu-west-1b", "state": "running"}}, {}, "in eu-west-1a and i-b in eu-west-1b"),
     ("index 0", {}, {"device_index": 0}, "0 is the instance's primary interface"),
     ("not from there", {}, {"from_instance_id": "i-c"}, "eni-1 is attached to i-a .*, not held by i-c"),
@@ -256,3 +258,24 @@ def test_a_holder_newer_than_the_checks_is_left_alone() -> None:
     with pytest.raises(Failure, match=r"lost the race .* attached to i-c"):
         task(boto)
     assert not boto.writes()
+
+
+@pytest.mark.parametrize(("params", "writes"), [({}, MOVE[1:]), ({"state": "detached", "instance_id": None}, [])])
+def test_an_interface_that_nobody_holds(params: dict[str, Any], writes: list[str]) -> None:
+    boto = FakeBoto(interface(ENI))
+    assert task(boto, **params)["changed"] is bool(writes)
+    assert boto.writes() == writes
+
+
+def test_an_interface_that_is_leaving_may_return_to_its_index() -> None:
+    boto = FakeBoto(interface(ENI, attachment(B, 1, Status="detaching")))
+    assert task(boto, device_index=1)["interface"]["attachment"]["status"] == "attached"
+
+
+@pytest.mark.parametrize(("earlier", "changed"), [([], False), ([refusal("InternalError", status=500)], True)])
+def test_a_failed_move_is_a_change_if_ec2_may_have_acted(earlier: list[Exception], changed: bool) -> None:
+    boto = FakeBoto()
+    boto.prepared["detach_network_interface"] = [*earlier, refusal("UnauthorizedOperation")]
+    with pytest.raises(Failure, match="DetachNetworkInterface was refused") as caught:
+        task(boto)
+    assert caught.value.details["changed"] is changed

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.module_utils import _drift, _pairs
 from ansible_collections.evernat.aws.plugins.module_utils import _pair_troubles as troubles
 
 ENI = "eni-1"
@@ -62,6 +63,7 @@ Change = Callable[[dict[str, Any], dict[str, Any], dict[str, Any]], None]
 def test_a_pair_as_it_should_be_has_none() -> None:
     assert troubles.find(PAIR, SEEN, EXPECTED) == []
     assert troubles.find(PAIR, SEEN, {}) == []
+    assert troubles.find(PAIR, SEEN, {"elastic_ips": ["eipalloc-1"]}) == []
 
 
 CHANGES: dict[str, tuple[Change, str, str]] = {
@@ -95,6 +97,10 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
     "no way to the internet for the pair": (
         lambda pair, seen, wanted: seen["tables"][1].update(Routes=[]),
         "cut-off", "rtb-public, the route table of the pair's subnet-1, has no route for 0.0.0.0/0",
+    ),
+    "another NAT in the pair's way": (
+        lambda pair, seen, wanted: seen["tables"][1]["Routes"][0].update(GatewayId="nat-1"),
+        "cut-off", "sends 0.0.0.0/0 to nat-1, and not to an internet gateway",
     ),
     "a further route to the pair": (
         lambda pair, seen, wanted: seen["tables"][0]["Routes"].append(
@@ -152,3 +158,48 @@ def test_in_two_zones_a_route_to_a_lost_hosts_interface_cuts_its_clients_off(sta
     seen = copy.deepcopy(SEEN)
     seen["tables"][0]["Routes"][0]["State"] = state
     assert [each["kind"] for each in troubles.find(pair, seen, EXPECTED)] == kinds
+
+
+def test_the_groups_are_read_only_if_something_is_expected_of_them() -> None:
+    expected = [{}, {"client_cidrs": ["10.0.2.0/24"]}, {"untracked_flows": False}]
+    assert [troubles.judges_groups(each) for each in expected] == [False, True, True]
+
+
+def test_a_host_that_finds_no_elastic_ip_knows_that_its_clients_are_cut_off() -> None:
+    shown = _drift.Seen(False, "eni-attach-1", "i-a", False, "", (), {})
+    (finding,) = _drift.compare(_drift.Expected(ENI, "10.0.1.100", "eipalloc-1"), shown, "i-a")
+    assert finding.cuts_off
+
+
+def instance(name: str, state: str = "running", pair: str = "nat") -> dict[str, Any]:
+    return {"InstanceId": name, "State": {"Name": state}, "Tags": _pairs.as_list({_pairs.TAG: pair, "Name": name})}
+
+
+def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool = False) -> dict[str, Any]:
+    association = {"PublicIp": "198.51.100.7", "AllocationId": elastic_ip} if elastic_ip else None
+    return {
+        "NetworkInterfaceId": eni_id,
+        "VpcId": "vpc-1",
+        "Attachment": {"InstanceId": holder},
+        "SourceDestCheck": is_checked,
+        "PrivateIpAddresses": [{"PrivateIpAddress": "10.0.1.100", "Association": association}],
+        "TagSet": _pairs.as_list({_pairs.TAG: "nat"}),
+    }
+
+
+@pytest.mark.parametrize(
+    ("others", "kinds"),
+    [([], ["drift"]), ([interface("eni-2", "i-b", is_checked=True)], ["cut-off", "cut-off"])],
+    ids=["one zone", "two zones"],
+)
+def test_a_pair_is_told_with_its_own_hosts_and_routes(others: list[Any], kinds: list[str]) -> None:
+    """The clients of rtb-2 are led to a NAT gateway."""
+    (interfaces,) = _pairs.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()
+    instances = [instance("i-a"), instance("i-b"), instance("i-old", "terminated"), instance("i-c", pair="other")]
+    elsewhere = {"RouteTableId": "rtb-2", "Routes": [{"DestinationCidrBlock": "0.0.0.0/0", "NatGatewayId": "nat-1"}]}
+    of_ipv6 = {"RouteTableId": "rtb-3", "Routes": [{"DestinationIpv6CidrBlock": "::/0", "NetworkInterfaceId": ENI}]}
+    tables = [{**table, "VpcId": "vpc-1"} for table in (SEEN["tables"][0], elsewhere, of_ipv6)]
+    pair = _pairs.judged(interfaces, instances, tables, [], {"route_table_ids": ["rtb-1", "rtb-2"]})
+    assert {host["name"]: host["is_holder"] for host in pair["hosts"]} == {"i-a": True, "i-b": False}
+    assert [route["route_table_id"] for route in pair["routes"]] == ["rtb-1"]
+    assert [each["kind"] for each in pair["troubles"]] == kinds

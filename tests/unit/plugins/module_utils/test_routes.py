@@ -55,3 +55,56 @@ def test_further_routes_to_an_interface_are_found() -> None:
     to_list = {**OURS, "DestinationPrefixListId": "pl-1"}
     found = _routes.further([LOCAL, default(OURS), to_data, to_all, to_list], ["eni-1"])
     assert found == [("10.0.3.0/24", "eni-1"), ("::/0", "eni-1"), ("pl-1", "eni-1")]
+
+
+@pytest.mark.parametrize(
+    ("routes", "said"),
+    [
+        ([default({"GatewayId": "igw-1"})], ""),
+        ([default({"TransitGatewayId": "tgw-1"})], ""),
+        ([{"DestinationCidrBlock": "0.0.0.0/1", "GatewayId": "igw-1"}], ""),
+        ([LOCAL], "has no route for 0.0.0.0/0"),
+        ([default({"NatGatewayId": "nat-1"})], "sends 0.0.0.0/0 to nat-1, and not to an internet gateway"),
+        (
+            [default({"GatewayId": "igw-1", "State": "blackhole"})],
+            "sends 0.0.0.0/0 to igw-1, which is gone, and not to",
+        ),
+    ],
+)
+def test_what_keeps_a_nat_off_the_internet(routes: list[dict[str, Any]], said: str) -> None:
+    told = _routes.keeps_off_the_internet(routes)
+    assert (told.startswith(said), bool(told)) == (True, bool(said))
+
+
+def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
+    return {"DestinationCidrBlock": cidr, "GatewayId": target, **more}
+
+
+@pytest.mark.parametrize(
+    ("routes", "said"),
+    [
+        ([to("10.8.0.0/16", "tgw-1")], ""),
+        ([to("10.8.1.128/25", "tgw-1")], ""),
+        ([{"DestinationPrefixListId": "pl-1", "GatewayId": "tgw-1"}], ""),
+        ([{"DestinationPrefixListId": "pl-1", "GatewayId": "vpce-1"}], "has no route back to them: "),
+        ([to("10.9.0.0/16", "tgw-1")], "has no route back to them: "),
+        ([to("10.8.0.0/16", "tgw-1", State="blackhole")], "because tgw-1 is gone"),
+        ([to("10.0.0.0/8", "tgw-1"), to("10.8.1.0/24", "pcx-1")], "leads to them by pcx-1: AWS lets no peered VPC"),
+    ],
+)
+def test_the_closest_route_decides_whether_clients_outside_get_answers(routes: list[dict[str, Any]], said: str) -> None:
+    table = [LOCAL, to("0.0.0.0/0", "igw-1"), {"DestinationIpv6CidrBlock": "::/0"}, *routes]
+    told = _routes.no_way_back(_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", table)
+    assert (said in told, bool(told)) == (True, bool(said))
+
+
+def test_clients_that_no_route_matches_get_no_answers() -> None:
+    assert "has no route back" in _routes.no_way_back(
+        _routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", [LOCAL]
+    )
+
+
+@pytest.mark.parametrize("yes", [True, "true"], ids=["boto3", "a host"])
+def test_a_subnet_without_a_table_of_its_own_has_the_main_one(yes: Any) -> None:
+    main = {"Associations": [{"Main": yes}]}
+    assert _routes.table_of("subnet-1", [main, {"Associations": [{"SubnetId": "subnet-2", "Main": "false"}]}]) is main

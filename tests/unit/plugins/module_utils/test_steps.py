@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import random
+import threading
 from typing import Any
 
 import pytest
@@ -133,3 +134,45 @@ def test_the_last_answer_counts_if_nobody_is_told_what_is_waited_for() -> None:
     assert (answer, 8 <= seconds <= 10) == ({"Addresses": []}, True)
     with pytest.raises(Refused, match=r"The time is over\. This was still waiting for EC2"):
         taken(boto, one(asked._replace(waits_for="EC2")))
+
+
+@pytest.mark.parametrize(
+    ("error", "kind"),
+    [
+        (refusal("Unsupported"), Refused),
+        (refusal("AccessDenied"), Denied),
+        (refusal("ValidationError", "You are not authorized to use launch template: lt-1"), Denied),
+    ],
+)
+def test_what_does_not_pass_by_itself_is_not_asked_again(error: Exception, kind: type[Refused]) -> None:
+    boto = Boto()
+    boto.prepared["run_instances"] = [error]
+    with pytest.raises(Refused) as caught:
+        taken(boto, one(start("a")))
+    assert caught.type is kind
+
+
+def test_a_tolerated_error_is_an_answer() -> None:
+    boto = Boto()
+    boto.prepared["run_instances"] = [refusal("InUse", "")]
+    assert taken(boto, one(start("a", tolerates=["InUse"])))[1] == {"code": "InUse", "refused": "InUse"}
+
+
+def test_a_wait_ends_with_the_first_right_answer() -> None:
+    boto = Boto()
+    boto.prepared["describe_addresses"] = [{"Addresses": []}, {"Addresses": [{}]}]
+    asked = look("describe_addresses", {}, until=lambda answer: bool(answer["Addresses"]), waits_for="EC2")
+    assert taken(boto, one(asked))[1] == {"Addresses": [{}]}
+
+
+def test_clients_are_made_before_calls_go_side_by_side() -> None:
+    """boto3 can't make two at once."""
+    makers = []
+
+    def api() -> Api:
+        return Api(lambda seconds: makers.append(threading.current_thread()) or Boto(), VirtualClock(), 2000)
+
+    carry_out(both(), {"ec2": api()})
+    other = api()
+    other.side_by_side({"address": lambda: other.ask("allocate_address")})
+    assert makers == [threading.current_thread()] * 2

@@ -1,15 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module host_state finds, compares and writes, each part by itself."""
+"""What the module host_state finds, compares and writes."""
 
 from __future__ import annotations
 
 import os
+import sys
 from pathlib import Path
+from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.modules import host_state
 from ansible_collections.evernat.aws.plugins.modules.host_state import State, Unit, present_state, put, verbs
+from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import Module
 
 RUNNING = Unit(runs=True, is_enabled=True, is_outdated=False, since=1000.0)
 STOPPED = Unit(runs=False, is_enabled=False, is_outdated=False, since=0.0)
@@ -54,6 +57,8 @@ def test_a_link_to_a_folder_stays_and_one_to_a_file_is_replaced(tmp_path: Path, 
     put(str(tmp_path / "to-file"), State("file", "ours", f"{access} 0644"))
     assert (tmp_path / "file").read_text() == "theirs"
     assert (tmp_path / "to-file").read_text() == "ours"
+    put(str(tmp_path / "to-folder"), State())
+    assert [path.name for path in tmp_path.glob("*folder")] == ["folder"]
 
 
 def test_what_cannot_be_written_leaves_nothing_behind(tmp_path: Path) -> None:
@@ -106,3 +111,86 @@ ActiveEnterTimestamp=
 def test_a_unit_is_known_by_the_paths_of_its_files(path: str, unit: str | None) -> None:
     found = host_state.UNIT.fullmatch(f"/etc/systemd/system/{path}")
     assert (found[1] if found else None) == unit
+
+
+def shown(state: str = "active", outdated: str = "no") -> str:
+    """Of an enabled unit that was started 1000 s after the epoch."""
+    since = "ActiveEnterTimestamp=Thu 1970-01-01 00:16:40.000000 UTC"
+    return f"ActiveState={state}\nUnitFileState=enabled\nNeedDaemonReload={outdated}\n{since}\n\n"
+
+
+SYSTEMD, BROKEN = {"systemctl show": (0, shown(), "")}, (2, "", "broken")
+
+
+@pytest.fixture
+def item(tmp_path: Path, access: str) -> dict[str, Any]:
+    """Of a file that is there as described, and older than any unit's start."""
+    path = tmp_path / "a.conf"
+    put(str(path), State("file", "old text", f"{access} 0644"))
+    os.utime(path, (1, 1))
+    return {"path": str(path), "content": "old text", **dict(zip(("owner", "group"), access.split(":")))}
+
+
+def test_a_secret_is_in_no_diff_and_no_log(item: dict[str, Any]) -> None:
+    module = Module({})
+    result = module.run(host_state, files=[{**item, "secret": "new text"}])
+    assert Path(item["path"]).read_text(encoding="utf-8") == "new text"
+    assert (result["changed"], result["diff"][0]["after"]["secret"]) == (True, "another one")
+    assert "old text" not in str(result)
+    assert "new text" not in str([result, module.params])
+    assert module.no_log
+
+
+def test_the_diff_shows_the_text_or_else_the_mode(item: dict[str, Any], access: str) -> None:
+    (diff,) = Module({}, check_mode=True).run(host_state, files=[{**item, "content": "new text"}])["diff"]
+    assert (diff["before"], diff["after"]) == ("old text", "new text")
+    (diff,) = Module({}).run(host_state, files=[{**item, "mode": "0600"}])["diff"]
+    assert diff["after"] == {"path": item["path"], "state": "file", "access": f"{access} 0600"}
+
+
+@pytest.mark.parametrize(
+    ("more", "counts"), [({"when": False}, False), ({"if_exists": "/nowhere"}, False), ({"if_exists": "/"}, True)]
+)
+def test_an_item_counts_only_on_its_conditions(item: dict[str, Any], more: dict[str, Any], counts: bool) -> None:
+    assert Module({}).run(host_state, files=[{**item, "state": "absent", **more}])["changed"] is counts
+
+
+@pytest.mark.parametrize(("program", "is_refused"), [(sys.executable, True), ("/nowhere", False)], ids=["is", "is not"])
+def test_check_mode_validates_with_what_is_installed(
+    item: dict[str, Any], tmp_path: Path, program: str, is_refused: bool
+) -> None:
+    module = Module({program: BROKEN}, check_mode=True, tmpdir=str(tmp_path))
+    assert ("failed" in module.run(host_state, files=[{**item, "content": "", "validate": program}])) is is_refused
+    assert [path.name for path in tmp_path.iterdir()] == ["a.conf"]
+
+
+@pytest.mark.parametrize("command", ["reload", "systemctl show", "systemctl restart"])
+def test_a_command_that_fails_fails_the_task(item: dict[str, Any], command: str) -> None:
+    files, services = [{**item, "content": "", "then": "reload"}], [{"name": "a", "restart_for": [item["path"]]}]
+    assert Module({**SYSTEMD, command: BROKEN}).run(host_state, files=files, services=services)["msg"] == "broken"
+
+
+def test_a_file_that_cannot_be_written_fails_the_task(item: dict[str, Any]) -> None:
+    assert "no such user" in Module({}).run(host_state, files=[{**item, "owner": "nobody-of-that-name"}])["msg"]
+
+
+@pytest.mark.parametrize(("content", "restarted"), [("old text", []), ("new text", ["a"])])
+def test_check_mode_tells_of_the_restart_for_a_file(item: dict[str, Any], content: str, restarted: list[str]) -> None:
+    given = {"files": [{**item, "content": content}], "services": [{"name": "a", "restart_for": [item["path"]]}]}
+    assert Module(SYSTEMD, check_mode=True).run(host_state, **given)["services"] == restarted
+
+
+@pytest.mark.parametrize(
+    ("state", "code", "changed"),
+    [("activating", 0, False), ("reloading", 0, False), ("active", 1, True), ("active", 2, None), ("failed", 2, True)],
+)
+def test_a_running_unit_is_restarted_if_its_check_ends_with_1(state: str, code: int, changed: bool | None) -> None:
+    """Another code fails the task. A unit that does not run is started without it."""
+    module = Module({"systemctl show": (0, shown(state), ""), "check": (code, "", "")})
+    assert module.run(host_state, services=[{"name": "a", "check": "check"}]).get("changed") is changed
+
+
+def test_one_outdated_unit_has_systemd_read_again() -> None:
+    module = Module({"systemctl show": (0, shown() + shown(outdated="yes"), "")})
+    module.run(host_state, services=[{"name": "a"}, {"name": "b"}])
+    assert "systemctl daemon-reload" in module.commands

@@ -51,6 +51,7 @@ def test_all_that_is_missing_is_said_at_once(
     told = problem({"sts": Service(caller), "ec2": Service(zones)})
     assert [part for part in parts if part not in told] == [], told
     assert told.count("No AWS") == len([part for part in parts if part.startswith("No AWS")])
+    assert ("AWS refuses" in told) == any(part.startswith("AWS refuses") for part in parts)
 
 
 def test_where_aws_answers_something_else_is_wrong() -> None:

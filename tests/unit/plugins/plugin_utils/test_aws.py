@@ -17,6 +17,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils import _aws
 
 KEYS = {"AWS_ACCESS_KEY_ID": "AKIAEVERNATOPERATOR0", "AWS_SECRET_ACCESS_KEY": "x"}
+LEAVE_TERMINAL = _aws._leave_terminal
 
 
 @pytest.fixture(autouse=True)
@@ -46,6 +47,7 @@ def test_the_tasks_options_come_before_its_environment() -> None:
     client = made.reach()["ec2"]._client(1.0)
     assert (client.meta.region_name, client.meta.endpoint_url) == ("eu-west-1", "http://127.0.0.1:9")
     assert client._request_signer._credentials.access_key == KEYS["AWS_ACCESS_KEY_ID"]
+    assert made.reach()["sts"]._client(1.0).meta.region_name == "eu-west-1"
 
 
 def test_without_a_region_the_credentials_are_judged_all_the_same() -> None:
@@ -73,3 +75,38 @@ def test_a_mac_is_asked_for_its_proxies_by_another_process(
     monkeypatch.setattr(_aws.sys, "platform", "darwin")
     _aws._keep_from_system_proxies()
     assert [name for name in os.environ if name.endswith("_proxy")] == [expected]
+
+
+@pytest.mark.parametrize(
+    ("platform", "own", "proxy"),
+    [("darwin", {}, "system"), ("darwin", {"https_proxy": "own"}, "own"), ("linux", {}, None)],
+)
+def test_only_a_mac_without_a_proxy_of_the_users_gets_the_systems(
+    monkeypatch: pytest.MonkeyPatch, platform: str, own: dict[str, str], proxy: str | None
+) -> None:
+    monkeypatch.setattr(_aws, "PROXIES", """print('{"https": "system"}')""")
+    monkeypatch.setattr(_aws, "sys", SimpleNamespace(platform=platform, executable=_aws.sys.executable))
+    monkeypatch.setattr(_aws, "PROXIES_SECONDS", None)
+    os.environ.update(own)
+    _aws.reach({})
+    assert os.environ.get("https_proxy") == proxy
+
+
+@pytest.mark.parametrize(("problem", "told"), [("No credentials", "No credentials"), ("", "the call failed")])
+def test_a_failure_is_told_as_it_is_unless_aws_answers_nothing(
+    monkeypatch: pytest.MonkeyPatch, problem: str, told: str
+) -> None:
+    monkeypatch.setattr(_aws._access, "problem", lambda apis: problem)
+    made = action({}, KEYS)
+    made._apis = {"ec2": None}
+    assert made.plainly(Refused("the call failed")) == told
+
+
+def test_boto3_finds_no_terminal_at_which_to_wait_for_a_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    left = []
+    monkeypatch.setattr(_aws, "_leave_terminal", LEAVE_TERMINAL)
+    monkeypatch.setattr(_aws, "sys", SimpleNamespace(platform="linux"))
+    monkeypatch.setattr(os, "setsid", lambda: left.append("the terminal"))
+    _aws.reach({})
+    with _aws.sys.stdin as keyboard:
+        assert (left, keyboard.read()) == (["the terminal"], "")

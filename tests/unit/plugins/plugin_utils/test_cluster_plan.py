@@ -65,6 +65,32 @@ def test_a_service_returns_to_its_home_only() -> None:
     assert {host: own["home_after"] for host, own in first["watcher_by_host"].items()} == {"nat-a": "300", "nat-b": "0"}
 
 
+def test_the_agents_are_told_a_services_home_hosts_and_links() -> None:
+    given = settings(in_a_ring)
+    first, second = given["services"][:2]
+    first["home"], second["home"] = "nat-b", ""
+    first["hosts"]["nat-a"]["link"], first["hosts"]["nat-b"]["link"] = 1, 2
+    kept = plan(given, "nat-a")["kept"]
+    assert [each["home"] for each in kept[:2]] == ["nat-b", "nat-b"]
+    assert kept[0]["watcher_parameters"]["hosts"] == "10.0.1.10,10.0.1.11"
+    assert {host: own.get("link") for host, own in kept[0]["by_host"].items()} == {"nat-a": None, "nat-b": "2"}
+
+
+def test_the_agents_know_whether_hosts_are_fenced() -> None:
+    told = [plan(settings(fencing=kind), "nat-a")["kept"][0]["parameters"]["fencing"] for kind in ("aws", "none")]
+    assert told == ["true", ""]
+
+
+def test_a_second_link_is_the_users_or_leads_by_a_third_host() -> None:
+    def told(*given: str) -> list[str]:
+        nodes = [{"name": f"nat-{at}", "address": "", "second_address": each} for at, each in enumerate(given)]
+        return plan(settings(nodes=nodes), "nat-0")["second_addresses"]
+
+    assert told("10.0.9.4", "10.0.9.5") == ["10.0.9.4", "10.0.9.5"]
+    assert told("", "") == []
+    assert told("", "", "") == ["169.254.70.1", "169.254.70.2", "169.254.70.3"]
+
+
 def test_hosts_that_stand_in_for_each_other_are_not_upgraded_together() -> None:
     assert {host: each["turn"] for host, each in order("ab").items()} == {"a": "holders", "b": "standbys"}
     for hosts in ("abc", "abcd", "abcde"):

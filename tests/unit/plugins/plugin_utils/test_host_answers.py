@@ -8,6 +8,7 @@ import json
 import sys
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils import _questions
@@ -106,6 +107,8 @@ def test_what_was_not_verified_is_told() -> None:
         "whether this host forwards what clients ask was NOT verified: usage: evernat",
         "verify_egress_url is empty: whether the internet sees the Elastic IP was NOT verified.",
     ]
+    assert [text for text in verdict.fine if "forwards" in text] == []
+    assert judge({"host": "nat-b", "egress": {}}, {"status": status()}, []).unverified == []
 
 
 @pytest.mark.parametrize(("holder", "part"), [("nat-a", "the clients of nat-a and nat-b"), ("nat-b", "nobody")])
@@ -151,11 +154,12 @@ def test_a_client_that_was_blocked_is_tried_again() -> None:
     answers, pauses = ask(commands={"clients": shell("exit 2", is_repeated=True), "other": shell("exit 2")})
     assert answers["clients"]["rc"] == 2
     assert pauses == [2.0] * 3
+    assert ask(commands={"clients": shell("exit 0", is_repeated=True), "other": shell("exit 2")})[1] == []
 
 
-@pytest.mark.parametrize(("passes", "waits"), [(True, 3), (False, 0)])
-def test_what_passes_by_itself_is_given_the_time_to(passes: bool, waits: int) -> None:
-    said = json.dumps({"troubles": [trouble("unready", "nat-b", passes=passes)]})
+@pytest.mark.parametrize(("more", "waits"), [({"passes": True}, 3), ({"passes": False}, 0), ({}, 3)])
+def test_what_passes_by_itself_is_given_the_time_to(more: dict[str, bool], waits: int) -> None:
+    said = json.dumps({"troubles": [trouble("unready", "nat-b", **more), trouble("unready", "nat-a", passes=True)]})
     answers, pauses = ask(status=shell(f"echo '{said}'"))
     assert json.loads(answers["status"]["stdout"])["troubles"]
     assert pauses == [1.0] * waits
@@ -173,6 +177,24 @@ def test_only_who_serves_asks_the_internet() -> None:
     answers, _pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress=egress)
     assert answers["egress"]["stderr"].startswith("no answer from http://127.0.0.1:1 to 127.0.0.1: ")
     assert "egress" not in ask(status=shell("""echo '{"holder": "nat-b"}'"""), egress=egress)[0]
+
+
+def test_a_sound_host_without_a_url_to_ask_answers_at_once() -> None:
+    answers, pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress={})
+    assert ([*answers], pauses) == (["status"], [])
+
+
+@pytest.mark.parametrize(
+    ("code", "told"), [(200, answer("198.51.100.7")), (503, answer(rc=1, stderr=f"{URL} answered 503"))]
+)
+def test_the_url_is_asked_from_the_pairs_address(code: int, told: dict[str, Any]) -> None:
+    with mock.patch.multiple("http.client", HTTPSConnection=mock.DEFAULT, HTTPConnection=mock.DEFAULT) as kinds:
+        connect = kinds["HTTPSConnection"]
+        connect().getresponse.return_value = mock.Mock(status=code, read=lambda most: b"198.51.100.7\n")
+        answers, _pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress=QUESTIONS["egress"])
+    assert answers["egress"] == told
+    assert connect.call_args.kwargs["source_address"] == ("10.0.1.100", 0)
+    connect().request.assert_called_once_with("GET", "/")
 
 
 def test_it_runs_with_what_a_host_has() -> None:

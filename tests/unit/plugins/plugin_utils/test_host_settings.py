@@ -27,7 +27,7 @@ ROUTER = {
     "sync_peer": "10.0.1.12",
 }
 MONITORING = {"cloudwatch_namespace": "", "region": "eu-west-1", "webhook": "", "topic_arn": "", "interval": 15}
-FACTS = {"interfaces": ["lo", "ens5"], "ens5": {"device": "ens5", "ipv4": {"address": "10.0.1.11"}}}
+FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "10.0.1.11"}}}
 
 
 @pytest.mark.parametrize(
@@ -41,6 +41,10 @@ FACTS = {"interfaces": ["lo", "ens5"], "ens5": {"device": "ens5", "ipv4": {"addr
         ({"eni_mac": "06:00"}, ["router_eni_mac: 06:00 is no MAC address."]),
         ({"client_cidrs": []}, ["router_client_cidrs is empty: nobody could use the NAT."]),
         ({"mark": 256}, ["router_mark: 256 is not in 1 to 255."]),
+        *(
+            ({"table": table}, [f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."])
+            for table in (0, 254)
+        ),
         (
             {"sync_address": "10.0.1.13"},
             ["router_sync_address: no link of this host has the address 10.0.1.13."],
@@ -70,6 +74,7 @@ def test_what_a_router_cannot_do_without_is_named() -> None:
         ({"webhook": "hooks.example/T0/SECRET"}, ["monitoring_webhook is no URL: it must begin with https://."]),
         ({"topic_arn": "nat"}, ["monitoring_topic_arn: nat is not the ARN of an SNS topic."]),
         ({"cloudwatch_namespace": "Company/NAT"}, []),
+        ({"region": ""}, []),
         (
             {"cloudwatch_namespace": "NAT", "region": ""},
             ["monitoring_region is missing: CloudWatch has a server in each region."],
@@ -88,6 +93,10 @@ def test_monitoring(changed: dict[str, Any], said: list[str]) -> None:
     assert judge_monitoring({**MONITORING, **changed}, "nat-a", {"distribution": "Debian"}) == said
 
 
+def test_monitoring_needs_no_region_before_there_is_a_host() -> None:
+    assert judge_without_host("monitoring", {**MONITORING, "cloudwatch_namespace": "NAT", "region": ""}) == []
+
+
 @pytest.mark.parametrize(
     ("webhook", "is_warned"),
     [("http://hooks.example/nat", True), ("http://127.0.0.1:9000/nat", False), ("https://hooks.example/nat", False)],
@@ -96,6 +105,7 @@ def test_a_token_in_clear_text_is_warned_of(webhook: str, is_warned: bool) -> No
     warnings = warn_of_monitoring({"webhook": webhook, "webhook_token": "SECRET"})
     assert bool(warnings) is is_warned
     assert "SECRET" not in "".join(warnings)
+    assert warn_of_monitoring({"webhook": webhook}) == []
 
 
 PARTLY = {"token": 1000, "consensus": 500, "knet_ping": {}, "check_interval": 300, "path_targets": [], "authkey": ""}
@@ -136,6 +146,7 @@ CLUSTER = {"nodes": NODES, "services": [{}], "fencing": "none", "subnet_cidr": "
     ("changed", "said"),
     [
         ({}, ""),
+        ({"eni_ip": "10.0.2.5"}, "10.0.2.5"),
         ({"services": []}, "must name exactly two hosts (more only with cluster_services)"),
         ({"fencing": "aws"}, "there are 3 hosts: only two can fence each other. Set it to none."),
         ({"nodes": [{**NODES[0], "second_address": "10.0.9.4"}, *NODES[1:]]}, "all hosts need a second_address"),
@@ -155,6 +166,8 @@ FENCED = {"fencing": "aws", "fencing_delay": 5, "fencing_timeout": 120, "endpoin
     [
         ("token", [200], [199], {"knet_ping": {"interval": 200, "timeout": 400}}),
         ("token", [1000], [999], {}),
+        ("token", [1000], [999], {"knet_ping": {"interval": 200}}),
+        ("token", [1000], [999], {"knet_ping": {"timeout": 400}}),
         ("consensus", [0, 200], [1, 199], {}),
         ("check_interval", [0, 10, 86400], [9, 86401], {}),
         ("stickiness", [1], [0], {}),
@@ -177,3 +190,25 @@ def test_a_clusters_setting_at_its_limits(name: str, good: list[Any], bad: list[
     for value in bad:
         (problem,) = said(value)
         assert problem.startswith(f"cluster_{name}")
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "said"),
+    [
+        ({}, {}, ""),
+        ({"name": "nat-c"}, {}, "one of them must be nat-a"),
+        ({}, None, "must name exactly two hosts"),
+        ({"address": "10.0.1"}, {}, "10.0.1 is no IPv4 address"),
+        ({}, {"instance_id": "i-00000001"}, "need an instance_id (i-...) of their own"),
+        ({}, {"address": "10.0.1.4"}, "all addresses must be different"),
+        ({"second_address": "10.0.9.4"}, {"second_address": "10.0.9.5"}, ""),
+        ({"second_address": "10.0.9.5"}, {"second_address": "10.0.9.4"}, "nat-a has no interface with"),
+    ],
+)
+def test_a_cluster_of_two(first: dict[str, str], second: dict[str, str] | None, said: str) -> None:
+    changes = [each for each in (first, second) if each is not None]
+    nodes = [{**NODES[at], "instance_id": f"i-0000000{at + 1}", **each} for at, each in enumerate(changes)]
+    given = {**CLUSTER_ALONE, **CLUSTER, **FENCED, "nodes": nodes, "name": "nat", "eni_id": "eni-1", "eni_mac": ""}
+    assert judge_cluster(given, "nat-a", {}) == ["cluster_region is missing."]
+    found = judge_cluster({**given, "region": "eu-west-1"}, "nat-a", {"all_ipv4_addresses": ["10.0.1.4", "10.0.9.4"]})
+    assert [said in each for each in found] == [True] * bool(said), found

@@ -7,8 +7,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair import hosts
-from pair_in_aws import FOUND, PLACE
+from pair_in_aws import FOUND, PLACE, instance
 from test_plan import account
 
 (TYPE,) = PLACE["types"]
@@ -38,3 +39,70 @@ def test_each_obstacle_is_one_sentence(place: dict[str, Any], wanted: dict[str, 
 def test_a_type_at_its_limits_will_do() -> None:
     place = with_network(MaximumNetworkInterfaces=2, Ipv4AddressesPerInterface=2)
     assert list(hosts.problems(account(place=place, eni_ip_count=2))) == []
+
+
+def played(plan: Any, *answers: Any) -> tuple[list[Any], Any]:
+    """The steps that a plan takes with these answers, and what it returns or why it is refused."""
+    steps = [next(plan)]
+    try:
+        for answer in answers:
+            steps.append(plan.send(answer))
+    except StopIteration as end:
+        return steps, end.value
+    except Refused as refused:
+        return steps, str(refused)
+    return steps, None
+
+
+def group(capacity: int, *states: str) -> dict[str, Any]:
+    members = [{"InstanceId": f"i-{state}", "LifecycleState": state} for state in states]
+    return {"AutoScalingGroups": [{"DesiredCapacity": capacity, "Instances": members}]}
+
+
+@pytest.fixture
+def made() -> hosts.Hosts:
+    return hosts.Hosts(account(), "", has_public_address=True)
+
+
+def test_an_empty_group_is_told_to_start_the_lost_host(made: hosts.Hosts) -> None:
+    (_asked, told, waits), started = played(
+        made._by_group("start", "nat-a"), group(0, "Terminating"), {}, group(1, "Pending")
+    )
+    assert (told.operation, told.parameters) == (
+        "set_desired_capacity",
+        {"AutoScalingGroupName": "nat-a", "DesiredCapacity": 1},
+    )
+    assert [waits.until(group(1, state)) for state in ("Terminating", "InService")] == [False, True]
+    assert (waits.seconds, started) == (300, ["i-Pending"])
+
+
+def test_a_group_that_starts_no_host_is_asked_why(made: hosts.Hosts) -> None:
+    why = {"Activities": [{"StatusMessage": "No capacity."}]}
+    _steps, told = played(made._by_group("start", "nat-a"), group(1), group(1), why)
+    assert told.startswith("The Auto Scaling group nat-a has not started the host: No capacity. If it can't")
+    assert played(made._by_group("start", "nat-a"), {"AutoScalingGroups": []})[1] == []
+
+
+def listed(**of_b: Any) -> dict[str, Any]:
+    both = [{**instance(name, 10), "PublicIpAddress": "203.0.113.10"} for name in "ab"]
+    return {"Reservations": [{"Instances": [both[0], {**both[1], **of_b}]}]}
+
+
+@pytest.mark.parametrize(
+    ("of_b", "is_over", "said"),
+    [
+        (
+            {"State": {"Name": "terminated"}, "StateReason": {"Message": "no key"}},
+            True,
+            "ended nat-b (i-b) before it ran (no key)",
+        ),
+        ({"State": {"Name": "pending"}}, False, "nat-b (i-b) is pending, address 203.0.113.10."),
+        ({"PublicIpAddress": None, "NetworkInterfaces": [{}, {}]}, False, "detach the second one of nat-b, stop"),
+    ],
+)
+def test_a_new_host_that_does_not_run_is_named(
+    made: hosts.Hosts, of_b: dict[str, Any], is_over: bool, said: str
+) -> None:
+    (waits,), told = played(made.wait(["i-b"]), listed(**of_b))
+    assert (waits.until(listed(**of_b)), waits.until(listed())) == (is_over, True)
+    assert said in told

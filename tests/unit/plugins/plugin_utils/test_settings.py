@@ -8,7 +8,7 @@ import datetime
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings import Misread, read, read_all
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import Misread, read, read_all, remains
 
 TEXT = {"type": "str", "default": ""}
 NUMBER = {"type": "int", "default": 7}
@@ -76,6 +76,11 @@ HOSTS = {
         ("interval=200,timeout=1000", PING, {"interval": 200, "timeout": 1000}),
         *((value, HOSTS, [{"name": "a"}, {"name": "b"}]) for value in ("a,b", ["a", "b"], [{"name": "a"}, "name=b"])),
         ([{"name": 1, "subnet_id": None}], HOSTS, [{"name": "1"}]),
+        ("#!/bin/sh\nreboot # at last\n", TEXT, "#!/bin/sh\nreboot # at last\n"),
+        ("", {"type": "str", "default": "nat"}, ""),
+        ('{"Name": "main # 1"}', TAGS, {"Name": "main # 1"}),
+        ("{name: a, subnet_id: x}", HOSTS, [{"name": "a", "subnet_id": "x"}]),
+        ("[a:1,b:2]", TEXTS, ["a:1", "b:2"]),
     ],
 )
 def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: Any) -> None:
@@ -107,6 +112,13 @@ def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: A
         ({"interval": "soon"}, PING, "x.interval is soon: it must be a whole number"),
         ({"pause": 1}, PING, "x has an unknown key pause. The known ones are interval, timeout."),
         (None, {"type": "str"}, "x has no value: give one, or leave the variable out."),
+        (1.5, {"type": "str", "no_log": True}, "x must be one text, in quotes."),
+        ([{"subnet_id": "x"}], HOSTS, "x has an entry without name: {subnet_id: x}."),
+        ([{"name": ""}], HOSTS, "x has an entry without name"),
+        ([{"label": "a"}], HOSTS, "x has an unknown key label."),
+        ({"a": {}, "b": "x"}, {**HOSTS, "options": {"a": TAGS}}, "x has an unknown key b."),
+        ("a=1,b", TAGS, "x is a=1,b: it must be a dictionary"),
+        ([{"a": 1}, "b"], TAGS, "x is a list: it must be a dictionary"),
     ],
 )
 def test_what_means_nothing_is_named_in_one_sentence(value: Any, option: dict[str, Any], said: str) -> None:
@@ -115,3 +127,8 @@ def test_what_means_nothing_is_named_in_one_sentence(value: Any, option: dict[st
     values, (problem,) = read_all({"x": value}, {"x": option, "absent": {"type": "str"}})
     assert values == {}
     assert problem.startswith(said)
+
+
+def test_what_can_be_read_of_a_value_is_judged_all_the_same() -> None:
+    assert remains([{"nam": "a", "subnet_id": "x"}, {"subnet_id": "y"}], HOSTS) == [{"name": "a", "subnet_id": "x"}]
+    assert remains("soon", NUMBER) == 7

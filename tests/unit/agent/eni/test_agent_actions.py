@@ -1,0 +1,65 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What each action of the agent eni begins, and with which tools."""
+
+from __future__ import annotations
+
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+import service.start
+from aws import connection
+from eni import agent, stop, validate
+from eni.interface import Interface
+from pacemaker import commands
+from service import guard, tools
+
+
+@pytest.fixture
+def call(settings: Any) -> Any:
+    return Mock(settings=settings)
+
+
+def test_a_start_asks_the_other_host_and_corosync_while_it_is_loaded(
+    monkeypatch: pytest.MonkeyPatch, call: Any
+) -> None:
+    start, connect = Mock(), Mock()
+    monkeypatch.setattr(connection, "to_ec2", connect)
+    monkeypatch.setattr(guard, "answers", lambda settings: "it answers")
+    monkeypatch.setattr(commands, "sees_others", lambda: "it sees them")
+    monkeypatch.setattr(service.start, "start", start)
+    assert agent.start(call) is start.return_value
+    given, used, mover = start.call_args.args
+    assert (given, mover, used.answers(), used.sees_others()) == (call, Interface, "it answers", "it sees them")
+    assert used.client is connect.return_value
+    connect.assert_called_once_with("eu-west-1", None, private_ip="10.0.1.100", is_urgent=True)
+
+
+def test_the_metadata_service_tells_which_instance_this_is(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(tools, "find_instance_id", lambda metadata, timeout: "i-told")
+    assert tools.Tools(settings).instance_id(1.0) == "i-told"
+    settings.instance_id = "i-named"
+    assert tools.Tools(settings).instance_id(1.0) == "i-named"
+
+
+def test_the_other_host_is_asked_unless_that_is_under_way(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(guard, "answers", lambda settings: True)
+    assert (tools.Tools(settings).answers(), tools.Tools(settings, lambda: False).answers()) == (True, False)
+
+
+def test_a_stop_ends_as_the_interfaces_stop_does(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    monkeypatch.setattr(stop, "stop", lambda given: 1 if given is call else 0)
+    assert agent.stop(call) == 1
+
+
+@pytest.mark.parametrize(("level", "code"), [(9, 0), (10, 6)])
+def test_validate_all_asks_ec2_from_level_10_on(
+    monkeypatch: pytest.MonkeyPatch, call: Any, level: int, code: int
+) -> None:
+    monkeypatch.setattr(validate, "validate", lambda call: 6)
+    call.check_level = level
+    assert agent.validate_all(call) == code

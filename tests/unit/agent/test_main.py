@@ -1,0 +1,58 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which program the library runs for the name that it is called with."""
+
+from __future__ import annotations
+
+import importlib
+import runpy
+import sys
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
+
+MORE = ["more"]
+COMMANDS = ("cloudwatch", "events", "look", "measure", "move", "top", "trace", "updates")
+
+
+@pytest.mark.parametrize(
+    ("name", "module", "function", "given"),
+    [
+        *((name, f"command.{name}", "main", (MORE,)) for name in COMMANDS),
+        *((name, f"instance.{name}", "main", ()) for name in ("alone", "attach", "handover")),
+        ("group", "instance.group", "main", (MORE,)),
+        ("policy", "instance.restarts", "main", (MORE,)),
+        ("deliver", "events.delivery", "deliver", ()),
+        ("metrics", "command.status", "main", (["metrics", *MORE],)),
+    ],
+)
+def test_each_name_leads_to_its_program(
+    monkeypatch: pytest.MonkeyPatch, name: str, module: str, function: str, given: tuple[object, ...]
+) -> None:
+    program = Mock(return_value=7)
+    monkeypatch.setattr(importlib.import_module(module), function, program)
+    assert (started(monkeypatch, name, *MORE), program.call_args.args) == (7, given)
+
+
+@pytest.mark.parametrize(("name", "package"), [("eni", "eni"), ("eip", "eip"), ("watch", "watcher")])
+def test_each_agent_gets_its_action(monkeypatch: pytest.MonkeyPatch, name: str, package: str) -> None:
+    agent = Mock(**{"main.return_value": 7})
+    monkeypatch.setattr(importlib.import_module(f"{package}.agent"), "AGENT", agent)
+    assert (started(monkeypatch, name, "monitor"), agent.main.call_args.args) == (7, (["monitor"],))
+
+
+def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("pacemaker.fencing.main", lambda arguments, options: options)
+    monkeypatch.setattr("events.alert.tell", lambda environ: environ["CRM_alert_kind"])
+    monkeypatch.setattr("command.status.main", lambda arguments: "usage")
+    assert (started(monkeypatch, "gone"), started(monkeypatch)) == (sys.stdin, "usage")
+    monkeypatch.setenv("CRM_alert_kind", "node")
+    assert (started(monkeypatch), started(monkeypatch, "status")) == ("node", "usage")
+
+
+def started(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> object:
+    monkeypatch.setattr(sys, "argv", ["evernat", *arguments])
+    return runpy.run_path(str(LIBRARY / "__main__.py"))["main"]()

@@ -1,0 +1,73 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the slow check is made of on a host. What it finds is in test_slow_check.py."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+from aws import connection, metadata
+from kernel import clients
+from module_utils._call import ApiError
+from module_utils._drift import Expected
+from watcher import account, agent, talkers
+
+MAC = "02:00:00:00:00:05"
+ROUTER = """#!/bin/sh
+case $1 in
+  clients) printf '10.0.3.0/24 10.0.1.101\\n10.0.2.0/24 10.0.1.100\\n\\n10.0.2.0/24 10.0.1.101\\n' ;;
+  counters) echo asked=7 left=6 answered=5 ;;
+esac
+"""
+
+
+@pytest.fixture
+def made(environ: dict[str, str], tmp_path: Path) -> Any:
+    (tmp_path / "router").write_text(ROUTER)
+    (tmp_path / "router").chmod(0o755)
+    more = {
+        "data_path": str(tmp_path / "router"),
+        "elastic_ip": "eipalloc-0123456789abcdef0",
+        "security_groups": "sg-0123456789abcdef0",
+        "route_tables": "rtb-0123456789abcdef0",
+        "hosts": "10.0.1.4,10.0.1.5",
+    }
+    return account.of(agent.AGENT.settings_of({**environ, **{f"OCF_RESKEY_{name}": more[name] for name in more}}))
+
+
+def test_the_parameters_say_what_is_expected(made: Any) -> None:
+    place = "eni-0123456789abcdef0", "10.0.1.100", "eipalloc-0123456789abcdef0"
+    assert vars(made.expected) == vars(Expected(*place, ["sg-0123456789abcdef0"], ["rtb-0123456789abcdef0"]))
+
+
+def test_each_look_has_a_connection_of_its_own(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(connection, "to_ec2", lambda region, endpoint, _metadata: (region, endpoint))
+    monkeypatch.setattr(metadata, "find_instance_id", lambda _metadata, timeout: "i-own")
+    client, instance_id = made._connect()
+    assert (client, instance_id(1.0)) == (("eu-west-1", None), "i-own")
+
+
+def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    around, some = made._surroundings, Mock(return_value=["10.0.2.5"])
+    monkeypatch.setattr(clients, "some", some)
+    assert around.clients() == ["10.0.2.0/24", "10.0.3.0/24"]
+    assert (around.who_talks._count(), around.who_talks._sample()) == ((7, 5), ["10.0.2.5"])
+    some.assert_called_once_with(around.clients(), talkers.MOST)
+
+
+def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    items = {"mac": MAC, "local-ipv4": "10.0.1.4", f"network/interfaces/macs/{MAC}/security-group-ids": "sg-1\nsg-2"}
+    monkeypatch.setattr(metadata.Metadata, "item", lambda self, name, timeout: items[name])
+    own = made._surroundings.host()
+    assert (own.groups, own.others) == ({"sg-1", "sg-2"}, ("10.0.1.5",))
+    monkeypatch.setattr(metadata.Metadata, "item", Mock(side_effect=ApiError("Timeout")))
+    assert not made._surroundings.host().groups
+
+
+def test_an_answer_of_another_form_is_an_error_of_ec2s() -> None:
+    with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), account._as_expected():
+        int("no number")

@@ -1,0 +1,81 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the trial asks EC2, with which objects, and what it makes of the answers."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils import _trial_questions
+from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+TAGS = {"evernat:trial": "nat"}
+
+
+class Ec2:
+    """Has one Elastic IP and one route table. Nothing is told late, but it doesn't know a new address at first."""
+
+    def __init__(self, refuses: str = "") -> None:
+        self.made: list[Any] = []
+        self.address: dict[str, Any] = {}
+        self.routes: list[Any] = []
+        self._refuses, self._knows, self._associations = refuses, False, 0
+
+    def ask(self, operation: str, **asked: Any) -> Any:
+        if operation == self._refuses:
+            raise ApiError("UnauthorizedOperation", "no")
+        self.made += asked.get("TagSpecifications", [])
+        if operation == "associate_address":
+            return self._associate(**asked)
+        if operation == "disassociate_address" and asked["AssociationId"] != self.address["AssociationId"]:
+            raise ApiError("InvalidAssociationID.NotFound")
+        if operation == "create_tags":
+            self.address["Tags"] = asked["Tags"]
+        if operation.endswith("_route"):
+            assert operation == ("replace_route" if self.routes else "create_route")
+            self.routes = [asked]
+        return {
+            "AllocationId": "eipalloc-1",
+            "NetworkInterface": {"NetworkInterfaceId": f"eni-{len(self.made)}", "VpcId": "vpc-1"},
+            "RouteTable": {"RouteTableId": "rtb-1"},
+            "Addresses": [self.address],
+            "RouteTables": [{"Routes": [{"DestinationCidrBlock": "10.0.0.0/16"}, *self.routes]}],
+        }
+
+    def _associate(self, **asked: Any) -> Any:
+        knew, self._knows = self._knows, True
+        if not knew or asked["DryRun"]:
+            raise ApiError("DryRunOperation" if knew else "InvalidAllocationID.NotFound")
+        if self.address and not asked["AllowReassociation"]:
+            raise ApiError("Resource.AlreadyAssociated")
+        assert asked["NetworkInterfaceId"] != self.address.get("NetworkInterfaceId"), "nothing would change"
+        self._associations += 1
+        self.address.update(asked, AssociationId=f"eipassoc-{self._associations}")
+        return self.address
+
+
+def asked_of(ec2: Any) -> dict[str, Any]:
+    clock = VirtualClock()
+    return _trial_questions.run(ec2, clock, clock.now() + 600, "subnet-1", TAGS)
+
+
+def test_each_question_gets_what_ec2_has_answered() -> None:
+    told = asked_of(Ec2())
+    seen = ["yes", "it is allowed", "no: Resource.AlreadyAssociated", "no: InvalidAssociationID.NotFound"]
+    assert [each["seen"] for each in told["answers"]] == seen
+    changes = ["a new tag on an Elastic IP", "an Elastic IP that has moved", "a changed route"]
+    assert [(each["what"], each["n"], each["not_shown"]) for each in told["ages"]] == [(each, 5, 0) for each in changes]
+
+
+def test_all_that_it_makes_has_the_tags_by_which_it_is_removed() -> None:
+    ec2 = Ec2()
+    asked_of(ec2)
+    kinds = ["elastic-ip", "network-interface", "network-interface", "route-table"]
+    assert ec2.made == [{"ResourceType": kind, "Tags": [{"Key": "evernat:trial", "Value": "nat"}]} for kind in kinds]
+    assert ec2.routes[0]["DestinationCidrBlock"] == "192.0.2.0/24"
+
+
+def test_a_refusal_ends_the_questions_and_not_the_trial() -> None:
+    told = asked_of(Ec2(refuses="create_route_table"))
+    assert (told["answers"][-1]["seen"], told["ages"]) == ("not asked to the end: UnauthorizedOperation: no", [])

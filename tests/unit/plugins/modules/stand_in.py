@@ -1,0 +1,50 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""AnsibleModule without a process of its own, on a host whose commands say what was prepared."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+from unittest import mock
+
+import pytest
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+
+
+class Module:
+    """said: exit code, output and errors of commands, by their first words. The others end well and say nothing."""
+
+    def __init__(self, said: Mapping[str, tuple[int, str, str]], check_mode: bool = False, tmpdir: str = "") -> None:
+        self._said, self.check_mode, self.tmpdir, self._diff = said, check_mode, tmpdir, True
+        self.commands: list[str] = []
+        self.warnings: list[str] = []
+
+    def run(self, module: Any, **given: Any) -> dict[str, Any]:
+        """The result of a module with these options."""
+
+        def make(argument_spec: dict[str, Any], supports_check_mode: bool = False, no_log: bool = False) -> Module:
+            assert supports_check_mode or not self.check_mode
+            self.params, self.no_log = ArgumentSpecValidator(argument_spec).validate(given).validated_parameters, no_log
+            return self
+
+        with mock.patch.object(module, "AnsibleModule", make), pytest.raises(SystemExit) as ended:
+            module.main()
+        return dict(ended.value.args[0])
+
+    def run_command(self, command: Any, check_rc: bool = False, data: str = "") -> tuple[int, str, str]:
+        words = command if isinstance(command, str) else " ".join(command)
+        self.commands.append(words)
+        said = next((said for start, said in self._said.items() if words.startswith(start)), (0, "", ""))
+        if check_rc and said[0]:
+            self.fail_json(msg=said[2])
+        return said
+
+    def warn(self, warning: str) -> None:
+        self.warnings.append(warning)
+
+    def exit_json(self, **result: Any) -> None:
+        raise SystemExit(result)
+
+    def fail_json(self, **result: Any) -> None:
+        raise SystemExit({"failed": True, **result})
