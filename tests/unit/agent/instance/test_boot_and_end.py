@@ -65,9 +65,9 @@ def test_the_former_instances_interface_is_attached_once_that_one_is_gone() -> N
 
 def test_the_interface_of_a_running_instance_is_left_there() -> None:
     model, clock = Model(holder="i-old"), VirtualClock()
-    with pytest.raises(MoveError, match="i-old"):
+    with pytest.raises(MoveError, match=r"i-old.*it is not taken from a running instance"):
         attach.attach(model.client(clock), clock, ENI, OWN, clock.now() + 60)
-    assert clock.now() <= 1060
+    assert 1050 <= clock.now() <= 1060
     assert len(model.calls) <= 2 * 60 / attach.AGAIN_SECONDS
     assert not model.writes()
 

@@ -32,6 +32,7 @@ ID_SECONDS = 10.0
 LINK_SECONDS = 15.0
 APPLY_SECONDS = 20.0
 AGAIN_SECONDS = 1.0  # between two looks while another instance has the interface
+LAST_SECONDS = 5.0  # with less time left, the engine may tell of that, and not of the instance that has the interface
 HELD = "HolderAlive"  # the engine's code for an interface that is not to be taken
 
 
@@ -64,7 +65,7 @@ def attach(
                 client, clock, wanted, deadline, may_take=lambda held: "it is not taken from a running instance"
             )
         except _eni_move.MoveError as error:
-            if error.code != HELD or clock.now() + AGAIN_SECONDS >= deadline:
+            if error.code != HELD or clock.now() + LAST_SECONDS >= deadline:
                 raise
         clock.sleep(AGAIN_SECONDS)
 

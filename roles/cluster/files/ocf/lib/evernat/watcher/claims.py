@@ -149,7 +149,7 @@ class Claims:
     def _begin_silence(self, here: bool, now: float) -> None:
         self._silent_since = now
         self._errors, self._has_trouble, self._wanted_answers = 0, False, 0  # what was long ago says nothing of EC2 now
-        if not (here and self._asked_in_silence):  # but for a claim, what was asked before says nothing of this silence
+        if not (here and self._asked_in_silence):  # only what a serving host asked in the last silence still counts
             self._background = Background()
         self._due = max(now + SILENT_SECONDS, self._renewed_at) if here else now + ASK_AFTER
 
