@@ -4,10 +4,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+import pytest
 from broken import broken, outcome
 from hypothesis import given
 
 import ocf
+import parsers
 from eip.agent import AGENT as EIP
 from eni.agent import AGENT as ENI
 from watcher.agent import AGENT as WATCH
@@ -37,3 +41,36 @@ def test_each_default_is_a_value_and_an_attributes_name_is_one_word() -> None:
         outcome(ocf.Failure, lambda: by_name["attribute"].value({"OCF_RESKEY_attribute": "a b"})), ocf.Failure
     )
     assert all(each.value({}) is not None for each in PARAMETERS if each.default)
+
+
+ENI_ID = parsers.aws_id("eni")
+
+
+@pytest.mark.parametrize("words", [("true", "false"), ("Yes", "No"), ("ON", "OFF"), ("1", "0")])
+def test_a_switch_is_written_in_any_of_pacemakers_ways(words: tuple[str, str]) -> None:
+    assert [parsers.boolean(word) for word in words] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("parse", "text"),
+    [
+        (parsers.mac, "2:00:00:00:00:01"),
+        (ENI_ID, "vpc-0123456789abcdef0"),
+        (ENI_ID, "eni-0123"),
+        (ENI_ID, "eni-0123456789abcdefg"),
+        (parsers.region, "frankfurt"),
+        (parsers.region, "EU-west-1"),
+        (parsers.command, "evernat-router"),
+        (parsers.command, "/usr/sbin/evernat-router apply"),
+        (parsers.http_url, "ftp://ec2.example"),
+        (parsers.http_url, "https://ec2.example/?key=1"),
+        (parsers.word, "b\u00e4rred"),
+    ],
+)
+def test_what_is_nearly_right_is_refused(parse: Callable[[str], object], text: str) -> None:
+    with pytest.raises(ValueError, match=r"^not "):
+        parse(text)
+
+
+def test_an_endpoint_may_do_without_tls() -> None:
+    assert parsers.http_url("http://10.0.0.1:8080/") == "http://10.0.0.1:8080"

@@ -23,6 +23,9 @@ Conf corosync (3.1.9-2+deb13u1 Debian-Security:13/stable-security [amd64])
 def test_the_holder_leaves_the_clusters_packages_alone_and_the_standby_takes_them() -> None:
     assert not updates.may_restart(seen("nat-a"))
     assert updates.may_restart(seen("nat-b"))
+    starting = seen("nat-a")
+    starting.here = False  # Pacemaker has given it the interface, and the link is not there yet
+    assert not updates.may_restart(starting)
 
 
 def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
@@ -45,6 +48,7 @@ def test_what_apt_reads_and_what_waits(monkeypatch: pytest.MonkeyPatch, tmp_path
     assert updates.main(["hold"]) == updates.main(["tell"]) == 0
     assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "SETTINGS").read_text()
     assert (tmp_path / "WAITING").read_text().split() == ["corosync", "pacemaker-cli-utils"]
+    assert (tmp_path / "OLD").exists()
     assert updates.settings(restart=True) == "Unattended-Upgrade::Package-Blacklist {  };\n"
     assert updates.main([]) == 2
 

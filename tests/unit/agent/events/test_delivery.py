@@ -48,6 +48,10 @@ def operation(task: str, rc: str = "0", rsc: str = "eni", **more: str) -> dict[s
         (operation("monitor"), None),
         ({**operation("monitor", "1"), "CRM_alert_status": "1"}, None),  # called off
         (operation("start", rsc="watch"), None),
+        (operation("stop", rsc="watch"), None),
+        (operation("start", "7", "watch"), "failed"),
+        ({**operation("start"), "CRM_alert_status": "2"}, "failed"),  # its time was up
+        ({**operation("start"), "CRM_alert_status": ""}, "serves"),
         (alert(kind="attribute", node="nat-a"), None),
         ({}, None),
     ],
@@ -55,6 +59,7 @@ def operation(task: str, rc: str = "0", rsc: str = "eni", **more: str) -> dict[s
 def test_an_alert_is_an_event_or_everyday_business(environ: dict[str, str], name: str | None) -> None:
     event = alerts.read_alert(environ)
     assert (event and event.name) == name
+    assert bool(event and event.is_bad) == (name in ("host-lost", "fencing-failed", "failed", "degraded"))
 
 
 @pytest.fixture
@@ -120,11 +125,12 @@ def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: 
     assert delivery.message_of(event, "arn:aws:sns:eu-west-1:1:nat")["Subject"].endswith(" nat-a")
 
 
-def test_of_a_host_that_comes_the_other_one_tells(spool: Path) -> None:
+@pytest.mark.parametrize("now", ["member", "lost"])
+def test_of_a_host_that_comes_or_goes_the_other_one_tells(spool: Path, now: str) -> None:
     settings(spool, webhook="http://localhost/")
-    alerts.tell(alert(kind="node", node="nat-b", desc="member"))
+    alerts.tell(alert(kind="node", node="nat-b", desc=now))
     assert spools.waiting(spools.WEBHOOK) == []
-    alerts.tell(alert(kind="node", node="nat-a", desc="member"))
+    alerts.tell(alert(kind="node", node="nat-a", desc=now))
     assert len(spools.waiting(spools.WEBHOOK)) == 1
 
 
@@ -262,7 +268,7 @@ class Receiver:
         self.got.append(event["number"])
 
     def sleep(self, seconds: float) -> None:
-        assert seconds > 0
+        assert 0 < seconds <= delivery.AGAIN_SECONDS[0]  # an event for another target may come meanwhile
         self.now += seconds
 
 
@@ -277,6 +283,7 @@ def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, lo
     assert away.got == there.got == [0, 1, 2, 3, 4]
     assert there.tries == 5
     assert away.tries < 5 + 600 / 30  # less and less often
+    assert away.now <= 600 + delivery.AGAIN_SECONDS[1]
     assert len(log.lines) == 1  # once, not each time
 
 

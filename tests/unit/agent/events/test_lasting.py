@@ -111,3 +111,25 @@ def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_p
     assert event["text"] == "CRITICAL broken: nat-a: link ens6 is down"
     assert "evernat-router apply" in event["remedy"]
     assert delivery.message_of(event, "arn:aws:sns:eu-west-1:1:nat")["Subject"] == "nat: trouble CRITICAL broken"
+
+
+def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    lines, clock = [], [1000.0]
+    monkeypatch.setattr(alert, "to_journal", lines.append)
+    monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
+    monkeypatch.setattr(lasting, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(lasting.time, "monotonic", lambda: clock[0])
+    troubled = seen("nat-a")
+    troubled.cluster.is_maintained = True  # of no host
+    troubled.cluster.hosts["nat-a"].taken_back = 2000.0  # needs nobody
+    troubled.cluster.hosts["nat-b"].complaint = "something"  # that host tells
+    lost = seen("nat-a")
+    lost.cluster.hosts["nat-b"].online = False
+    for found in (troubled, troubled, lost, lost):
+        lasting.tell([found])
+        clock[0] += 200
+    assert [(line["EVERNAT_EVENT"], line["EVERNAT_HOST"], line["PRIORITY"]) for line in lines] == [
+        ("trouble", "nat-a", "4"),
+        ("trouble-over", "nat-a", "5"),
+        ("trouble", "nat-b", "4"),
+    ]

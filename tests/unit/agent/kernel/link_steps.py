@@ -15,6 +15,7 @@ sys.path.insert(0, sys.argv[1])
 
 from deadline import Deadline
 from kernel import host
+from kernel.netlink import Netlink
 
 MAC = "02:00:00:00:00:01"
 HOST = f"""
@@ -26,6 +27,17 @@ link set ens5 up
 address add 10.0.1.4/24 dev ens5
 route add default via 10.0.1.1
 """
+# Two as the agents write them, and those of others, which select fewer packets.
+RULES = (
+    "from 10.0.1.9",
+    "fwmark 9/0xff",
+    "from 10.0.2.0/24",
+    "to 192.0.2.1",
+    "fwmark 9",
+    "not iif ens5",
+    "oif ens5",
+    "tos 0x10",
+)
 
 
 def ip(*arguments: str, given: str | None = None) -> str:
@@ -57,6 +69,9 @@ def main(kind: str) -> None:
         told[name] = shown(config)
     told["changed"] = [host.tear_down(config), host.tear_down(config)]
     told["stopped"] = shown(config)
+    ip("-batch", "-", given="".join(f"rule add priority 91 {rule} lookup 100\n" for rule in RULES))
+    with Netlink() as kernel:
+        told["plain"] = [rule.plain for rule in kernel.rules() if rule.priority == 91]
     told["is_gone"] = [host.wait_until_gone(mac, Deadline(0.0)) for mac in (MAC, "02:00:00:00:00:02")]
     print(json.dumps(told))
 

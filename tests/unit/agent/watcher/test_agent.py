@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watcher: what it decides, how it writes its attribute, and what its OCF actions make of its daemon."""
+"""The watcher: what it decides, and what its OCF actions make of its daemon."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ import itertools
 import os
 import signal
 import socket
-import subprocess
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -32,11 +31,10 @@ from pacemaker import commands
 from service import repair
 from watcher import account, agent, heartbeat, loop
 from watcher import daemon as daemon_module
-from watcher.attribute import UPDATE_SECONDS, Attribute
 from watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
 from watcher.holder import AGAIN_SECONDS, ALONE_SECONDS, Holder
 from watcher.holder import write as write_holder
-from watcher.judge import BARRED, FREE, TAKEN_SECONDS, Loss, Patience, Verdict, judge
+from watcher.judge import BARRED, FREE, TAKEN_SECONDS, Loss, Patience, judge
 from watcher.probes import Probes
 from watcher.server import REACHABLE_SECONDS, Server
 from watcher.settings import Settings
@@ -73,153 +71,6 @@ def test_the_way_is_asked_for_only_where_it_matters() -> None:
 
     for here, silent, host_answers in ((True, 99, True), (False, 0, True), (False, 2, True), (False, 11, False)):
         judge(here, silent, host_answers, PATIENCE, never)
-
-
-class FakeChild:
-    """An attrd_updater: `code` None while it runs."""
-
-    def __init__(self, command: list[str], code: int | None) -> None:
-        self.command = command
-        self.code = code
-        self.killed = False
-
-    def poll(self) -> int | None:
-        return self.code
-
-    def kill(self) -> None:
-        self.killed = True
-
-    def wait(self) -> None:
-        pass
-
-
-class Updates:
-    """In the place of subprocess.Popen."""
-
-    def __init__(self) -> None:
-        self.children: list[FakeChild] = []
-        self.code: int | None = 0
-
-    def __call__(self, command: list[str], **options: Any) -> FakeChild:
-        self.children.append(FakeChild(command, self.code))
-        return self.children[-1]
-
-
-@pytest.fixture
-def updates(monkeypatch: pytest.MonkeyPatch) -> Updates:
-    made = Updates()
-    monkeypatch.setattr(subprocess, "Popen", made)
-    return made
-
-
-def attribute_of(log: Recorder) -> tuple[Attribute, list[float]]:
-    now = [100.0]
-    return Attribute("barred", log, lambda: now[0]), now  # type: ignore[arg-type]
-
-
-def test_the_attribute_is_written_only_when_it_changes(updates: Updates, log: Recorder) -> None:
-    attribute, _unused = attribute_of(log)
-    for value in (1, 1, 1, 0, 0):
-        attribute.set(Verdict(value, "so"))
-        attribute.work()
-        attribute.work()
-    assert [child.command for child in updates.children] == [
-        ["attrd_updater", "--name", "barred", "--update", "1"],
-        ["attrd_updater", "--name", "barred", "--update", "0"],
-    ]
-    assert attribute.written == 0
-    assert [fields["value"] for _unused, fields in log.lines] == [1, 0]
-
-
-def test_a_write_that_fails_is_tried_again_and_logged_once(updates: Updates, log: Recorder) -> None:
-    attribute, now = attribute_of(log)
-    updates.code = 1
-    attribute.set(Verdict(1, "so"))
-    for _unused in range(100):
-        attribute.work()
-        now[0] += 0.25
-    assert 20 <= len(updates.children) <= 26
-    assert len(log.lines) == 1
-    assert attribute.written is None
-    updates.code = 0
-    for _unused in range(10):
-        attribute.work()
-        now[0] += 0.25
-    assert attribute.written == 1
-
-
-def test_a_write_that_hangs_is_ended(updates: Updates, log: Recorder) -> None:
-    attribute, now = attribute_of(log)
-    updates.code = None
-    attribute.set(Verdict(1, "so"))
-    attribute.work()
-    now[0] += UPDATE_SECONDS + 0.1
-    attribute.work()
-    assert updates.children[0].killed
-    assert attribute.written is None
-
-
-@pytest.mark.parametrize("code", [None, 1])
-def test_a_write_of_unknown_fate_is_made_good_though_the_verdict_went_back(
-    updates: Updates, log: Recorder, code: int | None
-) -> None:
-    """Pacemaker may have heard the 1: it would stay for ever if 0 were taken for written."""
-    attribute, now = attribute_of(log)
-    attribute.set(Verdict(0, "so"))
-    attribute.work()
-    attribute.work()
-    updates.code = code
-    attribute.set(Verdict(1, "not so"))
-    attribute.work()
-    attribute.set(Verdict(0, "so"))
-    updates.code = 0
-    for _unused in range(30):
-        now[0] += 0.25
-        attribute.work()
-    assert [child.command[-1] for child in updates.children] == ["0", "1", "0"]
-    assert attribute.written == 0
-
-
-def test_the_heartbeat_tells_no_value_while_one_is_being_written(updates: Updates, log: Recorder) -> None:
-    """The monitor would take what Pacemaker has just heard for a loss, and write the old value over it."""
-    attribute, _unused = attribute_of(log)
-    attribute.set(Verdict(1, "so"))
-    attribute.work()
-    attribute.work()
-    assert attribute.settled == 1
-    updates.code = None
-    attribute.set(Verdict(0, "not so"))
-    attribute.work()
-    assert attribute.settled is None
-    updates.children[-1].code = 0
-    attribute.work()
-    assert attribute.settled == 0
-
-
-def test_a_verdict_that_changed_meanwhile_is_written_next(updates: Updates, log: Recorder) -> None:
-    attribute, _unused = attribute_of(log)
-    updates.code = None
-    attribute.set(Verdict(1, "so"))
-    attribute.work()
-    attribute.set(Verdict(0, "not so"))
-    updates.children[0].code = updates.code = 0
-    attribute.work()
-    attribute.work()
-    assert [child.command[-1] for child in updates.children] == ["1", "0"]
-    assert attribute.written == 0
-
-
-def test_no_attrd_updater_is_logged_once(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
-    def missing(*arguments: Any, **options: Any) -> None:
-        raise FileNotFoundError(2, "No such file or directory", "attrd_updater")
-
-    monkeypatch.setattr(subprocess, "Popen", missing)
-    attribute, now = attribute_of(log)
-    attribute.set(Verdict(1, "so"))
-    for _unused in range(20):
-        attribute.work()
-        now[0] += 1.0
-    assert len(log.lines) == 1
 
 
 def way_to(port: int) -> tuple[Server, list[float]]:
@@ -615,6 +466,7 @@ class Attrd:
         self.away = False
 
     def __call__(self, arguments: list[str], deadline: Deadline) -> tuple[bool, str]:
+        assert arguments[0] in ("--refresh", "--name")
         self.asked.append(tuple(arguments if arguments == ["--refresh"] else arguments[1:]))
         if self.away:
             return False, ""
@@ -965,3 +817,74 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     asked.rehearse.return_value = "the clock is wrong"
     with pytest.raises(ocf.Failure, match="the clock is wrong"):
         agent.validate_all(validation)
+
+
+def test_the_heartbeat_of_the_daemon_before_is_no_sign_that_the_new_one_is_ready(
+    call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon(age=100.0))
+    with pytest.raises(ocf.Failure, match="not ready"):
+        agent.start(call("start", 0.1))
+
+
+def test_a_daemon_has_time_to_end_before_its_children_are_killed_with_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    now, sent = [0.0], []
+    monkeypatch.setattr(agent, "lock_holder", lambda path: 4711 if len(sent) < 2 else None)
+    monkeypatch.setattr(agent, "_signal", lambda pid, number: sent.append((round(now[0]), pid, number)))
+    monkeypatch.setattr(agent.time, "sleep", lambda seconds: now.append(now.pop() + seconds))
+    agent._end_daemon("barred.watch", Deadline(20.0, lambda: now[0]))
+    assert sent == [(0, 4711, signal.SIGTERM), (agent.TERM_SECONDS, -4711, signal.SIGKILL)]
+
+
+@pytest.mark.parametrize(("group", "target"), [(4711, -4711), (4700, 4711)])
+def test_a_daemon_without_a_group_of_its_own_is_killed_alone(
+    monkeypatch: pytest.MonkeyPatch, group: int, target: int
+) -> None:
+    system = Mock(**{"getpgid.return_value": group})
+    monkeypatch.setattr(agent, "os", system)
+    agent._signal(-4711, signal.SIGKILL)
+    system.kill.assert_called_once_with(target, signal.SIGKILL)
+
+
+def test_a_replaced_daemon_counts_as_a_repair_until_a_probe(
+    call: Callable[..., ocf.Call], dead: None, daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    path = Mock()
+    monkeypatch.setattr(agent, "_data_path", lambda call: path)
+    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon())
+    agent.monitor(call("monitor"))
+    agent.monitor(call("monitor", **PROBE))
+    assert [name for name, *_arguments in path.method_calls] == ["note_repair", "forget_repairs"]
+
+
+def test_a_monitor_leaves_a_planned_move_alone_while_its_start_runs(
+    call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    daemon(value="1 1")
+    monkeypatch.setattr(agent, "_is_here", lambda settings: True)
+    agent.monitor(call("monitor"))  # nobody has asked for a move
+    monkeypatch.setattr(agent, "is_locked", lambda service: True)
+    attrd.cib["wanted"] = "1"
+    agent.monitor(call("monitor"))
+    assert attrd.asked == []
+
+
+def test_a_stop_asks_again_until_the_attribute_is_deleted(
+    call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch, log: Recorder
+) -> None:
+    updater = Mock(side_effect=[(False, "busy"), (True, "")])
+    monkeypatch.setattr(agent, "attrd", updater)
+    agent._delete(call("stop", 600.0), "barred")
+    assert [each.args[0] for each in updater.call_args_list] == [["--name", "barred", "--delete"]] * 2
+    assert log.lines == []
+
+
+def test_a_data_path_that_was_repaired_too_often_is_told_though_it_is_whole(
+    call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(agent, "_is_here", lambda settings: False)
+    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", lambda self: True)
+    monkeypatch.setattr(data_path.DataPath, "complaints", lambda self: ["repaired 3 times"])
+    monkeypatch.setattr(repair, "in_reserve", lambda call, path: ocf.OCF_DEGRADED)
+    known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
+    assert agent._keep_data_path(known) == ocf.OCF_DEGRADED

@@ -520,3 +520,82 @@ def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.Mon
     assert seconds(10) == 1
     assert seconds(10) == 1
     assert f"{conntrackd.COMMAND} -F" not in asked
+
+
+def test_who_starts_its_watcher_in_a_silence_doubts(world: World) -> None:
+    """Its host may have stood still. The cluster replaces the watcher then."""
+    world.answers = False
+    world.rounds(0.2, here=True)
+    assert world.rounds(0.1, here=True, answers=True, host_answers=True)
+
+
+def test_who_doubts_does_not_give_way_during_its_own_start(world: World) -> None:
+    world.answers, world.starting = False, True
+    world.rounds(5, here=True)
+    assert not world.rounds(1, here=True, answers=True, host_answers=True)
+
+
+def test_who_does_not_serve_has_lost_nothing(world: World) -> None:
+    world.lost = True
+    assert not world.rounds(60, here=False, answers=True, host_answers=True, missed=True)
+    assert world.asked == []
+
+
+def test_where_both_serve_ec2_is_asked_at_once_and_then_now_and_then(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True, missed=True)
+    world.asked.clear()
+    world.rounds(0.1, here=True, answers=True, host_answers=True)
+    assert world.asked == ["doubt"]
+    world.rounds(2.5 * ASK_SECONDS, here=True, answers=True, host_answers=True)
+    assert world.asked == ["doubt"] * 3
+
+
+def test_who_serves_alone_again_has_lost_nothing(world: World) -> None:
+    """A planned move has failed, and the new host has given up."""
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    world.lost = False
+    assert not world.rounds(ASK_SECONDS, here=True, host_answers=True)
+
+
+def test_who_has_lost_it_in_a_silence_asks_now_and_then_and_believes_no_old_answer(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    world.rounds(1, here=True, answers=True, host_answers=True)
+    world.asked.clear()
+    world.rounds(2 * ASK_SECONDS, here=True)
+    assert world.asked == ["doubt"] * 2
+
+
+def test_the_end_of_a_claim_is_one_call(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(1, here=True)
+    world.rounds(60, here=True, host_answers=True)
+    assert (world.asked, world.claimed) == (["claim"] * 2, [SOONEST + RENEWAL, 0.0])
+
+
+def test_who_takes_it_back_claims_it_anew(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(1, here=True)
+    world.rounds(0.5, here=False, answers=True, host_answers=True)
+    world.rounds(0.5, here=True, host_answers=True)
+    world.rounds(SILENT_SECONDS + 0.2, here=True)
+    assert world.claimed == [SOONEST + RENEWAL] * 2
+
+
+def test_each_outage_of_ec2_is_logged(world: World, log: Recorder) -> None:
+    for world.answers in (False, True, False):
+        world.rounds(5, here=False)
+    assert len(log.lines) == 2
+
+
+def test_only_the_first_error_of_a_silence_makes_a_host_ask_again(world: World) -> None:
+    """Otherwise an EC2 that throttles every second call would keep it from taking over for ever."""
+    world.rounds(ASK_AFTER - 0.1, here=False)
+    for _unused in range(100):
+        world.answers = len(world.asked) % 2 == 1
+        world.rounds(0.1, here=False)
+        if not world.claims.is_claimed():
+            break
+    assert not world.claims.is_claimed()

@@ -4,11 +4,14 @@
 
 from __future__ import annotations
 
+import json
 import os
 import signal
+import socket
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -37,7 +40,7 @@ def begin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> Beg
         made.append(watcher)
 
     monkeypatch.setattr(Watcher, "run", keep)
-    monkeypatch.setattr(Follower, "start", lambda follower: None)
+    monkeypatch.setattr(Follower, "start", Mock())
     hangup = signal.getsignal(signal.SIGHUP)
 
     def run(**parameters: str) -> Watcher:
@@ -127,3 +130,48 @@ def test_the_interface_may_leave_after_a_stop_and_during_a_start() -> None:
         assert seen() == (True, False)
     assert seen() == (True, False)
     assert daemon._may_leave(None)
+
+
+def test_a_replica_is_followed_from_the_beginning(begin: Begin) -> None:
+    begin(replication="true")
+    Follower.start.assert_called_once_with()
+
+
+def test_only_watchers_that_share_a_link_choose_who_looks_after_the_fast_path(begin: Begin) -> None:
+    assert begin(interface_id=ENI, data_path="/bin/true").fast_path._is_chosen is None
+
+
+def test_a_watcher_that_is_told_to_end_ends_though_it_beats_once_more(begin: Begin) -> None:
+    watcher = begin()
+    watcher.stopping = True
+    watcher.beat(1, None, None)
+    assert watcher.stopping
+
+
+def test_the_daemon_holds_the_lock_and_nothing_of_its_caller(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder
+) -> None:
+    """Pacemaker waits for the agent's pipes, and ends the agent's process group at a timeout."""
+    path, address = str(tmp_path / "watch"), f"\0evernat-test-{os.getpid()}"
+
+    def tell_and_wait(_watcher: Watcher) -> None:
+        files = (Path(f"/proc/self/fd/{number}") for number in range(256))
+        opened = sorted({os.readlink(each) for each in files if each.exists()})
+        own = [os.getpid(), os.getpgid(0), os.getsid(0), os.getcwd(), os.umask(0), Path("/proc/self/comm").read_text()]
+        with socket.socket(socket.AF_UNIX) as test:
+            test.connect(address)
+            test.sendall(json.dumps([*own, opened]).encode())
+            test.recv(1)  # until the test is over
+
+    monkeypatch.setattr(Watcher, "run", tell_and_wait)
+    environ = {f"OCF_RESKEY_{name}": value for name, value in LEAST.items()}
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(address)
+        listener.listen()
+        listener.settimeout(30)
+        daemon.spawn(ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(5.0), log), path)
+        with listener.accept()[0] as told:
+            pid, group, session, *rest = json.loads(told.recv(65536))
+            assert heartbeat.lock_holder(path) == pid == group
+    assert session not in (pid, os.getsid(0))
+    assert rest == ["/", 0o077, "evernat-watch\n", sorted(["/dev/null", os.path.realpath(path)])]

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -220,3 +221,56 @@ def test_of_several_watchers_one_looks_after_it_whoever_serves(world: World) -> 
         world.look(100, 100, here)
     assert world.told == ["", ""]
     assert Choice().is_mine()
+
+
+@pytest.mark.parametrize("counted", [[0, 100], [400, 0]])
+def test_a_counter_that_begins_anew_tells_nothing_of_the_time_before(counted: list[int]) -> None:
+    judge = Judge()
+    for number in range(1, LOOKS + 1):
+        judge.take(Look(100 * number, PACKET * number, 0, 0, [100 * number, 100]), number)
+    assert judge.take(Look(400, 4 * PACKET, 0, 0, counted), LOOKS + 1) == ""
+
+
+def test_one_packet_that_leaves_without_it_is_no_proof(traffic: Traffic) -> None:
+    assert traffic.look(100, 0, LOOKS) == OFF
+    assert [traffic.look(0, 0), traffic.look(1, 1)] == ["", ""]
+
+
+def test_strangers_packets_of_long_ago_hide_nothing(traffic: Traffic) -> None:
+    traffic.look(1000, 1000, LOOKS, slow=1000)
+    assert traffic.look(100, 0, LOOKS) == OFF
+
+
+def test_it_is_looked_at_once_in_an_interval(world: World) -> None:
+    world.look(0, 0)
+    for _unused in range(2 * LOOKS):
+        world.time -= INTERVAL
+        world.look(100, 0)
+    assert world.told == [""]
+
+
+def test_one_that_is_switched_on_again_is_told_its_link(world: World) -> None:
+    world.look(1, 1)
+    Path(fast_path.FAST_PATH).unlink()
+    world.look(1, 1)
+    Path(fast_path.FAST_PATH).touch()
+    world.look(1, 1)
+    assert world.told == ["", ""]
+
+
+def test_a_standby_does_nothing(world: World) -> None:
+    for _unused in range(2 * int(RULES_SECONDS)):
+        world.rules += 1
+        world.look(100, 0, here=False)
+    assert world.told == []
+
+
+def test_a_second_watcher_is_not_chosen(world: World) -> None:
+    assert Choice().is_mine()
+    child = os.fork()
+    if not child:
+        try:
+            os._exit(Choice().is_mine())
+        finally:
+            os._exit(2)
+    assert os.waitpid(child, 0)[1] == 0

@@ -335,3 +335,44 @@ def test_the_watcher_takes_from_a_trace_what_blocks_its_own_service(monkeypatch:
     assert run.call_args.args[0] == ["/usr/local/bin/evernat", "trace", "--json"]
     run.return_value.stdout = "half of an answer"
     assert forwarding.trace("nat-b") == []
+
+
+def test_ec2_is_asked_where_clients_get_no_answers_and_once_where_none_comes(world: World) -> None:
+    ask_ec2 = world.watcher._ask_ec2 = Mock()
+    world.run(120, asks=5)
+    assert ask_ec2.call_count == 0
+    world.run(60, asks=0)
+    assert (ask_ec2.call_count, world.traces) == (1, 0)
+    world.watcher._habit = forwarding.Habit()  # it has never seen an answer, so no share drops
+    world.works = False
+    world.run(40)
+    assert ask_ec2.call_count > 1
+
+
+def test_an_obstacle_to_half_of_the_clients_is_told_until_all_are_answered(world: World) -> None:
+    def run_half(seconds: int) -> list[str]:
+        for _unused in range(seconds // 2):
+            for world.works in (True, False):
+                told = world.run(1, asks=10)
+        return told
+
+    world.obstacle = FOUND
+    assert world.run(120, asks=10) == []
+    assert run_half(30) == FOUND
+    assert run_half(600) == FOUND, "by now that is their habit"
+    assert world.traces <= 1 + 630 / forwarding.AGAIN_SECONDS
+    world.works = True
+    assert world.run(30, asks=10) == []
+
+
+def test_clients_that_always_got_few_answers_are_no_reason_for_a_trace(world: World) -> None:
+    for _unused in range(150):
+        for world.works in (True, False):
+            world.run(1, asks=10)
+    assert world.traces == 0
+
+
+def test_the_counters_are_read_once_in_an_interval(world: World) -> None:
+    count = world.watcher._count = Mock(return_value="")
+    world.run(61)
+    assert count.call_count == 60 / forwarding.INTERVAL

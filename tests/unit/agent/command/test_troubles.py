@@ -1,0 +1,136 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which facts make a trouble, and which make none. That no remedy does harm is in test_remedies.py."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from recorded import seen
+
+from command import troubles, unserved
+from command.survey import Survey
+from pacemaker.cluster import Step
+
+NOW = 1_800_000_000.0
+
+
+def changed(here: str = "nat-a", pair: Any = (), a: Any = (), b: Any = (), **own: Any) -> Survey:
+    """The survey of a sound pair that nat-a serves, with other facts of the pair, of its hosts, and of this host."""
+    found = seen(here)
+    vars(found).update({"at": NOW, "uptime": 86400.0, **own})
+    vars(found.cluster).update({"since": NOW - 3600, **dict(pair)})
+    vars(found.cluster.hosts["nat-a"]).update(a)
+    vars(found.cluster.hosts["nat-b"]).update(b)
+    return found
+
+
+UNBARRED = {"attributes": {"barred": "0"}}
+NOBODY = {"holder": "", "takers": {}}
+STANDBY = {"standby": True}
+
+
+@pytest.mark.parametrize(
+    ("facts", "told"),
+    [
+        ({}, []),
+        ({"b": UNBARRED}, ["unguarded nat-b"]),
+        ({"b": UNBARRED, "pair": {"since": NOW - 1}}, []),  # it has just moved
+        ({"b": {**UNBARRED, "online": False}}, ["host-lost nat-b"]),
+        ({"b": {**UNBARRED, "leaves": True}}, ["host-lost nat-b"]),
+        ({"b": {"complaint": "so", "online": False}}, ["host-lost nat-b"]),
+        ({"a": {"complaint": "so"}}, []),  # this host knows better by itself
+        ({"b": {"is_given_up": True}}, ["failed nat-b"]),
+        ({"a": {"attributes": {"barred": "0", "replica": "0"}}}, []),  # it serves, so it has all connections
+        ({"pair": {"takers": {"nat-b": False}}}, ["unready nat-b"]),
+        ({"pair": {"takers": {"nat-b": False}, "is_maintained": True}}, ["maintenance "]),
+        ({"here": "nat-b", "not_forwarding": ["so", "do"]}, []),
+        ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, []),  # a stop serves until the interface leaves
+        ({"pair": {**NOBODY, "step": Step("start", "nat-a", NOW)}}, ["unserved "]),
+        ({"here": "nat-b", "pair": NOBODY, "barred_why": "", "b": {"attributes": {"replica": "0"}}}, ["unserved "]),
+    ],
+)
+def test_what_is_a_trouble(facts: dict[str, Any], told: list[str]) -> None:
+    assert [f"{each.kind} {each.host}" for each in troubles.find(changed(**facts))] == told
+
+
+@pytest.mark.parametrize(
+    ("facts", "words"),
+    [
+        ({"b": UNBARRED}, "it would take the interface from nat-a, which serves"),
+        ({"a": {"attributes": {"barred": "1"}}}, "the cluster may take the interface from it"),
+        ({"b": {"leaves": True}}, "nat-b is shutting down"),
+        ({"b": {"leaves": True, "joins": True, "online": False}}, "nat-b is not in the cluster"),
+        ({"b": {"online": False}}, "nat-b is not in the cluster: nobody could take over the interface"),
+        ({"b": {"joins": True, "online": False}}, "nat-b is joining the cluster: it could not take over yet"),
+    ],
+)
+def test_what_a_trouble_says(facts: dict[str, Any], words: str) -> None:
+    assert words in troubles.find(changed(**facts))[0].text
+
+
+@pytest.mark.parametrize(
+    ("facts", "waits"),
+    [
+        ({"b": {"joined": NOW - 1, "watches": False}}, True),
+        ({"b": {"joined": NOW - 3600, "watches": False}}, False),
+        ({"b": {"joined": NOW - 1, **STANDBY}}, False),
+        ({"b": {"joined": NOW - 1, "online": False}}, False),
+        ({"b": {"joined": NOW - 1, "leaves": True}}, False),
+        ({"here": "nat-b", "uptime": 5.0, "barred_why": "", "pair": {**NOBODY, "is_quorate": False}}, True),
+        ({"uptime": 5.0, "b": STANDBY}, False),
+    ],
+)
+def test_nobody_is_told_to_wait_for_what_does_not_end_by_itself(facts: dict[str, Any], waits: bool) -> None:
+    assert troubles.find(changed(**facts))[0].remedy.startswith("wait") == waits
+
+
+@pytest.mark.parametrize("facts", [{"b": {"taken_back": NOW + 90}}, {"b": {"online": False}, "gone": {"nat-b": NOW}}])
+def test_a_host_that_aws_replaces_wakes_nobody(facts: dict[str, Any]) -> None:
+    (trouble,) = troubles.find(changed(**facts))
+    assert (trouble.level, trouble.passes) == (troubles.INFO, True)
+
+
+def test_in_maintenance_mode_a_broken_host_is_not_left_to_pacemaker() -> None:
+    def remedies(is_maintained: bool) -> list[bool]:
+        found = troubles.find(changed(pair={"is_maintained": is_maintained}, faults=["link ens6 is down"]))
+        return [each.remedy.endswith("Pacemaker repairs nothing before") for each in found]
+
+    assert (remedies(True), remedies(False)) == ([True, False], [False])
+
+
+def test_a_firewall_is_blamed_for_the_replication_alone() -> None:
+    found = changed(
+        "nat-b", b={"attributes": {"barred": "1", "replica": "0"}, **STANDBY}, closed_by=["ip filter INPUT"]
+    )
+    assert [each.kind for each in troubles.find(found) if "UDP port 3780" in each.remedy] == ["replication"]
+
+
+@pytest.mark.parametrize(
+    ("facts", "is_ready"),
+    [
+        ({}, True),
+        ({"barred_why": "EC2 does not answer"}, False),
+        ({"b": {"leaves": True}}, False),
+        ({"b": {"watches": False}}, False),
+    ],
+)
+def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
+    found = changed("nat-b", **facts)
+    assert [troubles.is_ready(found, name) for name in ("nat-a", "nat-b", "nat-c")] == [True, is_ready, False]
+
+
+@pytest.mark.parametrize(
+    ("facts", "said", "passes"),
+    [
+        ({"pair": {**NOBODY, "step": Step("start", "nat-b", NOW)}}, " yet: nat-b is taking it", True),
+        ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, ": no host may take it", True),
+        ({"pair": {**NOBODY, "preferred": ["nat-a"]}}, ": no host may take it", True),
+        ({"pair": NOBODY, "a": STANDBY}, ", because nat-a is in Pacemaker's standby mode", False),
+    ],
+)
+def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> None:
+    trouble = troubles.find(changed("nat-b", barred_why="", **facts))[0]
+    assert (trouble.said, trouble.passes) == (f"nobody serves the interface{said}", passes)
+    assert (trouble.remedy == unserved.WAIT) == ("yet" in said)

@@ -1,0 +1,12 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How a service is called in Pacemaker."""
+
+from __future__ import annotations
+
+from pacemaker.names import Service
+
+
+def test_the_names_that_a_running_pair_has_in_its_cib() -> None:
+    told = [(each.resource, each.watcher, each.forget, each.overlaps) for each in (Service(), Service("nat-a"))]
+    assert told == [("eni", "watch", "--cleanup", False), ("eip-nat-a", "watch-nat-a", "--refresh", True)]

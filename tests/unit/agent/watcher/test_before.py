@@ -1,0 +1,31 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What is remembered of the clients' subnets. What their network ACLs keep back is in test_surroundings.py."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from watcher.before import MEANT_SECONDS, Before
+
+NOWHERE = {"RouteTableId": "rtb-closed", "Routes": []}
+OURS = {"RouteTableId": "rtb-ours", "Routes": []}
+
+
+def found(before: Before, table: dict[str, Any] | None, now: float) -> list[tuple[str, bool]]:
+    """With subnet-1 behind this table; None: the subnet is deleted."""
+    tables = [{**table, "Associations": [{"SubnetId": "subnet-1"}]}] if table else []
+    return [(each.text, each.cuts_off) for each in before.judge(tables, [], ["rtb-ours"], 1e6 + now)]
+
+
+def test_a_subnet_that_was_led_away_is_told_for_a_day() -> None:
+    before = Before()
+    assert found(before, NOWHERE, 0) == found(before, OURS, 1) == []
+    text = "subnet-1, whose clients used the pair, is now associated with rtb-closed, which has no route for 0.0.0.0/0"
+    assert found(before, NOWHERE, MEANT_SECONDS) == [(text, True)]
+    assert found(before, NOWHERE, MEANT_SECONDS + 2) == []
+
+
+def test_a_subnet_that_was_deleted_is_forgotten() -> None:
+    before = Before()
+    assert found(before, OURS, 0) == found(before, None, 1) == found(before, NOWHERE, 2) == []
