@@ -73,7 +73,6 @@ ELSEWHERE = {
     "plugins/plugin_utils/_pair/removable.py": "tests/unit/plugins/plugin_utils/test_removal.py",
     "plugins/plugin_utils/_pair/role.py": CALLS,
     "plugins/plugin_utils/_pair/routes.py": "tests/unit/plugins/plugin_utils/test_removal.py",
-    "plugins/plugin_utils/_pair/services_plan.py": CALLS,
     "plugins/plugin_utils/_pair/zones.py": "tests/roles/test_local_zone.py",
     "roles/": "tests/expected",
     "roles/cluster/files/install.py": "tests/unit/agent/test_install.py",
@@ -111,7 +110,6 @@ ELSEWHERE = {
     f"{LIBRARY}service/": "tests/unit/agent/eni/test_agent.py",
     f"{LIBRARY}service/tools.py": "tests/unit/agent/eni/test_agent_actions.py",
     f"{LIBRARY}watcher/": "tests/unit/agent/watcher/test_agent.py",
-    f"{LIBRARY}watcher/before.py": "tests/unit/agent/watcher/test_surroundings.py",
     f"{LIBRARY}watcher/home.py": "tests/unit/agent/watcher/test_claims.py",
     f"{LIBRARY}watcher/talkers.py": "tests/unit/agent/watcher/test_surroundings.py",
 }
@@ -134,6 +132,7 @@ ALSO = {
     f"{LIBRARY}pacemaker/cluster.py": "tests/unit/agent/command",
     f"{LIBRARY}replication/conntrackd.py": "tests/unit/agent/replication/test_replica.py",
     f"{LIBRARY}watcher/account.py": "tests/unit/agent/watcher/test_slow_check.py",
+    f"{LIBRARY}watcher/before.py": "tests/unit/agent/watcher/test_surroundings.py",
 }
 
 

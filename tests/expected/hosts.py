@@ -30,7 +30,7 @@ def _asked(asked: dict[str, Any]) -> Iterator[str]:
     yield from (f"{name}: {value}" for name, value in sorted(asked.items()) if value not in ([], ""))
     yield from (f"service {_more(each, 'name')}" for each in services)
     for file in files:
-        text = file.pop("content", "") + file.pop("secret", "")
+        text = f"(secret) {file.pop('secret')}" if "secret" in file else file.pop("content", "")
         yield f"\n==> {_more(file, 'path')}"
         if file.get("state") != "absent":
             yield COPIED.get(text, text.rstrip())

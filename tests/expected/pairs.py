@@ -141,12 +141,18 @@ def own_network(account: Account) -> None:
     cidrs = {"cidr": "10.9.0.0/16", "public_cidr": "10.9.1.0/24", "private_cidrs": ["10.9.2.0/24", "10.9.3.0/24"]}
     policy = '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}]}'
     arns = [account.iam.create_policy(PolicyName=name, PolicyDocument=policy)["Policy"]["Arn"] for name in ("a", "b")]
-    of_company = {"managed_policies": arns, "role_path": "/network/", "replace_hosts": False}
+    of_company = {"managed_policies": arns, "permissions_boundary": arns[0], "role_path": "/network/"}
+    of_company["replace_hosts"] = False
     site(account, "site with a VPC of its own", name="nat", network={"zone": "eu-west-1a", **cidrs}, **of_company)
     public = own(account, "describe_subnets", "Subnets", "nat-public")["SubnetId"]
     account.ec2.modify_subnet_attribute(SubnetId=public, MapPublicIpOnLaunch={"Value": True})
+    vpc = own(account, "describe_vpcs", "Vpcs", "nat")["VpcId"]
+    (used,) = own(account, "describe_route_tables", "RouteTables", "nat-public")["Associations"]
+    others = account.ec2.create_route_table(VpcId=vpc)["RouteTable"]["RouteTableId"]
+    account.ec2.replace_route_table_association(AssociationId=used["RouteTableAssociationId"], RouteTableId=others)
     less = {"managed_policies": arns[:1], "permissions_boundary": arns[1]}
-    site(account, "site with a policy as its boundary, after somebody has changed a subnet", **less)
+    site(account, "site with another boundary, after somebody has changed a subnet and its table", **less)
+    account.ec2.delete_route_table(RouteTableId=others)
     teardown(account, "teardown")
 
 

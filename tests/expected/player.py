@@ -11,6 +11,7 @@ import copy
 import gc
 import json
 import os
+import re
 import sys
 import time
 import traceback
@@ -33,6 +34,7 @@ from scenes import SCENES, Scene  # noqa: E402
 # What these do themselves is a part of the play. All others are told what came of them.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")
 SILENT = ("add_host", "assert", "role_settings", "set_fact")  # what they say is seen by what comes next
+REACH = re.compile("ansible_|evernat_owners_part$")
 # The scenes go well, so these conditions are shown. Nothing else would tell of one that is wrong in another scene.
 CONDITIONS = ("when", "until", "failed_when", "changed_when")
 HOW = (
@@ -80,6 +82,10 @@ class Notes:
             self._asked.append({"demands": _in_words(self._task.args["that"])})
         elif self._name == "group_by":
             self._asked.append({"joins": self._task.args["key"]})
+        elif self._name == "add_host":  # without the roles' variables, which the host's files show
+            added = result["add_host"]
+            told = {name: value for name, value in added["host_vars"].items() if REACH.match(name)}
+            self._asked.append({f"adds {added['host_name']}": {"groups": added["groups"], **told}})
         if not self._task.retries:
             how.pop("delay", None)  # Ansible's own
         note = {
@@ -146,7 +152,8 @@ def play(folder: Path, name: str) -> int:
     inventory = folder / f"{name}.json"
     inventory.write_text(json.dumps(scene.inventory))
     arguments = ["-i", str(inventory), "--forks=1", "-e", json.dumps(scene.variables), *scene.options]
-    return PlaybookCLI(["ansible-playbook", *arguments, f"evernat.aws.{scene.playbook}"]).run()
+    playbook = scene.playbook if os.path.isabs(scene.playbook) else f"evernat.aws.{scene.playbook}"
+    return PlaybookCLI(["ansible-playbook", *arguments, playbook]).run()
 
 
 def main(folder: Path, names: list[str]) -> None:

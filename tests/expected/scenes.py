@@ -110,7 +110,10 @@ TOLD: dict[str, dict[str, Any]] = {
 
 @dataclass
 class Scene:
-    """One playbook, and its world. cluster: what a host has of one. upgrades: what it has to upgrade."""
+    """One playbook, by its name or its path, and its world.
+
+    cluster: what a host has of one. upgrades: what it has to upgrade.
+    """
 
     playbook: str
     options: Sequence[str] = ()
@@ -120,6 +123,7 @@ class Scene:
     is_made: bool = False  # by now
     cluster: str = AT_WORK
     upgrades: str = ""
+    exit_code: int = 0
     leaving: list[str] = field(default_factory=list)  # hosts that the first look finds at work, and no longer wanted
 
     def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
@@ -272,7 +276,7 @@ def in_aws(has_routes: bool = True) -> dict[str, Any]:
 
 
 def _said(text: str) -> dict[str, Any]:
-    return {"rc": 0, "stdout": text, "stdout_lines": text.splitlines(), "stderr": ""}
+    return {"rc": 0, "stdout": text, "stdout_lines": text.splitlines(), "stderr": "", "msg": ""}
 
 
 UPGRADES = "has packages to upgrade\nneeds a reboot\nrestart corosync.service\n"
@@ -328,9 +332,11 @@ DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["v
 VERIFIED = {
     "evernat_hosts": {**OF_ZONES, "hosts": {name: existing.variables(DESCRIBED, name) for name in OF_ZONES["hosts"]}}
 }
+CONTROLLER = {"all": {"hosts": {"localhost": {"ansible_connection": "local"}}}}
 SCENES = {
     "site": Scene("site", is_new=True, cluster=NO_CLUSTER),
     "site-check": Scene("site", ["--check"]),
+    "site-without-hosts": Scene("site", ["--limit", "localhost"], inventory=CONTROLLER, is_new=True, exit_code=2),
     "site-other-host": Scene("site", cluster=OTHER_HOST),
     "site-leaving-host": Scene("site", leaving=["nat-b"]),
     "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
@@ -342,7 +348,10 @@ SCENES = {
     "upgrade-zones": Scene(
         "upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades="restart corosync.service\n"
     ),
-    "teardown": Scene("teardown"),
+    "teardown": Scene(
+        "teardown", variables={**PAIR, "provision_elastic_ips": ["198.51.100.9"], "provision_timeout": 99}
+    ),
     "teardown-check": Scene("teardown", ["--check"]),
+    "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),
     "trial": Scene("trial", variables=TRIAL),
 }

@@ -44,7 +44,8 @@ def test_what_is_written_on_a_host(file: str, playbook: str, playbooks: Mapping[
 @pytest.mark.parametrize("playbook", SCENES)
 def test_what_a_playbook_does(playbook: str, playbooks: Mapping[str, list[Any]]) -> None:
     compare(f"playbook-{playbook}", as_text(playbooks[playbook]))
-    assert playbooks[playbook][-1] == "It ended with 0."  # also while the files are written anew
+    # Also while the files are written anew.
+    assert playbooks[playbook][-1].endswith(f"It ended with {SCENES[playbook].exit_code}.")
 
 
 def test_no_file_is_left_of_something_that_is_no_longer_asked() -> None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import email.utils
+import ipaddress
 import socket
 import ssl
 import subprocess
@@ -16,7 +17,7 @@ from typing import Any, Callable
 import pytest
 
 from aws import addresses, answers, ec2
-from aws.endpoint import aws_endpoint, ec2_endpoint
+from aws.endpoint import aws_endpoint, ec2_endpoint, is_inside
 from aws.http_server import Answer, HttpServer, _http_date, tls_context
 from aws.metadata import Metadata, find_instance_id
 from aws.signature import Credentials, sign
@@ -746,3 +747,19 @@ def test_a_denial_begins_with_what_was_denied() -> None:
         assert answers.essence(f"{user} is not authorized to perform: ec2:X {rest}").endswith("may not do ec2:X")
     for other in ("You are not authorized.", "", f"{user} is not authorized to perform: "):
         assert answers.essence(other) == other
+
+
+def test_a_signature_does_not_depend_on_the_hosts_time_zone() -> None:
+    try:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("TZ", "JST-9")
+            time.tzset()
+            assert signature("GET", "", {}, b"").startswith("5fa00fa31553b73e")
+    finally:
+        time.tzset()
+
+
+@pytest.mark.parametrize("cidr", ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"])
+def test_an_endpoint_with_a_private_address_is_in_the_vpc(cidr: str) -> None:
+    first, last = (ipaddress.ip_network(cidr)[at] for at in (0, -1))
+    assert [is_inside(str(each)) for each in (first - 1, first, last, last + 1)] == [False, True, True, False]

@@ -98,8 +98,9 @@ def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatc
     assert sent == [1, 2, 3, 1, 1]
     assert len(logged) == 2
     answers.append("Timeout")
-    sender.send([("nat", UP, 1, "Bytes", 0.0)] * 2000)
-    assert len(sender.waiting) == cloudwatch.KEPT
+    rows = [("nat", UP, 1, "Bytes", float(at)) for at in range(2000)]
+    sender.send(rows)
+    assert sender.waiting == rows[-cloudwatch.KEPT :]
 
 
 class Kernel:

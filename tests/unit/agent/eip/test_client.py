@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from eip.association import Association
 from eip.client import Client, eagerly
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
@@ -40,3 +41,9 @@ def test_what_ec2_is_asked(method: str, arguments: list[Any], action: str, param
 def test_a_claim_is_tried_again_at_once_at_first_and_more_slowly_later() -> None:
     longest = Mock(uniform=max)
     assert [eagerly(times, longest) for times in (1, 8, 20)] == [0.1, 0.1, 0.7]
+
+
+def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
+    seen = Association("eipalloc-1", "eipassoc-1", "eni-1", "10.0.1.20")
+    places = (("eni-1", "10.0.1.20"), ("eni-1", "10.0.1.21"), ("eni-2", "10.0.1.20"))
+    assert [seen.leads_to(*place) for place in places] == [True, False, False]

@@ -126,12 +126,12 @@ def test_a_refusal_is_not_repeated() -> None:
 def test_reads_are_filtered_and_follow_pages() -> None:
     boto = FakeBoto()
     page = {"NetworkInterfaces": [interface("eni-0")], "NextToken": "more"}
-    boto.prepared["describe_network_interfaces"] = [page]
+    boto.prepared["describe_network_interfaces"] = [page, {"NetworkInterfaces": [], "NextToken": "still more"}]
     ec2, _clock = make(boto)
     found = ec2.interfaces({"network-interface-id": [ENI]})
     assert [raw["NetworkInterfaceId"] for raw in found] == ["eni-0", ENI]
     assert boto.calls[0][1] == {"Filters": [{"Name": "network-interface-id", "Values": [ENI]}], "MaxResults": 1000}
-    assert boto.calls[1][1]["NextToken"] == "more"
+    assert [call[1]["NextToken"] for call in boto.calls[1:]] == ["more", "still more"]
 
 
 @pytest.mark.parametrize(("seconds", "cap"), [(60, 10.0), (10, 10.0), (9.9, 5.0), (1.5, 1.0), (0.1, 0.5)])

@@ -194,7 +194,7 @@ def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool =
 )
 def test_a_pair_is_told_with_its_own_hosts_and_routes(others: list[Any], kinds: list[str]) -> None:
     """The clients of rtb-2 are led to a NAT gateway."""
-    (interfaces,) = _pairs.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()
+    interfaces = next(iter(_pairs.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()))
     instances = [instance("i-a"), instance("i-b"), instance("i-old", "terminated"), instance("i-c", pair="other")]
     elsewhere = {"RouteTableId": "rtb-2", "Routes": [{"DestinationCidrBlock": "0.0.0.0/0", "NatGatewayId": "nat-1"}]}
     of_ipv6 = {"RouteTableId": "rtb-3", "Routes": [{"DestinationIpv6CidrBlock": "::/0", "NetworkInterfaceId": ENI}]}

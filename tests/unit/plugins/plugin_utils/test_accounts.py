@@ -253,6 +253,7 @@ def test_a_policy_that_is_no_longer_named_is_detached_and_those_of_others_stay()
     assert (again.attached, again.ends, again.tags) == ([SSM, OWN, "arn:others"], False, first.tags)
     less = further_policies.plan([SSM], {**role, "managed": [SSM, OWN, "arn:others"]})
     assert (less.attached, less.ends) == ([SSM, "arn:others"], True)
+    assert further_policies.plan([], {**role, "managed": [SSM]}) == ([], True, {further_policies.TAG: ""})
 
 
 def test_a_role_of_an_earlier_release_without_further_policies_gets_no_tag() -> None:

@@ -106,3 +106,9 @@ def test_a_new_host_that_does_not_run_is_named(
     (waits,), told = played(made.wait(["i-b"]), listed(**of_b))
     assert (waits.until(listed(**of_b)), waits.until(listed())) == (is_over, True)
     assert said in told
+
+
+def test_the_disk_that_is_encrypted_is_the_images_own() -> None:
+    images = [{**each, "RootDeviceName": "/dev/sda1"} for each in PLACE["images"]]
+    made = hosts.Hosts(account(place={"images": images}), "", has_public_address=True)
+    assert made._options("nat-a", "subnet-public", "sg-1", is_rehearsal=False)["encrypted_device"] == "/dev/sda1"

@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 from typing import Any, Optional
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removable import Found
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removal import obstacles, remove_rest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removal import _of_iam, obstacles, remove_rest
 
 TAGS = [{"Key": "evernat:pair", "Value": "nat"}]
 ENI = {"NetworkInterfaceId": "eni-1", "VpcId": "vpc-1", "PrivateIpAddress": "10.0.1.100", "TagSet": TAGS, "Groups": []}
@@ -64,9 +65,9 @@ def test_a_route_that_a_host_took_goes_back_where_it_led(
 
 def test_the_interface_is_taken_off_a_machine_of_others() -> None:
     lent = found(NetworkInterfaces=[held_by("i-x", 1)])
-    assert [step.operation for step in remove_rest(lent, lent)] == [
-        "detach_network_interface",
-        "delete_network_interface",
+    assert [(step.operation, step.parameters) for step in remove_rest(lent, lent)] == [
+        ("detach_network_interface", {"AttachmentId": "eni-attach-1", "Force": True}),
+        ("delete_network_interface", {"NetworkInterfaceId": "eni-1"}),
     ]
     assert obstacles(lent) == []
 
@@ -96,3 +97,9 @@ def test_what_ec2_makes_with_a_vpc_is_nobodys() -> None:
     assert obstacles(found(Vpcs=[vpc], inmates=others)) == [
         "vpc-1, which goes with the pair, has acl-1, acl-2, acl-3, acl-4, acl-5 and 2 more of others"
     ]
+
+
+@pytest.mark.parametrize(("pair", "kinds"), [("nat", ["role", "profile"]), ("other", [])])
+def test_the_role_of_another_pair_stays(pair: str, kinds: list[str]) -> None:
+    told = {"role": {"Tags": TAGS}, "profile": {"Tags": TAGS}, "policies": {}, "managed": []}
+    assert [*_of_iam(Mock(**{"role.return_value": told}), "nat-eu-west-1", pair)] == kinds
