@@ -111,7 +111,6 @@ ELSEWHERE = {
     f"{LIBRARY}service/tools.py": "tests/unit/agent/eni/test_agent_actions.py",
     f"{LIBRARY}watcher/": "tests/unit/agent/watcher/test_agent.py",
     f"{LIBRARY}watcher/home.py": "tests/unit/agent/watcher/test_claims.py",
-    f"{LIBRARY}watcher/talkers.py": "tests/unit/agent/watcher/test_surroundings.py",
 }
 # A file or a folder, and a test that sees it at work with others.
 ALSO = {
@@ -124,6 +123,7 @@ ALSO = {
     f"{LIBRARY}aws/http_server.py": "tests/unit/agent/aws/test_ec2.py",
     f"{LIBRARY}aws/metadata.py": "tests/unit/agent/aws/test_ec2.py",
     f"{LIBRARY}command/": "tests/expected/test_expected.py::test_what_commands_print",
+    f"{LIBRARY}command/troubles.py": "tests/unit/agent/command",
     f"{LIBRARY}eip/client.py": "tests/unit/agent/eip/test_elastic_ip.py",
     f"{LIBRARY}kernel/": "tests/unit/agent/kernel/test_real_kernel.py",
     f"{LIBRARY}kernel/data_path.py": "tests/unit/agent/service/test_repair.py",
@@ -133,6 +133,7 @@ ALSO = {
     f"{LIBRARY}replication/conntrackd.py": "tests/unit/agent/replication/test_replica.py",
     f"{LIBRARY}watcher/account.py": "tests/unit/agent/watcher/test_slow_check.py",
     f"{LIBRARY}watcher/before.py": "tests/unit/agent/watcher/test_surroundings.py",
+    f"{LIBRARY}watcher/talkers.py": "tests/unit/agent/watcher/test_surroundings.py",
 }
 
 

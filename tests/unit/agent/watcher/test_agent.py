@@ -8,11 +8,9 @@ import fcntl
 import itertools
 import os
 import signal
-import socket
 import time
 from pathlib import Path
-from types import SimpleNamespace
-from typing import Any, Callable, ClassVar, Optional
+from typing import Any, Callable, Optional
 from unittest.mock import Mock
 
 import pytest
@@ -23,8 +21,7 @@ import ocf
 import parsers
 from aws.endpoint import address_of, ec2_endpoint
 from deadline import Deadline
-from eni import watched
-from kernel import data_path, host, icmp, netlink
+from kernel import data_path, icmp, netlink
 from memory import findings
 from module_utils._drift import Finding
 from pacemaker import commands
@@ -32,11 +29,7 @@ from service import repair
 from watcher import account, agent, heartbeat, loop
 from watcher import daemon as daemon_module
 from watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
-from watcher.holder import AGAIN_SECONDS, ALONE_SECONDS, Holder
-from watcher.holder import write as write_holder
 from watcher.judge import BARRED, FREE, TAKEN_SECONDS, Loss, Patience, judge
-from watcher.probes import Probes
-from watcher.server import REACHABLE_SECONDS, Server
 from watcher.settings import Settings
 
 PATIENCE = Patience(3, 12)
@@ -71,45 +64,6 @@ def test_the_way_is_asked_for_only_where_it_matters() -> None:
 
     for here, silent, host_answers in ((True, 99, True), (False, 0, True), (False, 2, True), (False, 11, False)):
         judge(here, silent, host_answers, PATIENCE, never)
-
-
-def way_to(port: int) -> tuple[Server, list[float]]:
-    now = [100.0]
-    way = Server("127.0.0.1", port, lambda: now[0])
-    way.refresh()
-    until = time.monotonic() + 30
-    while not way._addresses and time.monotonic() < until:
-        time.sleep(0.01)
-    return way, now
-
-
-def test_the_way_is_open_while_something_listens() -> None:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        way, now = way_to(listener.getsockname()[1])
-        assert way.is_reachable()
-    assert way.is_reachable()  # what is known holds for a while
-    now[0] += REACHABLE_SECONDS + 0.1
-    assert not way.is_reachable()
-
-
-def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pytest.MonkeyPatch) -> None:
-    calls = []
-
-    def hang(*arguments: Any) -> list[Any]:
-        calls.append(arguments)
-        time.sleep(30)
-        return []
-
-    monkeypatch.setattr(socket, "getaddrinfo", hang)
-    now = [100.0]
-    way = Server("ec2.example", 443, lambda: now[0])
-    began = time.monotonic()
-    for _unused in range(20):
-        way.refresh()
-        assert not way.is_reachable()
-        now[0] += 10.0
-    assert time.monotonic() - began < 10
-    assert len(calls) == 1
 
 
 def test_echo_packets() -> None:
@@ -235,153 +189,6 @@ def test_who_serves_is_not_forgotten_for_one_probe_that_was_lost() -> None:
     rounds = [(True, False), (False, False), (False, True), (False, False), (False, True), *[(False, False)] * 3]
     verdicts_of([(here, answered, True) for here, answered in rounds], replica)
     assert told == [False, False, True, True, True, True, True, False]
-
-
-class Written:
-    """A holder whose name is written at once, and the time."""
-
-    def __init__(self, log: Recorder) -> None:
-        self.time = 100.0
-        self.problems: list[str] = []
-        self.count = 0
-        self.holder = Holder(self.write, log, lambda: self.time)  # type: ignore[arg-type]
-
-    def write(self, replaces: bool) -> str:
-        self.count += replaces
-        return self.problems.pop(0) if self.problems else ""
-
-    def after(self, seconds: float, here: bool, answers: bool = False) -> int:
-        """How often it was written in that time."""
-        before = self.count
-        for _unused in range(round(seconds * 10)):
-            self.time += 0.1
-            self.holder.work(here, answers)
-            thread = self.holder._background.thread
-            if thread is not None:
-                thread.join()
-        return self.count - before
-
-
-def test_the_host_that_takes_a_service_is_written_down(log: Recorder) -> None:
-    written = Written(log)
-    assert written.after(60, here=False) == 0
-    assert written.after(60, here=True) == 1
-    assert [written.after(10, here=False), written.after(10, here=True, answers=True)] == [0, 1]
-
-
-def test_a_host_that_stood_still_does_not_say_that_it_took_the_service(log: Recorder) -> None:
-    """Nor does a watcher that has just been started there."""
-    written = Written(log)
-    assert written.after(60, here=True) == 0
-    assert written.after(5, here=True, answers=True) == 0  # another one has it by now
-    assert written.after(60, here=False, answers=True) == 0
-
-
-def test_a_watcher_that_starts_where_the_service_is_writes_only_what_is_missing(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    """The host may just have stood still, and its watcher been replaced for that."""
-    known: dict[str, str] = {}
-
-    def end(argv: Any, deadline: Deadline) -> tuple[int, str]:
-        name = argv[argv.index("--name") + 1]
-        if argv[-1] == "--query":
-            return (0, "") if name in known else (6, "")
-        known[name] = argv[-1]
-        return 0, ""
-
-    monkeypatch.setattr(commands, "begin", lambda argv: argv)
-    monkeypatch.setattr(commands, "end", end)
-    for host_name, replaces in (("nat-a", False), ("nat-b", False)):
-        assert write_holder("holder", host_name, replaces) == ""
-        assert known == {"holder": "nat-a"}
-    write_holder("holder", "nat-b", True)
-    assert known == {"holder": "nat-b"}
-
-
-def test_a_planned_move_that_fails_leaves_the_old_host_written_down(log: Recorder) -> None:
-    written = Written(log)
-    assert written.after(5, here=True) == written.after(5, here=True, answers=True) == 0
-    assert written.after(ALONE_SECONDS - 0.5, here=True) == 0  # some probes were lost
-    assert written.after(60, here=True) == 1
-
-
-def test_a_name_that_pacemaker_does_not_take_is_written_again_and_told_once(log: Recorder) -> None:
-    written = Written(log)
-    written.problems = ["no DC"] * 3
-    written.after(1, here=False)
-    assert written.after(10 * AGAIN_SECONDS, here=True) == 4
-    assert [fields["reason"] for _unused, fields in log.lines] == ["no DC"]
-
-
-class FakeEcho:
-    """In the place of icmp.Echo: which targets answer, and to which nothing can be sent."""
-
-    answering: ClassVar[set[str]] = set()
-    unreachable: ClassVar[set[str]] = set()
-    made: ClassVar[list[str]] = []
-
-    def __init__(self, source: Any, target: str) -> None:
-        self.target = target
-        self.made.append(target)
-
-    def send(self) -> None:
-        if self.target in self.unreachable:
-            raise OSError(113, "No route to host")
-
-    def answered(self, seconds: float) -> bool:
-        return self.target in self.answering
-
-    def drain(self) -> bool:
-        return self.target in self.answering
-
-    def close(self) -> None:
-        pass
-
-
-@pytest.fixture
-def probes(monkeypatch: pytest.MonkeyPatch) -> Probes:
-    primary = type("Primary", (), {"ip": "10.0.1.12", "link": "ens5"})()
-    monkeypatch.setattr(host, "read_primary", lambda mac: primary)
-    monkeypatch.setattr(icmp, "Echo", FakeEcho)
-    monkeypatch.setattr(FakeEcho, "answering", set())
-    monkeypatch.setattr(FakeEcho, "unreachable", set())
-    monkeypatch.setattr(FakeEcho, "made", [])
-    settings: Any = SimpleNamespace(
-        kind=watched, mac_address="02:00:00:00:00:01", private_ip="10.0.1.100", ip_elsewhere="10.0.1.100"
-    )
-    return Probes(settings, ["10.0.1.11", "10.0.1.12"])
-
-
-def test_a_host_does_not_probe_itself(probes: Probes) -> None:
-    probes.ask(time.monotonic())
-    probes.ask(time.monotonic())
-    assert FakeEcho.made == ["10.0.1.100", "10.0.1.11"]
-
-
-@pytest.mark.parametrize(
-    ("answering", "unreachable", "seen"),
-    [
-        ({"10.0.1.100", "10.0.1.11"}, set(), (True, True)),
-        ({"10.0.1.11"}, set(), (False, True)),
-        (set(), set(), (False, False)),
-        ({"10.0.1.100"}, {"10.0.1.11"}, (True, False)),  # a host that is unreachable must not hide the ENI's answer
-        (set(), {"10.0.1.100", "10.0.1.11"}, (False, False)),
-    ],
-)
-def test_what_the_probes_see(
-    probes: Probes, answering: set[str], unreachable: set[str], seen: tuple[bool, bool]
-) -> None:
-    FakeEcho.answering, FakeEcho.unreachable = answering, unreachable
-    assert probes.ask(time.monotonic()) == seen
-
-
-def test_after_an_error_the_primary_link_is_looked_up_again(probes: Probes) -> None:
-    FakeEcho.unreachable = {"10.0.1.100"}
-    probes.ask(time.monotonic())
-    FakeEcho.answering, FakeEcho.unreachable = {"10.0.1.100"}, set()
-    assert probes.ask(time.monotonic()) == (True, False)
-    assert FakeEcho.made == ["10.0.1.100", "10.0.1.11"] * 2
 
 
 def test_the_hosts_addresses() -> None:
@@ -888,3 +695,15 @@ def test_a_data_path_that_was_repaired_too_often_is_told_though_it_is_whole(
     monkeypatch.setattr(repair, "in_reserve", lambda call, path: ocf.OCF_DEGRADED)
     known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
     assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
+
+
+def test_an_interface_that_comes_back_is_not_on_its_way_to_the_other_host() -> None:
+    loss = Loss(lambda: False, PATIENCE)
+    assert [loss.work(here, False, True) for here in (True, False, True)] == [False, True, False]
+
+
+def test_a_host_that_was_silent_before_the_interface_left_is_given_its_time() -> None:
+    """The host that serves does not probe the other one."""
+    loss = Loss(lambda: False, PATIENCE)
+    assert not any(loss.work(True, False, False) for _unused in range(20))
+    assert loss.work(False, False, False)

@@ -485,7 +485,8 @@ def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log
     assert after(1) is None
     assert after(299) is None
     assert after(2) == 1
-    assert after(WISH_AGAIN + 1) == 0  # Pacemaker has forgotten it, or could not fulfil it
+    assert after(WISH_AGAIN - 1) == 1
+    assert after(2) == 0  # Pacemaker has forgotten it, or could not fulfil it
     assert after(299) == 0
     assert after(2) == 1
     assert after(1, here=True) == 0

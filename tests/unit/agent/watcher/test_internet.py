@@ -9,6 +9,7 @@ import socket
 import subprocess
 import time
 from typing import Any, Callable
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -445,3 +446,36 @@ def test_the_heartbeat_carries_all_three_attributes(tmp_path: Any) -> None:
     beat = read_beat(str(file))
     assert beat is not None
     assert (beat.value, beat.replica, beat.path) == (1, None, 2)
+
+
+def test_what_was_known_of_the_other_path_is_forgotten_when_the_interface_comes() -> None:
+    made = internet.Health(0.0)
+    made.place(False, 0.0)
+    for answered in [True] + [False] * 9:
+        made.count(answered)
+    made.place(True, 1.0)
+    assert made.value is None
+    mute = []
+    for _unused in range(internet.LOST_ROUNDS):
+        made.count(False)
+        mute.append(made.is_mute)
+    assert (made.value, mute) == (internet.UNKNOWN, [False] * 4 + [True])
+
+
+def test_the_targets_are_asked_once_in_an_interval_and_the_attribute_is_looked_after_each_time(log: Recorder) -> None:
+    ask, attribute, now = Mock(return_value=internet.Round(True, True)), Mock(), [0.0]
+    path = internet.Path(internet.Health(0.0), ask, attribute, log, lambda: now[0])
+    for now[0] in range(100, 110):
+        path.work(True)
+        if path._background.thread is not None:
+            path._background.thread.join()
+    assert (ask.call_count, attribute.work.call_count) == (10 / internet.INTERVAL, 10)
+
+
+@pytest.mark.parametrize(("value", "is_good"), [(0, False), (1, True)])
+def test_pacemaker_tells_how_the_other_host_is(monkeypatch: pytest.MonkeyPatch, value: int, is_good: bool) -> None:
+    attrd, silent = Mock(return_value=(True, f'name="path" host="nat-b" value="{value}"')), Mock()
+    silent.answers.return_value = False
+    monkeypatch.setattr(internet, "attrd", attrd)
+    assert internet.Prober("02:00:00:00:00:01", "127.0.0.1", [silent], silent).ask(True, True).other_is_good == is_good
+    assert (attrd.call_args.args[0], silent.refresh.call_count) == (["--name", "path", "--query", "--all"], 2)

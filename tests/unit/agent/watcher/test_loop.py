@@ -83,3 +83,34 @@ def test_a_silent_host_keeps_what_it_claims(claim: str, value: int) -> None:
     for _unused in range(12):
         loop.round(time.monotonic())
     assert loop.attribute.set.call_args.args[0].value == value
+
+
+@pytest.mark.parametrize("here", [True, None])
+def test_a_round_without_probes_takes_its_time_and_writes(monkeypatch: pytest.MonkeyPatch, here: Any) -> None:
+    pauses: list[float] = []
+    monkeypatch.setattr("watcher.loop.pause", pauses.append)
+    loop = watcher()
+    loop.probes.is_here.return_value = here
+    loop.round(7.0)
+    assert (pauses, loop.attribute.work.call_count, loop.ec2.refresh.call_count) == ([7.0], 1, 1)
+
+
+@pytest.mark.parametrize("part", ["path", "unheard"])
+@pytest.mark.parametrize(("says", "value"), [(False, FREE), (True, BARRED)])
+def test_a_part_may_bar_a_host_from_what_is_silent(part: str, says: bool, value: int) -> None:
+    loop = watcher(**{part: Mock(**{"work.return_value": says})})
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, True)})
+    for _unused in range(3):
+        loop.round(time.monotonic())
+    assert loop.attribute.set.call_args.args[0].value == value
+
+
+def test_who_has_taken_over_and_lost_it_is_barred_though_its_start_still_runs() -> None:
+    loop = watcher(claims=Mock(**{"work.side_effect": [False] * 3 + [True]}), check=Mock(finds=lambda kind: False))
+    loop.is_starting = lambda: True
+    loop.probes.is_here.side_effect = [False] * 3 + [True]
+    loop.probes.ask.side_effect = [(False, True)] * 3 + [(True, True)]
+    for _unused in range(4):
+        loop.round(time.monotonic())
+    assert [each.args[0].value for each in loop.attribute.set.call_args_list] == [FREE, BARRED]
+    assert loop.claims.work.call_args.args == (True, True, True, False)

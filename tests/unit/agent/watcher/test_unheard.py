@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
@@ -211,3 +212,27 @@ class FakeEc2:
 def test_who_has_the_interface(holder: str, status: Any, who: str) -> None:
     client: Any = FakeEc2(holder, status)
     assert witness.look(client, "eni-1", OURS_ID).who == who
+
+
+@pytest.mark.parametrize(("sees", "warnings"), [(RUNS, [0, 1, 2]), (OURS, [0, 0, 0])])
+def test_each_cut_is_told_once_corosync_knows_of_it(sees: str, warnings: list[int]) -> None:
+    rig, told = Rig(sees), []
+    for seconds, here in ((2, False), (60, False), (1, True), (60, False)):
+        rig.lost_at = rig.at if here else rig.lost_at
+        rig.rounds(seconds, here=here)
+        told += [] if here else [len(rig.log.lines)]
+    assert told == warnings
+
+
+def test_in_a_long_cut_ec2_is_asked_seldom() -> None:
+    rig = Rig()
+    ask = rig.unheard._ask_ec2 = Mock(wraps=rig._ask)
+    rig.rounds(310)
+    assert 35 <= ask.call_count <= 45
+
+
+def test_a_stop_after_the_interface_has_come_back_is_no_loss() -> None:
+    rig = Rig(stopped=True, goes_on=True)
+    assert rig.rounds(5)
+    rig.rounds(1, here=True)
+    assert not rig.rounds(1)

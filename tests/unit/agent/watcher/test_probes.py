@@ -1,0 +1,124 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the watcher sees of the service and of the other hosts."""
+
+from __future__ import annotations
+
+import time
+from types import SimpleNamespace
+from typing import Any, ClassVar
+from unittest.mock import Mock
+
+import pytest
+
+from eni import watched
+from kernel import host, icmp
+from watcher import probes as module
+from watcher.agent import AGENT
+from watcher.probes import Probes, pause
+
+
+class FakeEcho:
+    """In the place of icmp.Echo: which targets answer, and to which nothing can be sent."""
+
+    answering: ClassVar[set[str]] = set()
+    unreachable: ClassVar[set[str]] = set()
+    made: ClassVar[list[str]] = []
+
+    def __init__(self, source: Any, target: str) -> None:
+        self.target, self.is_sent = target, False
+        self.made.append(target)
+
+    def send(self) -> None:
+        if self.target in self.unreachable:
+            raise OSError(113, "No route to host")
+        self.is_sent = True
+
+    def answered(self, seconds: float) -> bool:
+        assert 0 <= seconds <= 1
+        return self.drain()
+
+    def drain(self) -> bool:
+        """An answer is read once."""
+        is_sent, self.is_sent = self.is_sent, False
+        return is_sent and self.target in self.answering
+
+    def close(self) -> None:
+        pass
+
+
+@pytest.fixture
+def probes(monkeypatch: pytest.MonkeyPatch) -> Probes:
+    primary = type("Primary", (), {"ip": "10.0.1.12", "link": "ens5"})()
+    monkeypatch.setattr(host, "read_primary", lambda mac: primary)
+    monkeypatch.setattr(icmp, "Echo", FakeEcho)
+    monkeypatch.setattr(FakeEcho, "answering", set())
+    monkeypatch.setattr(FakeEcho, "unreachable", set())
+    monkeypatch.setattr(FakeEcho, "made", [])
+    settings: Any = SimpleNamespace(
+        kind=watched, mac_address="02:00:00:00:00:01", private_ip="10.0.1.100", ip_elsewhere="10.0.1.100"
+    )
+    return Probes(settings, ["10.0.1.11", "10.0.1.12"])
+
+
+def test_a_host_does_not_probe_itself(probes: Probes) -> None:
+    probes.ask(time.monotonic())
+    probes.ask(time.monotonic())
+    assert FakeEcho.made == ["10.0.1.100", "10.0.1.11"]
+
+
+@pytest.mark.parametrize(
+    ("answering", "unreachable", "seen"),
+    [
+        ({"10.0.1.100", "10.0.1.11"}, set(), (True, True)),
+        ({"10.0.1.11"}, set(), (False, True)),
+        (set(), set(), (False, False)),
+        ({"10.0.1.100"}, {"10.0.1.11"}, (True, False)),  # a host that is unreachable must not hide the ENI's answer
+        (set(), {"10.0.1.100", "10.0.1.11"}, (False, False)),
+    ],
+)
+def test_what_the_probes_see(
+    probes: Probes, answering: set[str], unreachable: set[str], seen: tuple[bool, bool]
+) -> None:
+    FakeEcho.answering, FakeEcho.unreachable = answering, unreachable
+    assert probes.ask(time.monotonic()) == seen
+
+
+def test_after_an_error_the_primary_link_is_looked_up_again(probes: Probes) -> None:
+    FakeEcho.unreachable = {"10.0.1.100"}
+    probes.ask(time.monotonic())
+    FakeEcho.answering, FakeEcho.unreachable = {"10.0.1.100"}, set()
+    assert probes.ask(time.monotonic()) == (True, False)
+    assert FakeEcho.made == ["10.0.1.100", "10.0.1.11"] * 2
+
+
+def test_one_of_several_other_hosts_is_enough(probes: Probes) -> None:
+    probes._hosts, FakeEcho.answering = ["10.0.1.11", "10.0.1.13"], {"10.0.1.13"}
+    assert probes.ask(time.monotonic()) == (False, True)
+
+
+def test_a_host_without_a_primary_link_hears_nobody(probes: Probes, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(host, "read_primary", lambda mac: None)
+    assert probes.ask(time.monotonic()) == (False, False)
+
+
+def test_after_an_error_the_kernel_is_asked_by_a_new_socket(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "Netlink", Mock())
+    probes = Probes(Mock(**{"kind.is_here.side_effect": [False, OSError(), True]}))
+    assert [probes.is_here() for _unused in range(3)] == [False, None, True]
+    assert module.Netlink.call_count == 2
+
+
+@pytest.mark.parametrize(("more", "probed"), [({}, "10.0.1.100"), ({"OCF_RESKEY_peer_ip": "10.0.3.100"}, "10.0.3.100")])
+def test_a_service_in_another_zone_answers_on_another_address(
+    environ: dict[str, str], more: dict[str, str], probed: str
+) -> None:
+    given = {**environ, "OCF_RESKEY_elastic_ip": "eipalloc-0123456789abcdef0", **more}
+    assert AGENT.settings_of(given).ip_elsewhere == probed
+
+
+def test_a_round_takes_its_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "time", Mock(monotonic=lambda: 100.0))
+    pause(99.0)
+    pause(100.5)
+    module.time.sleep.assert_called_once_with(0.5)

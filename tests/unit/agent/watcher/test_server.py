@@ -1,0 +1,52 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whether a server can be reached, without waiting for a name service."""
+
+from __future__ import annotations
+
+import socket
+import time
+from typing import Any
+
+import pytest
+
+from watcher.server import REACHABLE_SECONDS, Server
+
+
+def way_to(port: int) -> tuple[Server, list[float]]:
+    now = [100.0]
+    way = Server("127.0.0.1", port, lambda: now[0])
+    way.refresh()
+    until = time.monotonic() + 30
+    while not way._addresses and time.monotonic() < until:
+        time.sleep(0.01)
+    return way, now
+
+
+def test_the_way_is_open_while_something_listens() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        way, now = way_to(listener.getsockname()[1])
+        assert way.is_reachable()
+    assert way.is_reachable()  # what is known holds for a while
+    now[0] += REACHABLE_SECONDS + 0.1
+    assert not way.is_reachable()
+
+
+def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pytest.MonkeyPatch) -> None:
+    calls = []
+
+    def hang(*arguments: Any) -> list[Any]:
+        calls.append(arguments)
+        time.sleep(30)
+        return []
+
+    monkeypatch.setattr(socket, "getaddrinfo", hang)
+    now = [100.0]
+    way = Server("ec2.example", 443, lambda: now[0])
+    began = time.monotonic()
+    for _unused in range(20):
+        way.refresh()
+        assert not way.is_reachable()
+        now[0] += 10.0
+    assert time.monotonic() - began < 10
+    assert len(calls) == 1
