@@ -6,10 +6,9 @@ from __future__ import annotations
 
 import contextlib
 import io
-import json
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from unittest import mock
 
 # It makes the agents' library known.
@@ -20,11 +19,12 @@ sys.path.append(conftest.__file__.rpartition("/")[0])
 from recorded import seen, seen_in_zones
 
 import ocf
-from command import metrics, move, status, troubles, usage
+from command import move, status, survey, troubles
 from command.survey import Survey
 from eip.agent import AGENT as EIP
 from eni.agent import AGENT as ENI
 from pacemaker import fencing
+from pacemaker.cluster import Step
 from replication.conntrackd import Statistics
 from watcher.agent import AGENT as WATCH
 
@@ -48,15 +48,14 @@ def _all() -> Iterator[tuple[str, str]]:
         "the standby": [_busy(seen("nat-b"))],
         "one of two zones": [_busy(each) for each in seen_in_zones("nat-a")],
         "a host with every trouble of its own": [_in_trouble(seen("nat-a"))],
+        "a host that takes one service over": _taking_over(seen_in_zones("nat-a")),
         "a host whose Pacemaker is silent": [_silent(seen("nat-b"))],
     }.items():
-        found = troubles.find_all(surveys)
-        yield f"evernat status, on {name}", "\n".join(status.as_text(surveys, found, NOW))
-        data = json.dumps(status.as_data(surveys, found), indent=1)
-        yield f"evernat status --json, on {name}: exit code {status.exit_code(surveys[0], found)}", data
-        if "active" in name or "zones" in name:
-            yield f"evernat metrics, on {name}", "".join(metrics.lines(surveys))
-    yield "evernat help", _said(lambda: usage.main(["help"]))
+        for command in ("status", "status --json", *(["metrics"] if "active" in name or "zones" in name else [])):
+            with mock.patch.object(survey, "take", return_value=surveys):
+                code, text = _typed(command)
+            yield f"evernat {command}, on {name}: exit code {code}", text
+    yield "evernat help", _typed("help")[1]
     yield "evernat move --help", move.USAGE
     yield "all troubles", "\n".join(f"{kind} ({level}): {remedy}" for kind, (level, remedy) in troubles.KINDS.items())
     for agent in (ENI, EIP, WATCH):
@@ -64,10 +63,10 @@ def _all() -> Iterator[tuple[str, str]]:
     yield f"{fencing.NAME} metadata", fencing.METADATA
 
 
-def _said(work: Callable[[], object]) -> str:
+def _typed(command: str) -> tuple[int, str]:
     with contextlib.redirect_stdout(io.StringIO()) as out:
-        work()
-    return out.getvalue()
+        code = status.main(command.split())
+    return code, out.getvalue()
 
 
 def _busy(found: Survey) -> Survey:
@@ -97,6 +96,15 @@ def _in_trouble(found: Survey) -> Survey:
     found.no_replication, found.closed_by = "conntrackd does not answer", ["ip filter INPUT"]
     found.outdated, found.restarts, found.updates = ["its kernel is old"], ["corosync.service"], ["pacemaker"]
     return found
+
+
+def _taking_over(surveys: list[Survey]) -> list[Survey]:
+    for each in surveys:
+        each.at = NOW
+    other = surveys[1]
+    other.cluster.holder, other.cluster.step, other.barred_why = "", Step("start", "nat-a", NOW - 2), "it is silent"
+    other.cluster.takers = {"nat-a": True}
+    return surveys
 
 
 def _silent(found: Survey) -> Survey:

@@ -407,3 +407,9 @@ def test_ec2s_errors_are_counted_by_their_codes() -> None:
     counts = api_errors.read()
     assert len(counts) <= api_errors.CODES_KEPT + 1
     assert sum(counts.values()) == 105
+
+
+def test_the_exporter_may_read_the_file_of_metrics(tmp_path: Path) -> None:
+    """It is another user's process."""
+    assert metrics.write([seen()], str(tmp_path / "evernat.prom")) == 0
+    assert (tmp_path / "evernat.prom").stat().st_mode & 0o777 == 0o644

@@ -15,6 +15,7 @@ import pytest
 from aws import addresses
 from command import trace
 from command.trace import BLOCKED, PASSES, UNKNOWN, CannotTry, Obstacle
+from kernel import as_client
 from kernel.data_path import DataPath
 
 DROPPED = Obstacle("a chain drops them", "remove it")
@@ -66,3 +67,28 @@ def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.M
     assert [trace._resolve("known.example", 443) for _unused in range(2)] == [["192.0.2.1"], ["192.0.2.2"]]
     with pytest.raises(OSError, match=r"^$"):
         trace._resolve("new.example", 443)
+
+
+@pytest.mark.parametrize(
+    ("found", "out", "err"), [([], "This host serves no clients.\n", ""), ([CannotTry("no client")], "", "no client\n")]
+)
+def test_where_nothing_was_tried_it_says_why(
+    found: list[Any], out: str, err: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(trace, "find", Mock(side_effect=found))
+    monkeypatch.setattr(trace.survey, "settings_here", lambda: [(Mock(), None)] * len(found))
+    trace.main([])
+    said = capsys.readouterr()
+    assert (said.out, said.err.rpartition(": ")[2]) == (out, err)
+
+
+def test_the_users_server_is_asked_at_its_second_address_too(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    connect = Mock(
+        side_effect=lambda mac, client, to: as_client.PASSED if to[0] == "10.9.0.2" else as_client.UNANSWERED
+    )
+    monkeypatch.setattr(as_client, "connect", connect)
+    monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
+    monkeypatch.setattr(trace, "_resolve", lambda name, port: {"own.example": ["10.9.0.1", "10.9.0.2"]}[name])
+    assert trace.find(settings, "http://own.example:8080") is None
+    assert [call.args[2] for call in connect.call_args_list[:2]] == [("10.9.0.1", 8080), ("10.9.0.2", 8080)]
