@@ -293,3 +293,22 @@
   old: for arn in found.role["AttachedPolicies"]
   new: for arn in ()
   test: tests/expected/test_calls.py::test_what_aws_is_asked_for[own-network]
+
+- slip: the playbook does not tell a teardown which Elastic IPs are the user's own
+  file: roles/provision/tasks/teardown.yml
+  old: |2
+            elastic_ips: "{{ __provision_wanted.elastic_ips }}"
+  new: ""
+  test: tests/expected/test_expected.py::test_what_a_playbook_does[teardown]
+
+- slip: Corosync's key is written as any file, so that --diff shows it
+  file: roles/cluster/tasks/configure/corosync.yml
+  old: "secret: "
+  new: "content: "
+  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[settings-configure]
+
+- slip: a list of EC2's ends after its second page
+  file: plugins/module_utils/_ec2.py
+  old: while answer.get("NextToken")
+  new: if answer.get("NextToken")
+  test: tests/unit/plugins/module_utils/test_ec2.py::test_reads_are_filtered_and_follow_pages

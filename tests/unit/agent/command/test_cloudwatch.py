@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -192,3 +193,15 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     connect.assert_called_once_with("monitoring", "eu-west-1")
     assert connect.return_value.ask.call_args.args[0]["Namespace"] == "NAT"
     assert (connect.return_value.server.close.call_count, sleep.call_args.args) == (1, (60,))
+
+
+def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = Kernel(monkeypatch)
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    monkeypatch.setattr(cloudwatch, "time", Mock(time=lambda: 6000.4, monotonic=itertools.count(100.0, 10.0).__next__))
+    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    minutes.next()
+    kernel.pieces.append(message(CLIENT, 2, (1, 7, 0, 0)))
+    for sent in (607, 600):
+        told = {name: (value, at) for _gateway, name, value, _unit, at in minutes.next()}
+        assert (told[UP], told["PeakBytesPerSecond"][0]) == ((sent, 5970), 10)
