@@ -119,6 +119,7 @@ ALSO = {
     "plugins/module_utils/_steps.py": CALLS,
     "plugins/modules/": "tests/expected/test_expected.py::test_what_modules_do",
     "plugins/plugin_utils/_pair/": CALLS,
+    "plugins/plugin_utils/_pair/interfaces.py": "tests/unit/plugins/plugin_utils/test_removal.py",
     f"{LIBRARY}aws/answers.py": "tests/unit/agent/aws/test_ec2.py",
     f"{LIBRARY}aws/http_server.py": "tests/unit/agent/aws/test_ec2.py",
     f"{LIBRARY}aws/metadata.py": "tests/unit/agent/aws/test_ec2.py",
