@@ -306,6 +306,7 @@ OF_ZONES["vars"]["cluster_nodes"].append(
 SETTINGS = {
     "router_firewall": "nftables",
     "router_fast_path": False,
+    "router_conntrack": {"nf_conntrack_tcp_timeout_time_wait": 30},
     "router_table": 300,
     "cluster_route_table": 300,
     "cluster_path_targets": ["192.0.2.1:443", "192.0.2.2:443"],
@@ -316,6 +317,14 @@ SETTINGS = {
     "monitoring_topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat",
     "monitoring_cloudwatch_namespace": "NAT",
 }
+# Another value for each setting of the hosts, as molecule has it; several addresses, and events without metrics.
+ALTERNATIVE = {
+    **yaml.safe_load((ROOT / "extensions" / "molecule" / "alternative" / "settings.yml").read_text()),
+    "router_eni_last_ip": "10.0.1.102",
+    "monitoring_webhook": "https://example.com/hook",
+    "monitoring_webhook_token": "a-word",
+    "verify_egress_url": "https://checkip.example.com",
+}
 IN_ZONES = {"cluster_hosts_replaced": True, "router_fast_path": True}
 FENCED = {
     "cluster_fencing": "aws",
@@ -325,7 +334,12 @@ FENCED = {
     ],
 }
 # The playbook that shows what is written on the first host, by the name of its file.
-WRITTEN = {"shared": "site", "settings": "configure", "zones": "configure-zones"}
+WRITTEN = {
+    "shared": "site",
+    "settings": "configure",
+    "alternative": "configure-alternative",
+    "zones": "configure-zones",
+}
 TRIAL = {**PAIR, "trial_runs": 1, "trial_folder": "."}
 # The same hosts, each with what `verify` would have told it.
 DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["vars"].items()}
@@ -340,6 +354,7 @@ SCENES = {
     "site-other-host": Scene("site", cluster=OTHER_HOST),
     "site-leaving-host": Scene("site", leaving=["nat-b"]),
     "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
+    "configure-alternative": Scene("configure", variables=ALTERNATIVE, inventory=EXISTING, cluster=NO_CLUSTER),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
