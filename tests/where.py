@@ -67,7 +67,6 @@ ELSEWHERE = {
     "plugins/plugin_utils/_pair/interface_plan.py": CALLS,
     "plugins/plugin_utils/_pair/interfaces.py": CALLS,
     "plugins/plugin_utils/_pair/keys.py": CALLS,
-    "plugins/plugin_utils/_pair/own_network.py": CALLS,
     "plugins/plugin_utils/_pair/plans.py": CALLS,
     "plugins/plugin_utils/_pair/preflight.py": "tests/unit/plugins/plugin_utils/test_plan.py",
     "plugins/plugin_utils/_pair/removable.py": "tests/unit/plugins/plugin_utils/test_removal.py",

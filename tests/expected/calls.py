@@ -59,6 +59,7 @@ class Account:
         self._apis = _ec2.services(self, 3600.0)
         self._lines: list[str] = []
         self._known: set[str] = set()  # reads and results that the text has already
+        self._patience: set[str] = set()  # of steps: what only a slow or busy AWS would show
         self._numbers: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
         self._watch(patch)
@@ -68,7 +69,7 @@ class Account:
         return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
 
     def _watch(self, patch: pytest.MonkeyPatch) -> None:
-        once = _ec2.Api.once
+        once, take = _ec2.Api.once, _steps._take
 
         def noted(api: _ec2.Api, operation: str, timeout: float, **parameters: Any) -> Any:
             try:
@@ -79,7 +80,12 @@ class Account:
             self._note(operation, parameters, "")
             return answer
 
+        def taken(step: _steps.Step, api: _ec2.Api) -> Any:
+            self._patience.add(_patience(step))
+            return take(step, api)
+
         patch.setattr(_ec2.Api, "once", noted)
+        patch.setattr(_steps, "_take", taken)
         patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: time.sleep(min(seconds, PAUSE)))
         for module in (_ec2, _steps, lost_hosts):
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
@@ -93,11 +99,11 @@ class Account:
     def begin(self) -> None:
         """With an empty account, and an empty text."""
         self.aws.reset()
-        for each in (self.variables, self._lines, self._known, self._numbers, self._counts):
+        for each in (self.variables, self._lines, self._known, self._patience, self._numbers, self._counts):
             each.clear()
 
     def text(self) -> str:
-        return "\n".join([*self._lines[1:], ""])
+        return "\n".join([*self._lines[1:], "", "== the steps' errors and waits", *sorted(self._patience - {""}), ""])
 
     @contextmanager
     def untold(self) -> Iterator[None]:
@@ -167,6 +173,18 @@ class Account:
             return self._numbers[found[0]]
 
         return CHOSEN.sub(number, text)
+
+
+def _patience(step: _steps.Step) -> str:
+    """What a step tolerates and waits for. Empty where it makes one plain call."""
+    told = [f"{name} {', '.join(getattr(step, name))}" for name in ("tolerates", "awaits") if getattr(step, name)]
+    if step.unless:
+        filters = sorted(each["Name"] for each in step.unless.parameters.get("Filters", ()))
+        told.append(f"unless {step.unless.operation} by {', '.join(filters) or 'name'} shows it")
+    if step.until:
+        told.append("until it is right" + ", or it fails" * bool(step.waits_for))
+    is_plain = not told and step.seconds == step._field_defaults["seconds"]
+    return "" if is_plain else f"{step.operation}: {'; '.join([*told, f'{step.seconds:g} s'])}"
 
 
 def _in_one_line(parameters: Any) -> str:

@@ -107,8 +107,10 @@ def shared_interface(account: Account) -> None:
     wait_for(account, stopped, "stopped")
     site(account, "site with a stopped host")
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": True})
+    ec2.modify_instance_attribute(InstanceId=stopped, DisableApiStop={"Value": True})
     teardown(account, "teardown with a protected host")
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiTermination={"Value": False})
+    ec2.modify_instance_attribute(InstanceId=stopped, DisableApiStop={"Value": False})
     others = ec2.create_network_interface(SubnetId=vpc.public_subnet_id)["NetworkInterface"]["NetworkInterfaceId"]
     table = ec2.create_route_table(VpcId=vpc.vpc_id)["RouteTable"]["RouteTableId"]
     ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=others)  # it is to stay

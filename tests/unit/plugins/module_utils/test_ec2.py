@@ -62,6 +62,7 @@ def test_the_engine_moves_an_interface_with_it() -> None:
         (refusal("ServerInternal", status=500), "InternalError", True, False),
         (refusal("RequestTimeout", status=503), "RequestTimeout", True, False),
         (refusal("502", "Bad Gateway", status=502), "InternalError", True, False),
+        (refusal("504", "Gateway Timeout", status=504), "InternalError", True, False),
         (refusal("503", "Service Unavailable", status=503), "Unavailable", False, True),
         (refusal("429", "Too Many Requests", status=429), "RequestLimitExceeded", False, True),
         (botocore.exceptions.ConnectTimeoutError(endpoint_url="x"), "Timeout", True, False),

@@ -112,3 +112,10 @@ def test_the_disk_that_is_encrypted_is_the_images_own() -> None:
     images = [{**each, "RootDeviceName": "/dev/sda1"} for each in PLACE["images"]]
     made = hosts.Hosts(account(place={"images": images}), "", has_public_address=True)
     assert made._options("nat-a", "subnet-public", "sg-1", is_rehearsal=False)["encrypted_device"] == "/dev/sda1"
+
+
+@pytest.mark.parametrize(("state", "is_started"), [("running", False), ("stopping", True), ("stopped", True)])
+def test_a_host_that_is_stopped_or_about_to_be_is_started(state: str, is_started: bool) -> None:
+    found = [{**each, "State": {"Name": state}} for each in FOUND["instances"]]
+    steps = hosts.Hosts(account(place={"instances": found}), "", has_public_address=True).change()
+    assert any(step.operation == "start_instances" for step in steps) == is_started

@@ -48,10 +48,11 @@ def test_an_address_that_ec2_still_shows_on_a_host_is_released() -> None:
     [
         ({"NatGatewayId": "nat-1"}, {"NatGatewayId": "nat-1"}),
         ({"GatewayId": "igw-1"}, {"GatewayId": "igw-1"}),
+        ({"TransitGatewayId": "tgw-1"}, {"TransitGatewayId": "tgw-1"}),
         ({"InstanceId": "i-x", "InstanceOwnerId": "1", "NetworkInterfaceId": "eni-x"}, {"NetworkInterfaceId": "eni-x"}),
         ({"NetworkInterfaceId": "eni-1"}, None),
     ],
-    ids=["nat gateway", "internet gateway", "instance", "pair"],
+    ids=["nat gateway", "internet gateway", "transit gateway", "instance", "pair"],
 )
 def test_a_route_that_a_host_took_goes_back_where_it_led(
     elsewhere: dict[str, str], back: Optional[dict[str, str]]

@@ -1,0 +1,16 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A VPC of the pair's own that a run has left half made. aws-own-network.txt has a whole one."""
+
+from __future__ import annotations
+
+from unittest.mock import Mock
+
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair import own_network
+
+
+def test_a_gateway_that_a_failed_run_has_left_is_attached_and_no_second_one_made() -> None:
+    pair = Mock(found={"gateways": [{"InternetGatewayId": "igw-1", "Attachments": []}]})
+    assert [(step.operation, step.parameters) for step in own_network._gateway(pair, "vpc-1", {})] == [
+        ("attach_internet_gateway", {"InternetGatewayId": "igw-1", "VpcId": "vpc-1"})
+    ]
