@@ -115,3 +115,21 @@ def test_a_policy_that_iam_gives_back_in_another_order_is_the_same() -> None:
     told["Statement"][0]["Action"].reverse()
     assert policy.is_same(document("aws"), told)
     assert not policy.is_same(document("none"), told)
+
+
+@pytest.mark.parametrize(
+    ("repair", "action", "resource"),
+    [
+        ("source_dest_check", "ModifyNetworkInterfaceAttribute", f"network-interface/{INTERFACE}"),
+        ("delete_on_termination", "ModifyNetworkInterfaceAttribute", f"network-interface/{INTERFACE}"),
+        ("elastic_ip", "AssociateAddress", f"network-interface/{INTERFACE}"),
+        ("elastic_ip", "AssociateAddress", f"instance/{HOSTS[0]}"),
+        ("route", "ReplaceRoute", "route-table/rtb-1"),
+    ],
+)
+def test_each_repair_alone_brings_its_rights(repair: str, action: str, resource: str) -> None:
+    def may(*repairs: str) -> bool:
+        policies = [document("none", repair_drift=repairs)]
+        return is_allowed(policies, f"ec2:{action}", f"{ARN}{resource}", {"aws:resourcetag/evernat:pair": ["nat"]})
+
+    assert (may(), may(repair)) == (False, True)
