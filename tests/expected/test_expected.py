@@ -45,7 +45,9 @@ def test_what_is_written_on_a_host(file: str, playbook: str, playbooks: Mapping[
 def test_what_a_playbook_does(playbook: str, playbooks: Mapping[str, list[Any]]) -> None:
     compare(f"playbook-{playbook}", as_text(playbooks[playbook]))
     # Also while the files are written anew.
-    assert playbooks[playbook][-1].endswith(f"It ended with {SCENES[playbook].exit_code}.")
+    *errors, end = playbooks[playbook][-1].splitlines()
+    code = SCENES[playbook].exit_code
+    assert (end, bool(errors)) == (f"It ended with {code}.", bool(code))
 
 
 def test_no_file_is_left_of_something_that_is_no_longer_asked() -> None:
