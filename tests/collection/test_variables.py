@@ -10,6 +10,7 @@ from typing import Any
 
 import jinja2
 import yaml
+from ansible_collections.evernat.aws.plugins.plugin_utils import _names
 from jinja2 import nodes
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -33,8 +34,6 @@ OURS = (
     "upgrade_",
     "verify_",
 )
-# A user may set these. A playbook has no argument spec that would name them.
-OF_PLAYBOOKS = {"switchover_from", "switchover_service"}
 
 
 def entries(data: Any, key: str = "") -> Iterator[tuple[str, Any]]:
@@ -57,7 +56,7 @@ def names(text: str, use: str) -> set[str]:
 
 
 def test_each_variable_that_is_read_is_set_somewhere() -> None:
-    known, texts = set(OF_PLAYBOOKS), [(path, path.read_text()) for path in TEMPLATES]
+    known, texts = set(_names.PLAYBOOKS), [(path, path.read_text()) for path in TEMPLATES]
     for path in FILES:
         for key, value in entries(yaml.safe_load(path.read_text())):
             known.add(value if key in ("register", "loop_var", "index_var") else key)
