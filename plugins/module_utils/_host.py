@@ -55,7 +55,7 @@ def objection(params: Mapping[str, Any], answer: Answer) -> str:
     if code == PERMITTED or is_of_stand_in:
         return ""
     hint = ". Does a policy demand tags (provision_tags)?" if code == DENIED else ""
-    return f"EC2 refuses to start {params['name']}: {code}: {told}{hint}"
+    return f"EC2 refuses to start {params['name']}: {code}: {told.rstrip('.') if hint else told}{hint}"
 
 
 def launch(params: Mapping[str, Any]) -> dict[str, Any]:

@@ -129,7 +129,20 @@ class Pair(ABC):
         )
         refused = [problem.removesuffix(".") for problem in [*self.strangers(), *around["refused"]]]
         warned = [*around["warned"], *other_routes.lost(self.vpc["tables"], self.route_table_ids)]
-        return [*self.unfound(), *(each["text"] for each in pair["troubles"]), *refused], [*warned, *self.unreplaced()]
+        troubles = [*self.unfound(), *(each["text"] for each in pair["troubles"]), *refused]
+        return troubles or self._unverifiable(), [*warned, *self.unreplaced()]
+
+    def _unverifiable(self) -> list[str]:
+        """Why hosts() leaves some out. Nobody would look at them, and so nobody would find a trouble there."""
+        if self.is_whole():
+            left_out = [name for name in self.host_names if not self.address_of(name)]
+            return [f"{name} has no address at which to verify it: run the playbook site" for name in left_out]
+        addresses = [each["PublicIp"] for each in map(self.elastic_ip, self.elastic_ip_names) if each]
+        return [
+            "no host can be verified, because the pair is not as its variables describe it. It has the hosts"
+            f" {', '.join(self.instances)}, the interfaces {', '.join(self.interface_ids)} and the Elastic IPs"
+            f" {', '.join(addresses) or '(none)'}. The playbook site mends that, or says what to do"
+        ]
 
     def unfound(self) -> list[str]:
         """What the pair cannot be judged by."""

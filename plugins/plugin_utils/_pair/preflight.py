@@ -125,7 +125,7 @@ def _place(account: Account) -> Iterator[str]:
         if subnet not in places:
             name = "provision_subnet_id" if subnet == wanted["subnet_id"] else "provision_hosts"
             yield f"There is no subnet {subnet} ({name}) in {account.region}."
-        elif places[subnet] != pair.vpc_id:
+        elif pair.vpc_id not in ("", places[subnet]):
             yield f"Subnet {subnet} belongs to {places[subnet]}, not to {pair.vpc_id} (provision_vpc_id)."
         elif subnet not in with_ipv4:
             yield f"Subnet {subnet} has IPv6 alone, and the pair is for IPv4. Choose a public subnet with IPv4."

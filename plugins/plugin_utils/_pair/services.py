@@ -38,8 +38,13 @@ class ServicesPair(Pair):
         return parts.Ring([self.full(host) for host in self.wanted["hosts"]], self.elastic_ip_names, self.absent_names)
 
     def unfound(self) -> list[str]:
-        names = self.elastic_ip_names
-        return [f"{name} has no Elastic IP: run the playbook site" for name in names if not self.elastic_ip(name)]
+        lacking = [f"{name} has no Elastic IP" for name in self.elastic_ip_names if not self.elastic_ip(name)]
+        lacking += [
+            f"{host} lacks {'a private address' if self.addresses_of(host) else 'its interface'} for the clients"
+            for host in self._short_of_addresses()
+            if host in self.instances
+        ]
+        return [f"{each}: run the playbook site" for each in lacking]
 
     @property
     def subnet_id(self) -> str:
@@ -116,8 +121,11 @@ class ServicesPair(Pair):
         return [first, *(address for address in more if address != first)]
 
     def is_whole(self) -> bool:
-        hosts = self.host_names
-        return super().is_whole() and all(len(self.addresses_of(h)) >= len(self.ring.homes_served_by(h)) for h in hosts)
+        return super().is_whole() and not self._short_of_addresses()
+
+    def _short_of_addresses(self) -> list[str]:
+        """The hosts that don't have one for each service that they may get."""
+        return [host for host in self.host_names if len(self.addresses_of(host)) < len(self.ring.homes_served_by(host))]
 
     def zone_of(self, host: Raw) -> dict[str, Any]:
         name = self.full(host)
