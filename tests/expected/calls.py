@@ -69,11 +69,11 @@ class Account:
         return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
 
     def _watch(self, patch: pytest.MonkeyPatch) -> None:
-        once, take = _ec2.Api.once, _steps._take
+        self._once, take = _ec2.Api.once, _steps._take
 
         def noted(api: _ec2.Api, operation: str, timeout: float, **parameters: Any) -> Any:
             try:
-                answer = once(api, operation, timeout, **parameters)
+                answer = self._answer(api, operation, timeout, parameters)
             except ApiError as error:
                 self._note(operation, parameters, f" -> {error.code}")
                 raise
@@ -89,12 +89,15 @@ class Account:
         patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: time.sleep(min(seconds, PAUSE)))
         for module in (_ec2, _steps, lost_hosts):
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
-        patch.setattr(f"{ACTIONS}.nat_pair.BETWEEN_LOOKS", PAUSE)
-        patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: CONTROLLER)
+        patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
+        patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: "" if "silent" in url else CONTROLLER)
         # What is sorted by its id then stands in the order in which it was made.
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
         patch.delenv("SSH_AUTH_SOCK", raising=False)
+
+    def _answer(self, api: _ec2.Api, operation: str, timeout: float, parameters: Mapping[str, Any]) -> Any:
+        return self._once(api, operation, timeout, **parameters)
 
     def begin(self) -> None:
         """With an empty account, and an empty text."""
@@ -151,13 +154,15 @@ class Account:
 
     def _note(self, operation: str, parameters: Mapping[str, Any], outcome: str) -> None:
         """A read stands once in the text. A call that is repeated does, too."""
-        given = {name: value for name, value in parameters.items() if name != "ClientToken"}
-        plain = json.loads(self._numbered(json.dumps(given, default=bytes.decode)), object_hook=_readable)
+        plain = self._plain({name: value for name, value in parameters.items() if name != "ClientToken"})
         call = {f"{operation}{outcome}": plain}
         is_read = operation.startswith(READS)
-        told = f"    {operation}{outcome}: {_in_one_line(plain)}" if is_read else "\n".join(as_yaml(call, "    "))
+        told = f"    {operation}{outcome}: {in_one_line(plain)}" if is_read else "\n".join(as_yaml(call, "    "))
         if self._is_new(told) or not (is_read or told == self._lines[-1]):
             self._lines.append(told)
+
+    def _plain(self, told: Any) -> Any:
+        return json.loads(self._numbered(json.dumps(told, default=bytes.decode)), object_hook=_readable)
 
     def _is_new(self, text: str) -> bool:
         is_new = text not in self._known
@@ -187,7 +192,7 @@ def _patience(step: _steps.Step) -> str:
     return "" if is_plain else f"{step.operation}: {'; '.join([*told, f'{step.seconds:g} s'])}"
 
 
-def _in_one_line(parameters: Any) -> str:
+def in_one_line(parameters: Any) -> str:
     return yaml.safe_dump(parameters, default_flow_style=True, width=float("inf")).strip()
 
 

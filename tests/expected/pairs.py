@@ -15,10 +15,11 @@ from lab.hosts.wait import wait_until
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGqq1Wv5lZ1mQ8a9m0w0X0m3o8bJ0Zr0n3mV8p2w6c1T user"
 OF_SITE = {"egress_url": "https://checkip.example.com", "public_key": KEY}
+REVISION = "3f0c9a1be27d"  # of the hosts' disks
 STATE_SECONDS = 30.0
 
 
-def site(account: Account, heading: str, is_check: bool = False, revision: str = "3f0c9a1be27d", **more: Any) -> None:
+def site(account: Account, heading: str, is_check: bool = False, revision: str = REVISION, **more: Any) -> None:
     """The calls of that playbook. revision: of the hosts' disks. more: variables from now on, without their prefix."""
     account.heading(heading)
     account.variables.update({f"provision_{name}": value for name, value in more.items()})

@@ -51,7 +51,7 @@ def test_what_a_playbook_does(playbook: str, playbooks: Mapping[str, list[Any]])
 
 
 def test_no_file_is_left_of_something_that_is_no_longer_asked() -> None:
-    assert files("*") - files("aws-*") == {
+    assert files("*") - files("aws-*") - files("what-if-*") == {
         "commands",
         "modules",
         *(f"host-{pair}" for pair in WRITTEN),

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -32,10 +33,13 @@ def module(kind: type[role_settings.ActionModule] = role_settings.ActionModule) 
 
 def inside(role: str, given: Mapping[str, Any], host: str = "localhost") -> dict[str, Any]:
     """The variables of a task in the role."""
-    folder = role_settings.ROLES / role
     magic = {"inventory_hostname": host, "groups": {}}
-    defaults, own = (loaded(folder / name / "main.yml") for name in ("defaults", "vars"))
-    return {**defaults, **magic, **given, **own}
+    return {**_of_role(role, "defaults"), **magic, **given, **_of_role(role, "vars")}
+
+
+@functools.cache
+def _of_role(role: str, folder: str) -> dict[str, Any]:
+    return loaded(role_settings.ROLES / role / folder / "main.yml")
 
 
 def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.Judged:

@@ -1,0 +1,88 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Three hosts in three zones, each with its own clients. what_if.py has the form of a case.
+
+a host is to leave, and serves:
+  with: &without_c
+    hosts:
+      - &a {name: a, subnet_id: subnet-public, route_table_ids: [rtb-private]}
+      - &b {name: b, subnet_id: subnet-public-2, route_table_ids: [rtb-private-2]}
+      - {name: c, subnet_id: subnet-public-3, route_table_ids: [rtb-private-3], state: absent}
+a host is to leave, in check mode:
+  run: site --check
+  with: *without_c
+a host is to leave, while another one is stopped:
+  with: *without_c
+  differs: {i-nat-a: {State.Name: stopped}}
+a host that is to leave does not end:
+  with: {<<: *without_c, timeout: 100}
+  differs: {eipalloc-nat-c: {NetworkInterfaceId: eni-nat-a}, nat-c: gone, i-nat-c: {State.Name: stopping}}
+  answers: {terminate_instances: {}}
+a host has left, but for its interface:
+  with: *without_c
+  differs: {i-nat-c: gone, nat-c: gone, eipalloc-nat-c: {NetworkInterfaceId: eni-nat-a}, eni-nat-c: {Attachment: null}}
+a host is to be a standby:
+  with: &standby {hosts: [*a, *b, {name: c, subnet_id: subnet-public-3}]}
+the routes are put after a host has become a standby:
+  run: routes
+  with: *standby
+a host's clients are named:
+  with: {hosts: [*a, *b, {name: c, subnet_id: subnet-public-3, route_table_ids: [rtb-private-3], client_cidrs: [10.0.192.0/18]}]}
+the pair is to share an interface:
+  with: {subnet_id: subnet-public, route_table_ids: [rtb-private], hosts: [{name: a}, {name: b}]}
+two interfaces have a host's name:
+  differs: {eni-other: {like: eni-nat-b}}
+a host's interface is at another host:
+  differs: {eni-nat-b: {Attachment.InstanceId: i-nat-a}}
+  until: attach_network_interface
+a host's interface is still at the one before it:
+  differs: {eni-nat-b: {Attachment.InstanceId: i-earlier}, i-earlier: {like: i-nat-b, State.Name: shutting-down}}
+  answers:
+    attach_network_interface: InvalidNetworkInterface.InUse
+    describe_network_interfaces by network-interface-id: [{}, {NetworkInterfaces.0.Attachment.InstanceId: i-nat-b}]
+a host's interface lacks an address, and the answer to a further one is lost:
+  differs: {eni-nat-b: {PrivateIpAddresses.1: null}}
+  until: assign_private_ip_addresses
+  answers: {assign_private_ip_addresses: Timeout}
+a host's interface lacks an address, and so does the subnet:
+  differs: {eni-nat-b: {PrivateIpAddresses.1: null}, subnet-public-2: {AvailableIpAddressCount: 0}}
+a host's interface has a further address, to which a service leads:
+  differs:
+    eni-nat-b: {PrivateIpAddresses+: {PrivateIpAddress: 10.0.17.99}}
+    eipalloc-nat-a: {NetworkInterfaceId: eni-nat-b, PrivateIpAddress: 10.0.17.99}
+a host has no Elastic IP of its own:
+  with: {replace_hosts: false}
+  differs: {eipalloc-nat-b-host: gone, eni-nat-b-host: {Association: null}, i-nat-b: {PublicIpAddress: null}}
+  until: associate_address
+the user brings an Elastic IP for clients that nobody serves:
+  with: {elastic_ips: [eipalloc-users]}
+  differs:
+    eipalloc-users: {like: eipalloc-nat-a, PublicIp: 198.51.100.90, NetworkInterfaceId: null, Tags: {Name: null, "evernat:pair": null}}
+    eipalloc-nat-a: {NetworkInterfaceId: null}
+a host that is lost is in a zone that lacks the type:
+  differs: {i-nat-b: gone, eni-nat-b: {Attachment: null}}
+  answers: {describe_instance_type_offerings: {InstanceTypeOfferings: [{Location: eu-west-1c}]}}
+
+routes lead elsewhere:
+  run: routes
+  differs:
+    rtb-private: {Routes.1.NetworkInterfaceId: eni-nat-b}
+    rtb-private-*: {Routes.1.NetworkInterfaceId: eni-other}
+    eipalloc-nat-b: {NetworkInterfaceId: eni-nat-c}
+    eipalloc-nat-c: {NetworkInterfaceId: null}
+clients have no Elastic IP:
+  run: verify
+  differs: {eipalloc-nat-b: gone}
+a host's interface lacks an address:
+  run: verify
+  differs: {eni-nat-b: {PrivateIpAddresses.1: null}}
+a host is absent, and would be a spot instance:
+  run: replacement
+  with: {<<: *without_c, spot: true}
+a host lacks its interface:
+  run: verify
+  differs: {eni-nat-b: gone}
+there is an interface too many:
+  run: verify
+  differs: {eni-other: {like: eni-nat-b}}

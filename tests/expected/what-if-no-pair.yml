@@ -1,0 +1,224 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# A VPC in two zones without a pair. what_if.py has the form of a case.
+
+# --- the place
+the subnet is found by its tags, and so are the VPC and the table:
+  with: {subnet_id: "", route_table_ids: [], vpc_tags: {Name: lab}, subnet_tags: {Name: public}, route_table_tags: {Name: private}}
+the subnet's tags alone tell the VPC:
+  with: {subnet_id: "", subnet_tags: {Name: public}}
+two subnets have the tags:
+  with: {subnet_id: "", subnet_tags: {Name: public}}
+  differs: {subnet-public-2: {Tags: {Name: public}}}
+a subnet of another VPC has the tags, too:
+  with: {vpc_id: vpc-lab, subnet_id: "", subnet_tags: {Name: public}}
+  differs: {subnet-other: {like: subnet-public, VpcId: vpc-other}}
+two VPCs have the tags:
+  with: {vpc_tags: {Name: lab}}
+  differs: {vpc-other: {like: vpc-lab}}
+two route tables have the tags:
+  with: {route_table_ids: [], route_table_tags: {tier: clients}}
+  differs: {rtb-private*: {Tags: {tier: clients}}}
+no route table has the tags:
+  with: {route_table_ids: [], route_table_tags: {tier: clients}}
+the VPC is not there:
+  with: {vpc_id: vpc-0123456789abcdef0}
+the subnet is not there, and neither is one of the tables:
+  with: {subnet_id: subnet-0123456789abcdef0, route_table_ids: [rtb-private, rtb-0123456789abcdef0]}
+the subnet is not there, and EC2 does not tell of tables:
+  with: {subnet_id: subnet-0123456789abcdef0}
+  answers: {describe_route_tables: UnauthorizedOperation}
+the hosts' subnets and a table are not there:
+  with:
+    subnet_id: ""
+    route_table_ids: []
+    hosts:
+      - {name: a, subnet_id: subnet-0123456789abcdef0, route_table_ids: [rtb-0123456789abcdef0]}
+      - {name: b, subnet_id: subnet-0123456789abcdef1}
+the subnet has IPv6 alone:
+  differs: {subnet-public: {CidrBlock: null}}
+the subnet is a private one:
+  with: {subnet_id: subnet-private-2}
+the VPC has no public subnet:
+  differs: {rtb-public*: {Routes.1: null}}
+the second host is in a private subnet:
+  with: {hosts: [{name: a}, {name: b, subnet_id: subnet-private-2}]}
+  differs: {subnet-private-2: {AvailabilityZone: eu-west-1a}}
+the second host is in a private subnet, and needs no public address:
+  with: {public_addresses: false, admin_cidrs: [10.8.0.0/16], hosts: [{name: a}, {name: b, subnet_id: subnet-private-2}]}
+  differs: {subnet-private-2: {AvailabilityZone: eu-west-1a}}
+the subnet lacks one address:
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
+  differs: {subnet-public: {AvailableIpAddressCount: 3}}
+the subnet has just enough addresses:
+  differs: {subnet-public: {AvailableIpAddressCount: 3}}
+the second host's own subnet is full:
+  with: {hosts: [{name: a}, {name: b, subnet_id: subnet-public-2}]}
+  differs: {subnet-public-2: {AvailabilityZone: eu-west-1a, AvailableIpAddressCount: 0}}
+a subnet lacks an address for a host per zone:
+  with: &zones
+    subnet_id: ""
+    route_table_ids: []
+    hosts:
+      - {name: a, subnet_id: subnet-public, route_table_ids: [rtb-private]}
+      - {name: b, subnet_id: subnet-public-2, route_table_ids: [rtb-private-2]}
+  differs: {subnet-public-2: {AvailableIpAddressCount: 2}}
+the interface's address is not in the subnet:
+  with: {eni_ip: 10.0.2.100}
+others have one of the interface's addresses:
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
+  answers:
+    describe_network_interfaces by addresses.private-ip-address:
+      NetworkInterfaces:
+        - {NetworkInterfaceId: eni-other, SubnetId: subnet-public}
+        - {NetworkInterfaceId: eni-elsewhere, SubnetId: subnet-other}
+the clients have a NAT gateway:
+  differs: &gateway
+    rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old, State: active}}
+    rtb-private-2: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old, State: active}}
+the clients have a NAT gateway, which the pair may replace:
+  with: {replace_default_routes: true}
+  differs: *gateway
+the VPC is another account's:
+  differs: {vpc-lab: {OwnerId: "210987654321"}, rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old}}}
+the VPC is another account's, which does not show the clients' table:
+  with: {client_cidrs: [10.0.2.0/24]}
+  differs: {vpc-lab: {OwnerId: "210987654321"}, rtb-private: gone}
+the VPC of a host per zone is another account's:
+  with: *zones
+  differs: {vpc-lab: {OwnerId: "210987654321"}}
+the VPC blocks public access:
+  differs: {subnet-public: {BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
+the VPC blocks public access, and EC2 does not tell of exclusions or access lists:
+  differs: {subnet-public: {BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
+  answers: {describe_vpc_block_public_access_exclusions: UnauthorizedOperation, describe_network_acls: UnauthorizedOperation}
+the VPC enforces encryption:
+  answers: {describe_vpc_encryption_controls: {VpcEncryptionControls: [{VpcId: vpc-lab, Mode: enforce}]}}
+the VPC enforces encryption, which the type has:
+  answers:
+    describe_vpc_encryption_controls: {VpcEncryptionControls: [{VpcId: vpc-lab, Mode: enforce}]}
+    describe_instance_types: {InstanceTypes.0.NetworkInfo.EncryptionInTransitSupported: true}
+
+# --- zones
+the zone is a Local Zone:
+  run: site
+  answers:
+    describe_availability_zones: &local {AvailabilityZones.0.NetworkBorderGroup: eu-west-1-abc-1}
+    allocate_address: UnauthorizedOperation
+the user's Elastic IP is not of that Local Zone:
+  with: {elastic_ips: [eipalloc-users-1]}
+  answers: {describe_availability_zones: *local}
+one of two zones is a Local Zone:
+  with: *zones
+  answers: {describe_availability_zones: *local}
+the zone is a Wavelength Zone:
+  answers: {describe_availability_zones: {AvailabilityZones.0.ZoneType: wavelength-zone}}
+the zone lacks the type:
+  answers: {describe_instance_type_offerings: {InstanceTypeOfferings.0: null}}
+both zones lack the type:
+  with: *zones
+  answers: {describe_instance_type_offerings: {InstanceTypeOfferings: [{Location: eu-west-1c}]}}
+EC2 tells neither where the type can be had nor the quota:
+  answers: {describe_instance_type_offerings: UnauthorizedOperation, describe_account_attributes: UnauthorizedOperation}
+the zone of a new network is impaired, and lacks the type:
+  with: &network
+    subnet_id: ""
+    route_table_ids: []
+    network: {zone: eu-west-1a, cidr: 10.9.0.0/16, public_cidr: 10.9.1.0/24, private_cidrs: [10.9.2.0/24]}
+  answers:
+    describe_availability_zones: {AvailabilityZones.0.State: impaired}
+    describe_instance_type_offerings: {InstanceTypeOfferings.0: null}
+a new network, in check mode:
+  with: *network
+a VPC of others has the name of the new one:
+  with: *network
+  answers: {describe_vpcs by cidr: {Vpcs: [{VpcId: vpc-other, Tags: [{Key: Name, Value: nat}]}]}}
+a host per zone, and a count of addresses:
+  with: {<<: *zones, eni_ip_count: 2}
+
+# --- type, image and key
+the type takes one interface, and one address on it:
+  with: *zones
+  answers:
+    describe_instance_types:
+      InstanceTypes.0.NetworkInfo.MaximumNetworkInterfaces: 1
+      InstanceTypes.0.NetworkInfo.Ipv4AddressesPerInterface: 1
+the type takes just enough interfaces and addresses:
+  answers:
+    describe_instance_types:
+      InstanceTypes.0.NetworkInfo.MaximumNetworkInterfaces: 2
+      InstanceTypes.0.NetworkInfo.Ipv4AddressesPerInterface: 1
+the type takes too few addresses:
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 5}
+no image has the name:
+  with: {image_name: none-*, image_owner: amazon}
+the account has no image of its own:
+  with: {image_owner: self}
+the image is not there:
+  with: {image_id: ami-0123456789abcdef0}
+the image is for another architecture:
+  with: {image_id: ami-0d13deb13a0000064}
+there is a newer image:
+  differs: {ami-newer: {like: ami-0d13deb13a0000013, CreationDate: "2026-06-01T00:00:00.000Z"}}
+the key pair is not there:
+  with: {key_name: mine}
+the controller has no key:
+  options: {public_key: "", key_files: [id_ed25519.pub, id_rsa.pub]}
+the user's key pair is there:
+  with: {key_name: lab}
+the hosts get no key, and no encrypted disks:
+  with: {use_key: false, encrypt_volumes: false, user_data: "#cloud-config"}
+EC2 would start no host:
+  answers: {run_instances by DryRun: "UnauthorizedOperation: You are not authorized to perform this operation."}
+
+# --- who may log in
+the controller is not among the admins:
+  with: {admin_cidrs: [10.8.0.0/16]}
+the controller is among the admins:
+  with: {admin_cidrs: [10.8.0.0/16, 192.0.2.0/24]}
+the controller is not among the admins, and has a bastion:
+  with: {admin_cidrs: [10.8.0.0/16]}
+  options: {has_own_way: true}
+the controller has a bastion, and no admins are named:
+  options: {has_own_way: true}
+nobody is asked for the controller's address, and no admins are named:
+  options: {egress_url: ""}
+a group takes too few rules:
+  with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
+a group takes just enough rules:
+  with: {rules_per_group: 7, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
+
+# --- Elastic IPs
+the user's Elastic IP is not there:
+  with: {elastic_ips: [198.51.100.99]}
+the quota is used up:
+  answers: {describe_account_attributes: &two {AccountAttributes.0.AttributeValues.0.AttributeValue: "2"}}
+the quota is used up, but for addresses that do not count:
+  differs: {eipalloc-users-1: {ServiceManaged: alb}, eipalloc-users-2: {PublicIpv4Pool: ipv4pool-ec2-1}}
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
+  answers: {describe_account_attributes: *two}
+the quota has no room for those of a host per zone:
+  with: *zones
+  answers: {describe_account_attributes: {AccountAttributes.0.AttributeValues.0.AttributeValue: "5"}}
+the quota has just room for all:
+  answers: {describe_account_attributes: {AccountAttributes.0.AttributeValues.0.AttributeValue: "5"}}
+EC2 gives one of two:
+  run: site
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
+  answers:
+    allocate_address:
+      - {PublicIp: 198.51.100.1, AllocationId: eipalloc-users-1}
+      - "AddressLimitExceeded: The maximum number of addresses has been reached."
+a run that failed has got the Elastic IPs:
+  differs:
+    eipalloc-users-1: {Tags: {Name: nat, "evernat:pair": nat}}
+    eipalloc-users-2: {Tags: {Name: nat-a host, "evernat:pair": nat}}
+
+# --- the other playbooks
+no host was configured:
+  run: routes
+  options: {is_served: false}
+verify may find no pair:
+  run: verify
+  options: {must_be_sound: false}

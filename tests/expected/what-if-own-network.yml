@@ -1,0 +1,41 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# A pair in a VPC of its own, without public addresses and Auto Scaling groups. what_if.py has the form of a case.
+
+a host does not start:
+  differs: {i-nat-b: {State.Name: pending}}
+a host is lost:
+  differs: {i-nat-b: gone}
+  until: run_instances
+AWS is to replace the hosts:
+  run: site --check
+  with: {replace_hosts: true}
+AWS is to replace hosts that have no public addresses:
+  run: replacement --check
+  with: {replace_hosts: true}
+the gateway is not attached, and the public table lacks its route:
+  differs: {igw-nat: {Attachments: []}, rtb-nat-public: {Routes.1: null}}
+there is a second gateway:
+  differs: {igw-second: {like: igw-nat}, igw-nat: {Attachments: [{VpcId: vpc-other}]}}
+there is to be a further private subnet:
+  with: {network: {zone: eu-west-1a, cidr: 10.9.0.0/16, public_cidr: 10.9.1.0/24, private_cidrs: [10.9.2.0/24, 10.9.3.0/24]}}
+  answers:
+    create_subnet: Timeout
+    describe_subnets by cidr-block: {Subnets: [{SubnetId: subnet-new}]}
+others are in the VPC:
+  run: teardown
+  differs:
+    subnet-other: {like: subnet-nat-private, Tags: {"evernat:pair": other}}
+    eni-other: {like: eni-nat, Groups: [], Tags: {"evernat:pair": null}}
+  answers:
+    describe_subnets by tag:evernat:pair: {Subnets: []}
+    describe_network_interfaces by tag:evernat:pair: {NetworkInterfaces.1: null}
+    describe_network_acls: {NetworkAcls+: {NetworkAclId: acl-other, IsDefault: false}}
+many others are in the VPC:
+  run: teardown
+  answers:
+    describe_vpc_endpoints: {VpcEndpoints: [{VpcEndpointId: vpce-1}, {VpcEndpointId: vpce-2}, {VpcEndpointId: vpce-3}]}
+    describe_vpn_gateways: {VpnGateways: [{VpnGatewayId: vgw-1}]}
+    describe_route_tables by vpc-id: {RouteTables+: {RouteTableId: rtb-other, Routes: [], Associations: [{Main: false}]}}
+    describe_security_groups by vpc-id: {SecurityGroups+: {GroupId: sg-other, GroupName: other}}
