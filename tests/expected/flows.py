@@ -30,6 +30,12 @@ LIBRARY, ARCHIVE = re.compile("lib/evernat-[0-9a-f]{12}"), re.compile(r"UEsDB[\w
 
 def played(work: Path, names: Iterable[str]) -> dict[str, list[Any]]:
     """The notes of each of these scenes, and in the end what went wrong and the exit code."""
+    run(work, "player.py", str(work), *names)
+    return {name: [*_notes(work, name), _end(work, name)] for name in names}
+
+
+def run(work: Path, program: str, *arguments: str) -> str:
+    """Returns what a program of this folder prints. Its Ansible has the collection, and nothing of this user's."""
     collections = work / "ansible_collections"
     (collections / "evernat").mkdir(parents=True)
     (collections / "evernat" / "aws").symlink_to(ROOT)
@@ -45,9 +51,10 @@ def played(work: Path, names: Iterable[str]) -> dict[str, list[Any]]:
         "PYTHONPATH": os.pathsep.join(map(str, places)),
         "PYTHONWARNINGS": "ignore",
     }
-    program = [sys.executable, str(Path(__file__).with_name("player.py")), str(work), *names]
-    subprocess.run(program, timeout=SECONDS, check=True, env=environment)
-    return {name: [*_notes(work, name), _end(work, name)] for name in names}
+    command = [sys.executable, str(Path(__file__).with_name(program)), *arguments]
+    return subprocess.run(
+        command, timeout=SECONDS, check=True, env=environment, stdout=subprocess.PIPE, text=True
+    ).stdout
 
 
 def _notes(work: Path, name: str) -> list[Any]:

@@ -360,6 +360,7 @@ SCENES = {
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
     "upgrade": Scene("upgrade", upgrades=UPGRADES),
+    "upgrade-check": Scene("upgrade", ["--check"]),
     "upgrade-zones": Scene(
         "upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades="restart corosync.service\n"
     ),

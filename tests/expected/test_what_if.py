@@ -1,16 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the actions do in the cases of what-if-*.yml, beside what-if-*.txt. `tests/expected/write` writes these anew."""
+"""What actions and roles do in the cases of what-if-*.yml, beside what-if-*.txt. `tests/expected/write` writes these anew."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
 from calls import Account
 from comparison import HERE, compare, files
+from flows import run
 from pairs import KEY, instance, lead_to_home, own, site
 from what_if import WhatIf
 
@@ -79,6 +81,10 @@ def aws() -> Iterator[Aws]:
         yield emulator
 
 
+def test_what_the_roles_do_if(tmp_path: Path) -> None:
+    compare("what-if-roles", run(tmp_path, "expressions.py"))
+
+
 @pytest.mark.parametrize("name", ACCOUNTS)
 def test_what_the_actions_do_if(name: str, aws: Aws, monkeypatch: pytest.MonkeyPatch) -> None:
     account = WhatIf(aws, monkeypatch)
@@ -89,4 +95,4 @@ def test_what_the_actions_do_if(name: str, aws: Aws, monkeypatch: pytest.MonkeyP
 
 
 def test_no_file_is_left_of_an_account_that_is_no_longer_made() -> None:
-    assert files("what-if-*") == {f"what-if-{name}" for name in ACCOUNTS}
+    assert files("what-if-*") == {f"what-if-{name}" for name in (*ACCOUNTS, "roles")}

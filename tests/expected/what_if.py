@@ -13,8 +13,8 @@ until    the call that ends these differences
 answers  calls, each with changes of its usual answer, or with an error. A list has one for each time, and its last one
          stays. `CALL by FILTER` and `CALL by DryRun` mean only some of the calls
 
-A change is a path and its value: `Attachment.DeviceIndex: 0`. Null removes, a path that ends with + appends, and tags are
-a mapping. The text of a case has only what differs from the run without a case.
+A change is a path and its value: `Attachment.DeviceIndex: 0`. Null removes, a path that ends with + appends, and tags
+are a mapping. The text of a case has only what differs from the run without a case.
 """
 
 from __future__ import annotations
@@ -54,10 +54,8 @@ IDS = {
     "AutoScalingGroups": "AutoScalingGroupName",
     "KeyPairs": "KeyPairId",
     "SecurityGroups": "GroupId",
-    **{
-        f"{kind}s": f"{kind}Id"
-        for kind in "Image Instance InternetGateway LaunchTemplate NetworkInterface RouteTable Snapshot Subnet Vpc".split()
-    },
+    **{f"{kind}s": f"{kind}Id" for kind in ("Image", "Instance", "InternetGateway", "LaunchTemplate", "Snapshot")},
+    **{f"{kind}s": f"{kind}Id" for kind in ("NetworkInterface", "RouteTable", "Subnet", "Vpc")},
 }
 SHORT = 100  # characters of a line that is missed
 LONG = 300  # characters of a call that stands only once in the text
@@ -193,7 +191,7 @@ class WhatIf(Account):
         if operation == self._case.get("until"):
             self._differs = {}
         if operation == "terminate_instances" and is_usual:
-            self._differs.update(dict.fromkeys(parameters["InstanceIds"], {"State.Name": "terminated"}))
+            self._differs.update({each: {"State.Name": "terminated"} for each in parameters["InstanceIds"]})
 
     # --- the text: each line stands for itself
 

@@ -33,7 +33,7 @@ __trial_file: "{{ __trial_wanted.folder }}/trial-{{ __trial_wanted.pair }}"
 # EC2's own times, or why they could not be measured.
 __trial_ec2: >-
   {{ __trial_measured.stdout | from_json if __trial_measured.stdout | default('', true) else
-     {'why': __trial_measured.stderr | default('', true) | regex_replace('\\.?\\s*$', '')} }}
+     {'why': __trial_measured.stderr | default('', true) | trim | regex_replace('[.]$', '')} }}
 # What may explain that connections died, each with what to do.
 __trial_causes: >-
   {{ (__trial_troubles | map(attribute='text') | zip(__trial_troubles | map(attribute='remedy')) | map('join', '. To end that: ') | list)

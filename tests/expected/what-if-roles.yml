@@ -1,0 +1,313 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The branches of the roles that no scene takes. expressions.py has the form of a case.
+
+# --- the router
+several addresses, and no replication:
+  role: router
+  with: {router_eni_last_ip: 10.0.1.102, router_replication: false}
+  shows: [iptables.rules.j2]
+another port for the replication, and other marks and tables:
+  role: router
+  with: &others {router_sync_port: 4000, router_mark: 96, router_table: 7, router_rule_priority: 900}
+  shows: [iptables.rules.j2, nftables.rules.j2, fast-path.rules.j2]
+the same with a host per zone:
+  role: router
+  zones: true
+  with: *others
+  shows: [services.rules.j2, evernat-router.sh.j2]
+a host per zone without replication:
+  role: router
+  zones: true
+  with: {router_replication: false}
+  shows: [services.rules.j2, evernat-router.sh.j2]
+a host with little memory:
+  role: router
+  with: {ansible_facts: {memtotal_mb: 200, ens5: {device: ens5, ipv4: {address: 10.0.1.11}}}}
+  shows: &sizes [__router_flows, __router_sync_entries, __router_sync_hash, __router_sync_burst, __router_sync_link]
+a host with much memory, and a small table of the user's:
+  role: router
+  with: {ansible_facts: {memtotal_mb: 65000, ens5: {device: ens5, ipv4: {address: 10.0.1.11}}}, router_conntrack: {nf_conntrack_max: 16384}}
+  shows: *sizes
+a large table of the user's:
+  role: router
+  with: {router_conntrack: {nf_conntrack_max: 4194304}}
+  shows: *sizes
+the rules are not as the files say:
+  role: router
+  with: {__router_check: {rc: 1, stdout: "a rule is missing\nforwarding is off"}}
+  shows: [verify.yml: Check the data path]
+
+# --- the cluster: its settings
+Corosync's and Pacemaker's own values:
+  role: cluster
+  with: {cluster_consensus: 0, cluster_knet_ping: {}, cluster_migration_threshold: 0}
+  shows: [corosync.conf.j2, constraints.xml.j2]
+second links:
+  role: cluster
+  with:
+    cluster_nodes: &linked [{name: nat-a, address: 10.0.1.11, second_address: 10.0.7.11}, {name: nat-b, address: 10.0.1.12, second_address: 10.0.7.12}]
+    __cluster_ours: &other_link
+      stdout: |
+        cluster_name: nat
+        installed
+        key 1234
+        nodelist.node.0.ring0_addr (str) = 10.0.1.11
+        nodelist.node.0.ring1_addr (str) = 10.0.7.11
+        nodelist.node.1.ring1_addr (str) = 10.0.7.99
+  shows: [corosync.conf.j2, __cluster_old_addresses, &prepare {setup.yml: Prepare for other settings what is there already}]
+second links are to go:
+  role: cluster
+  with: {__cluster_ours: *other_link}
+  shows: [__cluster_old_addresses, *prepare]
+Corosync is to forget a host:
+  role: cluster
+  with: {cluster_nodes: *linked, __cluster_left_out: [nat-b], __cluster_second_addresses: []}
+  shows: [corosync.conf.j2]
+two zones:
+  role: cluster
+  zones: true
+  shows: &quorum [__cluster_needs_no_quorum, __cluster_may_serve_alone, __cluster_attaches, __cluster_hands_over, __cluster_packages]
+two zones with fencing, on Debian 12:
+  role: cluster
+  zones: true
+  with:
+    cluster_fencing: aws
+    cluster_nodes: &fenced
+      - {name: nat-a, address: 10.0.1.11, instance_id: i-0000000000000000a}
+      - {name: nat-b, address: 10.0.3.11, instance_id: i-0000000000000000b}
+    ansible_facts: {distribution_major_version: "12"}
+  shows: *quorum
+fencing with other times, on Ubuntu 22.04:
+  role: cluster
+  with: {cluster_fencing: aws, cluster_nodes: *fenced, cluster_fencing_delay: 7, cluster_fencing_timeout: 111, ansible_facts: {distribution_major_version: "22"}}
+  shows: [__cluster_packages, __cluster_fence_devices, properties.xml.j2, pacemaker.service.conf.j2, corosync.service.conf.j2]
+
+# --- the cluster: what a host has
+both hosts have the key that is wanted:
+  role: cluster
+  with:
+    cluster_authkey: &key "\
+      0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\
+      0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+    __cluster_ours: {stdout: "key 2f8ab27c794db6afcc4f795f819f1d1c0d90fe357d0584cb0c38710838013aa5  -"}
+  shows: [__cluster_has_key]
+both hosts have another key than is wanted:
+  role: cluster
+  with: {cluster_authkey: *key, __cluster_ours: {stdout: key 1234}}
+  shows: [__cluster_has_key]
+the hosts have different keys, and only the second one's is whole:
+  role: cluster
+  with: {__cluster_authkey_length: 4, __cluster_ours: {stdout: "new none\nkey 1234"}, __cluster_slurped: {content: b2xkMQo=}}
+  peer: {__cluster_ours: {stdout: key 5678}, __cluster_slurped: {content: b2xkMg==}}
+  shows: [__cluster_has_key, __cluster_key]
+an earlier run has written key and settings, and ended:
+  role: cluster
+  with: {__cluster_ours: {stdout: "running\nolder than its key\nolder than its settings"}, __cluster_state: {files: []}}
+  shows: &unread [__cluster_runs_with_old_key, __cluster_has_unread_conf, setup.yml: Change the key of the running cluster]
+this run would write the key:
+  role: cluster
+  with: {__cluster_ours: {stdout: running}, __cluster_state: {files: [/etc/corosync/authkey]}, ansible_check_mode: true}
+  shows: *unread
+this run has written the settings:
+  role: cluster
+  with: {__cluster_ours: {stdout: running}, __cluster_state: {files: [/etc/corosync/corosync.conf]}}
+  shows: *unread
+a third host joins:
+  role: cluster
+  with:
+    __cluster_is_ring: true
+    __cluster_ours: {stdout: "cluster_name: nat\ninstalled\nkey 1234\nmembers nat-a\nknown nat-a nat-d"}
+  shows: [__cluster_grows, __cluster_gone, *prepare]
+all three hosts are members:
+  role: cluster
+  with: {__cluster_is_ring: true, __cluster_ours: {stdout: members nat-b nat-a}}
+  shows: [__cluster_grows]
+the one of three hosts that joins:
+  role: cluster
+  with: {__cluster_is_ring: true, __cluster_ours: {stdout: installed}}
+  shows: [__cluster_grows]
+a replaced host is still a member, in check mode:
+  role: cluster
+  with:
+    ansible_check_mode: true
+    __cluster_ours: {stdout: "ring0_addr (str) = 10.0.1.11\nring0_addr (str) = 10.0.1.99"}
+    __cluster_partition: {stdout: nat-a nat-b}
+  shows:
+    - configure/prepare.yml: Remove the old addresses from Corosync
+    - configure/replaced_host.yml: Check that the host with the old address is gone
+
+# --- the cluster: moves and upgrades
+the first host has failed earlier in the run:
+  role: cluster
+  with: {ansible_play_hosts: [nat-b], __cluster_status: {stdout: {holder: nat-b}}}
+  shows:
+    - __cluster_speaks
+    - __cluster_new_host
+    - could_move.yml: Ask whether the other host could take over
+    - switchover.yml: Move what the hosts serve
+    - &whole {sort.yml: Check that the whole pair is here}
+the second host serves:
+  role: cluster
+  with: {__cluster_status: {stdout: {holder: nat-b}}}
+  shows: [__cluster_new_host, __cluster_turn]
+the host that is named does not serve:
+  role: cluster
+  with: {cluster_switchover_from: nat-a, __cluster_status: {stdout: {holder: nat-b}}}
+  shows: [__cluster_new_host]
+the host does not answer:
+  role: cluster
+  with: {__cluster_status: {stdout: ""}}
+  shows: [__cluster_members, *whole, &served {upgrade.yml: Check that others serve all clients}]
+one host has all services, and the other one is offline:
+  role: cluster
+  with:
+    __cluster_status:
+      stdout:
+        served: true
+        services: [{holder: nat-a}, {holder: nat-a}]
+        hosts: [{name: nat-a, online: true, serves: true}, {name: nat-b, online: false, serves: false}]
+  shows: [__cluster_from, __cluster_members, *served]
+a host has nothing to upgrade:
+  role: cluster
+  with: {__cluster_upgrades: {stdout: ""}}
+  shows: &upgrades [__cluster_has_upgrades, __cluster_wants_boot, playbooks/upgrade.yml: Say what there is to upgrade]
+a host has nothing to upgrade, and is always to boot:
+  role: cluster
+  with: {__cluster_upgrades: {stdout: ""}, cluster_boot: always}
+  shows: *upgrades
+a host needs a reboot, and is never to boot:
+  role: cluster
+  with: {__cluster_upgrades: {stdout: "has packages to upgrade\nneeds a reboot"}, cluster_boot: never}
+  shows: *upgrades
+only the host that serves has something to upgrade:
+  role: cluster
+  with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_upgrades: [nat-a], evernat_holders: [nat-a]}}
+  shows: &plays [playbooks/upgrade.yml: Upgrade the standby, playbooks/upgrade.yml: Upgrade the host that has served until now]
+only the standby has something to upgrade:
+  role: cluster
+  with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_upgrades: [nat-a], evernat_standbys: [nat-a]}}
+  shows: *plays
+
+# --- provision
+the hosts' settings need rights:
+  role: provision
+  with:
+    cluster_check_interval: 0
+    cluster_repair_drift: [route]
+    cluster_fencing: aws
+    monitoring_topic_arn: arn:aws:sns:eu-west-1:123456789012:nat
+    monitoring_cloudwatch_namespace: NAT
+    ansible_port: 2222
+  shows: [provision_drift_check, provision_repair_drift, provision_fencing, provision_topic_arn, provision_cloudwatch_namespace, provision_ssh_port]
+the hosts have Ubuntu:
+  role: provision
+  with: {provision_system: ubuntu-22.04}
+  shows: [__provision_systems, provision_image_owner, provision_image_name, provision_ssh_user]
+ssh has a bastion:
+  role: provision
+  with: {__provision_ssh: proxyjump bastion}
+  shows: [__provision_has_own_way]
+ssh is given a bastion:
+  role: provision
+  with: {__provision_ssh: -J bastion}
+  shows: [__provision_has_own_way]
+the inventory has arguments for ssh:
+  role: provision
+  with: {__provision_ssh: "", ansible_ssh_common_args: -F config}
+  shows: [__provision_has_own_way]
+the inventory has a group for this pair:
+  role: provision
+  with: {__provision_ssh: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
+  shows: [__provision_has_own_way]
+ssh is told of a key that EC2 does not take:
+  role: provision
+  with: {__provision_ssh_key: mine, __provision_key: ecdsa-sha2-nistp256 AAAAE2}
+  shows: [__provision_key_files, __provision_own_key]
+the controller has a key that EC2 takes:
+  role: provision
+  with: {__provision_key: ssh-rsa AAAAB3}
+  shows: [__provision_own_key, make.yml: Make the AWS objects]
+the inventory names a user and a Python for all, and the hosts have another port:
+  role: provision
+  with:
+    item: &added {name: nat-a, pair: nat-b, ssh_user: admin, ssh_port: 2222}
+    ansible_user: me
+    ansible_python_interpreter: /opt/python
+  shows: &connection [inventory.yml: Set the connection variables that the inventory lacks]
+the inventory has its own way to the hosts:
+  role: provision
+  with: {item: *added, ansible_user: ops, ansible_port: 2200, ansible_pipelining: false, ansible_ssh_extra_args: -v, ansible_python_interpreter: /opt/python}
+  peer: {ansible_user: me, ansible_python_interpreter: /usr/bin/python3.11}
+  shows: *connection
+there is nothing to remove:
+  role: provision
+  with: {__provision_removal: {goes: []}, __provision_wait: 10}
+  shows: [teardown.yml: Say what goes, teardown.yml: Leave time to think again]
+
+# --- the trial
+a trial of spot instances, with several runs:
+  role: trial
+  with: {provision_spot: true, trial_instance_type: t3.nano}
+  shows: [__trial_plan, __trial_minutes_all, __trial_type]
+a trial of a host per zone, with a service away from home:
+  role: trial
+  with:
+    __trial_turn: 3
+    __provision_shown: {hosts: [{variables: {cluster_services: [{name: nat-a}, {name: nat-b}]}}]}
+    __trial_status: {stdout: {services: [{name: nat-a, home: nat-a, holder: nat-a}, {name: nat-b, home: nat-b, holder: nat-a}]}}
+  shows:
+    - __trial_service
+    - __trial_kept
+    - wait_until_sound.yml: Bring each service home
+    - wait_until_sound.yml: Wait until the pair is sound with each service at home
+    - measure.yml: Have EC2 take off what a host serves, and put it back
+nobody serves:
+  role: trial
+  with: {__trial_status: {stdout: {served: false, hosts: []}}}
+  shows: &sound [wait_until_sound.yml: Wait until the pair is sound]
+a host is not ready:
+  role: trial
+  with: {__trial_status: {stdout: {served: true, hosts: [{ready: false}]}}}
+  shows: *sound
+the pair has troubles that do not matter to a trial:
+  role: trial
+  with: {__trial_status: {stdout: {served: true, hosts: [], troubles: [{kind: updates}, {kind: reboot}, {kind: throttled}, {kind: rights}]}}}
+  shows: *sound
+a trial despite troubles:
+  role: trial
+  with:
+    trial_despite_troubles: true
+    __trial_runs_done: [{}]
+    __trial_found: {troubles: [{text: AWS tracks the flows}]}
+    __trial_status: {stdout: {served: true, hosts: [], replicated: null, troubles: [{kind: replication, text: It lags, remedy: wait}]}}
+  shows:
+    - wait_until_sound.yml: Wait until the pair is sound
+    - fault.yml: Wait until all connections of the client are open
+    - __trial_causes
+    - playbooks/trial.yml: Verify the pair before
+the user names the image:
+  role: trial
+  with: {__provision_wanted: {image_id: ami-mine}, __trial_new_images: {images: []}}
+  shows: [image.yml: Look for the AMI of new hosts]
+the hosts' image was made of a host:
+  role: trial
+  with: {__trial_images: {images: [{image_id: ami-of-host, tags: {"evernat:pair": nat}}]}}
+  shows: [image.yml: Find the AMI that new hosts would get]
+the hosts' image is there:
+  role: trial
+  with: {__trial_images: {images: [{image_id: ami-debian, tags: {}}]}}
+  shows: [image.yml: Find the AMI that new hosts would get]
+a trial in check mode, of hosts with private addresses:
+  role: trial
+  with: {ansible_check_mode: true, ansible_host: 10.0.1.10, __trial_from: nat-a, __trial_found: {hosts: [{private_ip: 10.0.1.10}]}}
+  shows: [main.yml: Make the faults, __trial_address_of]
+a trial ends before its first fault:
+  role: trial
+  with:
+    __trial_runs_done: []
+    __trial_failure: "Start the server: no capacity"
+    __trial_made: {unreachable: true, msg: ssh has no route}
+    __trial_measured: {stdout: "", stderr: "EC2 refuses.\n"}
+  shows: [try.yml: Show what the client saw, try.yml: Say what ended the trial, __trial_unreached, __trial_ec2]
