@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What actions and roles do in the cases of what-if-*.yml, beside what-if-*.txt. `tests/expected/write` writes these anew."""
+"""What actions and roles do in the cases of what-if-*.yml, beside what-if-*.txt, which `tests/expected/write` writes."""
 
 from __future__ import annotations
 

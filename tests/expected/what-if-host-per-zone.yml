@@ -51,6 +51,21 @@ a host's interface has a further address, to which a service leads:
   differs:
     eni-nat-b: {PrivateIpAddresses+: {PrivateIpAddress: 10.0.17.99}}
     eipalloc-nat-a: {NetworkInterfaceId: eni-nat-b, PrivateIpAddress: 10.0.17.99}
+the hosts are not to look for drift:
+  with: {drift_check: false}
+the type takes too few addresses for a host that is to have three services:
+  with: *without_c
+  answers: {describe_instance_types: {InstanceTypes.0.NetworkInfo.Ipv4AddressesPerInterface: 2}}
+the type takes too few addresses for one of the hosts:
+  with: *standby
+  answers: {describe_instance_types: {InstanceTypes.0.NetworkInfo.Ipv4AddressesPerInterface: 1}}
+EC2 gives a host no Elastic IP of its own:
+  differs: {eipalloc-nat-b-host: gone, eni-nat-b-host: {Association: null}}
+  answers: {allocate_address: AddressLimitExceeded}
+a host is stopped, and has no public address until it runs:
+  differs: {i-nat-b: {State.Name: stopped}}
+  until: start_instances
+  answers: {describe_instances: {Reservations.0.Instances.1.PublicIpAddress: null}}
 a host has no Elastic IP of its own:
   with: {replace_hosts: false}
   differs: {eipalloc-nat-b-host: gone, eni-nat-b-host: {Association: null}, i-nat-b: {PublicIpAddress: null}}

@@ -48,6 +48,17 @@ the second host is in a private subnet:
 the second host is in a private subnet, and needs no public address:
   with: {public_addresses: false, admin_cidrs: [10.8.0.0/16], hosts: [{name: a}, {name: b, subnet_id: subnet-private-2}]}
   differs: {subnet-private-2: {AvailabilityZone: eu-west-1a}}
+the second host is in a private subnet that blocks public access:
+  with: {public_addresses: false, admin_cidrs: [10.8.0.0/16], hosts: [{name: a}, {name: b, subnet_id: subnet-private-2}]}
+  differs: {subnet-private-2: {AvailabilityZone: eu-west-1a, BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
+the second host is in a public subnet that blocks public access:
+  with: {hosts: [{name: a}, {name: b, subnet_id: subnet-public-2}]}
+  differs: {subnet-public-2: {AvailabilityZone: eu-west-1a, BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
+the VPC has many public subnets:
+  with: {subnet_id: subnet-private-2}
+  answers:
+    describe_route_tables: {RouteTables.0.Routes+: {DestinationCidrBlock: 0.0.0.0/0, GatewayId: igw-other}}
+  differs: {subnet-c: &more {like: subnet-public}, subnet-d: *more, subnet-e: *more, subnet-f: *more}
 the subnet lacks one address:
   with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
   differs: {subnet-public: {AvailableIpAddressCount: 3}}
@@ -112,6 +123,9 @@ the user's Elastic IP is not of that Local Zone:
 one of two zones is a Local Zone:
   with: *zones
   answers: {describe_availability_zones: *local}
+the user's Elastic IP is of a Local Zone:
+  with: {elastic_ips: [eipalloc-users-1]}
+  differs: {eipalloc-users-1: {NetworkBorderGroup: eu-west-1-abc-1}}
 the zone is a Wavelength Zone:
   answers: {describe_availability_zones: {AvailabilityZones.0.ZoneType: wavelength-zone}}
 the zone lacks the type:
@@ -167,6 +181,14 @@ the controller has no key:
   options: {public_key: "", key_files: [id_ed25519.pub, id_rsa.pub]}
 the user's key pair is there:
   with: {key_name: lab}
+the user's key pair is there, and so is a public key:
+  with: {key_name: lab, public_key: ssh-rsa AAAAB3}
+a run that failed has made the key pair:
+  with: {key_name: lab, public_key: ssh-rsa AAAAB3}
+  differs: {key-lab: {Tags: {"evernat:pair": nat}}}
+the hosts get no key, and the controller has none:
+  with: {use_key: false}
+  options: {public_key: ""}
 the hosts get no key, and no encrypted disks:
   with: {use_key: false, encrypt_volumes: false, user_data: "#cloud-config"}
 EC2 would start no host:
@@ -186,6 +208,8 @@ nobody is asked for the controller's address, and no admins are named:
   options: {egress_url: ""}
 a group takes too few rules:
   with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
+a group takes the clients if the flows are tracked:
+  with: {rules_per_group: 5, untracked_flows: false, client_cidrs: [10.0.2.0/24, 10.0.8.0/24]}
 a group takes just enough rules:
   with: {rules_per_group: 7, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
 
@@ -215,7 +239,66 @@ a run that failed has got the Elastic IPs:
     eipalloc-users-1: {Tags: {Name: nat, "evernat:pair": nat}}
     eipalloc-users-2: {Tags: {Name: nat-a host, "evernat:pair": nat}}
 
+# --- the variables themselves
+no place is named:
+  with: {subnet_id: "", route_table_ids: []}
+the hosts have subnets, and nobody has a table:
+  with: {route_table_ids: [], hosts: [{name: a, subnet_id: subnet-public}, {name: b}]}
+values are typed with capitals, and one machine without its prefix:
+  with: {instance_type: T3.Small, other_instance_types: [T3.Medium], admin_cidrs: [192.0.2.50], monitoring_cidrs: [10.0.9.9]}
+values that AWS would refuse:
+  with:
+    public_key: ~/.ssh/id_ed25519.pub
+    permissions_boundary: mine
+    image_id: debian
+    tags: {team: a;b}
+    ssh_port: 0
+    open_ports: [{port: 65536, sources: [10.0.9.0/24]}]
+ids are of another kind, or are names:
+  with: {vpc_id: subnet-0123456789abcdef0, subnet_id: public}
+a new network lacks parts:
+  with: {<<: *network, network: {public_cidr: 10.9.1.0/24, private_cidrs: []}}
+a new network is too large, and the zone is not there:
+  with: {<<: *network, network: {zone: eu-west-1x, cidr: 10.0.0.0/8, public_cidr: 10.9.1.0/24, private_cidrs: [10.9.2.0/29]}}
+a new network has a subnet that is none:
+  with: {<<: *network, network: {zone: eu-west-1a, cidr: 10.9.0.0/16, public_cidr: 10.9.1.0/24, private_cidrs: [10.9.2.1/24]}}
+a new network, and an existing subnet:
+  with: {<<: *network, subnet_tags: {Name: none}}
+a host has a name that none can have:
+  with: {hosts: [{name: a}, {name: B_1}]}
+three hosts are to share an interface:
+  with: {hosts: [{name: a}, {name: b}, {name: c}]}
+all hosts are absent, and the subnet is too small:
+  with: {hosts: [{name: a, state: absent}, {name: b, state: absent}], eni_ip_count: 0}
+  differs: {subnet-public: {AvailableIpAddressCount: 2}}
+a host per zone, and what is for a shared interface:
+  with: {<<: *zones, subnet_id: subnet-public, route_table_ids: [rtb-private], client_cidrs: [10.0.2.0/24], eni_ip: 10.0.1.100}
+a host per zone, and tags and a network that are for a shared interface:
+  with: {<<: [*zones, *network], subnet_tags: {Name: public}, route_table_tags: {Name: private}}
+two hosts have the same table, and too many Elastic IPs:
+  with:
+    <<: *zones
+    hosts:
+      - {name: a, subnet_id: subnet-public, route_table_ids: [rtb-private]}
+      - {name: b, subnet_id: subnet-public-2, route_table_ids: [rtb-private-2, rtb-private]}
+    elastic_ips: [198.51.100.1, 198.51.100.2, 198.51.100.3]
+a standby stands in for a standby:
+  with:
+    <<: *zones
+    hosts: [{name: a, subnet_id: subnet-public}, {name: b, subnet_id: subnet-public}, &home {name: c, subnet_id: subnet-public, route_table_ids: [rtb-private]}]
+standbys serve the clients of an absent host:
+  with:
+    <<: *zones
+    hosts:
+      - {name: a, subnet_id: subnet-public}
+      - {name: b, subnet_id: subnet-public}
+      - *home
+      - {name: d, route_table_ids: [rtb-private-2], state: absent}
+
 # --- the other playbooks
+no host was configured, because --check makes none:
+  run: routes --check
+  options: {is_served: false}
 no host was configured:
   run: routes
   options: {is_served: false}

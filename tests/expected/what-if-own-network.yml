@@ -23,6 +23,13 @@ there is to be a further private subnet:
   answers:
     create_subnet: Timeout
     describe_subnets by cidr-block: {Subnets: [{SubnetId: subnet-new}]}
+the clients' route is missing:
+  differs: {rtb-nat-private: {Routes.1: null}}
+the interface is gone:
+  run: site --check
+  differs: {eni-nat: gone, eipalloc-nat: {NetworkInterfaceId: null}}
+the public subnet is another one than the interface's:
+  differs: {eni-nat: {SubnetId: subnet-nat-private}}
 others are in the VPC:
   run: teardown
   differs:

@@ -36,6 +36,21 @@ another run has started the lost host meanwhile:
   answers: {describe_instances: [{Reservations.0.Instances.1: null}, {}]}
 EC2 ends a new host at once:
   differs: {nat-b: gone, i-nat-b: {State.Name: terminated, StateReason.Message: Client.InvalidKMSKey.InvalidState}}
+a host does not start, while an earlier one and one of others are shown:
+  differs: {i-nat-b: {State.Name: pending}, i-earlier: {like: i-nat-b, State.Name: terminated}}
+  answers:
+    describe_instances: [{}, {Reservations+: {Instances: [{InstanceId: i-other, State: {Name: running}, Tags: [{Key: Name, Value: nat-b}]}]}}]
+a host is starting:
+  answers:
+    describe_instances: [{Reservations.0.Instances.1.State.Name: pending, Reservations.0.Instances.1.NetworkInterfaces.0.Association: null}, {}]
+    describe_addresses: [{Addresses.4.NetworkInterfaceId: null}, {}]
+a host is lost, and the hosts get no key:
+  with: {use_key: false}
+  differs: *lost
+  until: run_instances
+a host is lost, and its group has the next one already:
+  differs: {nat-b: {DesiredCapacity: 0}}
+  answers: {describe_instances: [{Reservations.0.Instances.1: null}, {}]}
 an instance has the tags of a host:
   differs: {i-other: {like: i-nat-b, IamInstanceProfile: null}}
 a host that has ended is still shown:
@@ -49,6 +64,9 @@ one host has the other type already:
   differs: {i-nat-b: {InstanceType: t3.medium}}
 the hosts are to have another architecture:
   with: {instance_type: t4g.small}
+the hosts are to have another architecture, which one has:
+  with: {instance_type: t4g.small}
+  differs: {i-nat-b: {InstanceType: t4g.nano, Architecture: arm64}}
 the hosts are to have another type, and nobody replaces them:
   with: {instance_type: t3.medium, replace_hosts: false}
   differs: {nat-*: gone}
@@ -92,6 +110,21 @@ the hosts' Elastic IPs are exchanged:
   until: associate_address
 EC2 does not show a host's Elastic IP in its place:
   differs: {eipalloc-nat-b-host: {NetworkInterfaceId: null}}
+EC2 shows a host's Elastic IP on the other host:
+  differs: {eipalloc-nat-b-host: {NetworkInterfaceId: eni-nat-a-host}}
+a host has its Elastic IP twice:
+  differs: {eipalloc-twice: {like: eipalloc-nat-b-host, PublicIp: 198.51.100.90, NetworkInterfaceId: null, AssociationId: null}}
+  until: release_address
+the user brings an Elastic IP by its address, and it has the pair's tag:
+  with: {elastic_ips: [198.51.100.1]}
+  differs: {eipalloc-users-1: {Tags: {"evernat:pair": nat, Name: nat}}}
+  until: associate_address
+the user's Elastic IP is on the interface:
+  with: {elastic_ips: [eipalloc-nat]}
+  differs: {eipalloc-nat: {Tags: {"evernat:pair": null}}}
+only one host has an Elastic IP of its own:
+  differs: {eipalloc-nat-b-host: gone, eni-nat-b-host: {Association.IpOwnerId: amazon}}
+  answers: {allocate_address: AddressLimitExceeded}
 the pair has its Elastic IP twice:
   differs: {eipalloc-twice: {like: eipalloc-nat, PublicIp: 198.51.100.90, NetworkInterfaceId: null, AssociationId: null}}
   until: release_address
@@ -154,6 +187,23 @@ the flows are to be tracked:
   with: {untracked_flows: false}
 the controller's address is not told, and no admins are named:
   options: {egress_url: https://silent.example.com}
+the controller's address is not told, and others have opened a port:
+  options: {egress_url: https://silent.example.com}
+  differs: {sg-nat-hosts: {IpPermissions+: {IpProtocol: tcp, FromPort: 80, ToPort: 80, IpRanges: [{CidrIp: 0.0.0.0/0}]}}}
+the controller's address is not told, and nobody may log in:
+  options: {egress_url: https://silent.example.com}
+  differs: {sg-nat-hosts: {IpPermissions.0: null}}
+the controller has moved:
+  differs: {sg-nat-hosts: {IpPermissions.0.IpRanges.0.CidrIp: 192.0.2.99/32}}
+ports are opened for a group, and for networks:
+  with: {open_ports: [{port: 443, sources: [sg-0123456789abcdef0]}, {port: 80, sources: [10.7.0.0/16, 10.6.0.0/16]}], monitoring_cidrs: [10.0.9.0/24]}
+the interface's group has more clients than the quota that is named:
+  with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24]}
+  differs: {sg-nat-nat: {IpPermissions.0.IpRanges+: {CidrIp: 10.0.8.0/24, Description: clients}}}
+the interface's group is to get more clients than the quota that is named:
+  with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24]}
+the access list is closed while the pair serves:
+  answers: {describe_network_acls: {NetworkAcls.0.Entries.0.RuleAction: deny}}
 other admins are named:
   with: {admin_cidrs: [10.8.0.0/16]}
 
@@ -170,6 +220,8 @@ the role has its boundary:
   answers: {get_role: {Role.PermissionsBoundary.PermissionsBoundaryArn: "arn:aws:iam::123456789012:policy/a"}}
 the profile has another role:
   answers: {get_instance_profile: {InstanceProfile.Roles.0.RoleName: other}}
+the hosts are to repair all that they can:
+  with: {repair_drift: [elastic_ip, route, source_dest_check], replace_hosts: false}
 the account is in China:
   answers: {get_caller_identity: {Arn: "arn:aws-cn:sts::123456789012:user/me"}}
 the caller may not give rights:
@@ -227,6 +279,22 @@ the owner of the VPC was asked for the route a moment ago:
 the owner of the VPC has led the route elsewhere:
   run: verify
   differs: {<<: *elsewhere, vpc-lab: {OwnerId: "210987654321"}}
+a subnet behind the table is only in part a client, and others have dead routes:
+  run: verify
+  options: {must_be_sound: false}
+  with: {client_cidrs: [10.0.2.0/25]}
+  differs: {rtb-private-2: {Routes+: {DestinationCidrBlock: 10.7.0.0/16, NatGatewayId: nat-old, State: blackhole}}}
+the clients' default route is dead:
+  run: verify
+  options: {must_be_sound: false}
+  differs: {rtb-private: {Routes.1.State: blackhole, Routes.1.NetworkInterfaceId: eni-gone}}
+a group of others has the name of the interface's, and lets nothing in:
+  run: verify
+  differs: {sg-other: {like: sg-nat-nat, IpPermissions: [], Tags: {"evernat:pair": null}}}
+the owner of the VPC does not show the clients' table:
+  run: verify
+  with: {client_cidrs: [10.0.2.0/24]}
+  differs: {rtb-private: gone, vpc-lab: {OwnerId: "210987654321"}}
 no table has the clients' tags:
   run: verify
   with: {route_table_ids: [], route_table_tags: {tier: clients}}
@@ -312,6 +380,31 @@ a host has no Elastic IP:
 a host is on standby:
   run: replacement
   differs: {i-nat-b: {LifecycleState: Standby}}
+a group has an earlier host only:
+  run: replacement
+  differs: {nat-b: {Instances: [{InstanceId: i-earlier, LifecycleState: Terminating}]}}
+a template has another interface:
+  run: replacement
+  answers: {describe_launch_template_versions: [{}, {LaunchTemplateVersions.0.LaunchTemplateData.NetworkInterfaces.0.NetworkInterfaceId: eni-earlier}]}
+a template has another tag on the volumes:
+  run: replacement
+  answers: {describe_launch_template_versions: [{}, {LaunchTemplateVersions.0.LaunchTemplateData.TagSpecifications.1.Tags: {Name: other}}]}
+a host was not asked:
+  run: replacement
+  options: {revisions: {}}
+  differs: {lt-nat-b: gone}
+EC2 calls a host's images invalid:
+  run: replacement --check
+  differs: {ami-nat-a: {State: error}, ami-nat-b: {State: invalid}}
+the answer to a new group of one type was lost:
+  run: replacement
+  with: {other_instance_types: [t3.small]}
+  differs: {nat-b: gone}
+  answers: {create_auto_scaling_group: AlreadyExists}
+nobody is to replace the hosts, and only an image is left of one:
+  run: replacement
+  with: {replace_hosts: false}
+  differs: {lt-*: gone, ami-nat-a: gone}
 a group is in another zone:
   run: replacement
   differs: {nat-b: {AvailabilityZones: [eu-west-1b]}}
@@ -436,6 +529,19 @@ a host takes clients back that had a NAT gateway already:
   run: teardown
   differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.NatGatewayId: nat-new}}
   until: terminate_instances
+a host takes clients back that had a peering already:
+  run: teardown
+  differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.VpcPeeringConnectionId: pcx-new}}
+  until: terminate_instances
+the hosts are gone, and their interfaces have their Elastic IPs:
+  run: teardown
+  differs: {i-nat-*: gone, eni-nat*: {Attachment: null}}
+the caller may not end the hosts:
+  run: teardown
+  answers: {terminate_instances by DryRun: UnauthorizedOperation}
+the rehearsal gets no answer:
+  run: teardown
+  answers: {terminate_instances by DryRun: Timeout}
 the caller may not release Elastic IPs:
   run: teardown
   answers: {release_address by DryRun: UnauthorizedOperation}

@@ -4,15 +4,19 @@
 
 from __future__ import annotations
 
+import io
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.action import nat_pair
 from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, agents_key, unserved
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2
+from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from settings_of_a_user import inside, module
 
 PAIR = {"name": "nat", "hosts": [{"name": "a"}, {"name": "b"}]}
 ED25519, RSA = "ssh-ed25519 AAAAC3Nz me@laptop", "ssh-rsa AAAAB3Nz me@laptop"
@@ -24,6 +28,8 @@ ED25519, RSA = "ssh-ed25519 AAAAC3Nz me@laptop", "ssh-rsa AAAAB3Nz me@laptop"
         (None, "What went wrong is said above. Correct it, and run the same command again."),
         ("localhost,nat-a", "What went wrong is said above."),
         ("localhost:evernat_nat", "What went wrong is said above."),
+        ("localhost,evernat_hosts", "What went wrong is said above."),
+        ("all", "What went wrong is said above."),
         ("localhost", "--limit localhost leaves them out: add them, as in --limit 'localhost,nat-*'."),
     ],
 )
@@ -79,3 +85,49 @@ def test_a_route_table_that_is_nowhere_is_named_beside_a_subnet_that_is_nowhere(
     action._apis = {"ec2": Ec2(lambda seconds: boto, clock, clock.now() + 60)}
     found = action._absent_tables(SimpleNamespace(wanted=wanted, vpc_id=pair.get("vpc_id", "")), "eu-west-1")
     assert found == [f"There is no route table {each} in eu-west-1." for each in said]
+
+
+@pytest.mark.parametrize(
+    ("said", "address"), [(b"192.0.2.50\n", "192.0.2.50"), (b"<html>\xff", ""), (b"2001:db8::1", "")]
+)
+def test_the_controllers_address_is_asked_without_a_proxy(
+    said: bytes, address: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Because ssh takes none."""
+    asked: list[Any] = []
+    monkeypatch.setattr(nat_pair, "open_url", lambda url, **how: asked.append(how) or io.BytesIO(said))
+    assert nat_pair.seen_address("https://checkip.example.com") == address
+    assert asked == [{"timeout": 5.0, "use_proxy": False}]
+
+
+@pytest.mark.parametrize(
+    ("in_file", "in_aws", "typed", "taken"),
+    [("", [], "", ED25519), (RSA, [], "", RSA), ("", [{"KeyName": "nat"}], "", ""), ("", [], RSA, "")],
+)
+def test_the_ssh_agent_is_asked_only_if_there_is_no_other_key(
+    in_file: str, in_aws: list[Any], typed: str, taken: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("SSH_AUTH_SOCK", "there")
+    monkeypatch.setattr(nat_pair, "agents_key", lambda: ED25519)
+    monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
+    action = module(ActionModule)
+    action._look = lambda wanted, looks: SimpleNamespace(found={"keys": in_aws})
+    options = {"routes": "only", "asks": False, "egress_url": "", "has_own_way": False}
+    controller = action._account({"public_key": typed}, {**options, "public_key": in_file, "key_files": ["id.pub"]})
+    assert controller.public_key == taken
+    assert controller.key_files == ["id.pub", *["the ssh agent"] * (taken == ED25519)]
+
+
+def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
+    """The hosts that the run has added are no pairs."""
+    same = {"provision_route_table_ids": ["rtb-1"]}
+    variables = {
+        "groups": {"evernat_hosts": ["east-a"]},
+        "ansible_play_hosts": ["east", "west", "east-a"],
+        "hostvars": dict.fromkeys(("east", "west", "east-a"), same),
+    }
+    judged = module(ActionModule).pair_settings(
+        inside("provision", {**same, "provision_subnet_id": "subnet-1"}, "east")
+    )
+    with pytest.raises(Refused, match=r"^provision_route_table_ids is the same for several of east, west: rtb-1\."):
+        module(ActionModule)._refuse(judged, {"routes": "only", "asks": False, "is_served": True}, variables)

@@ -190,3 +190,33 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
 def test_what_cannot_be_a_pair_is_named(name: str) -> None:
     example, change, said = REFUSED[name]
     assert existing.problems(described(example, change), "nat-a", NAMES) == said
+
+
+@pytest.mark.parametrize("key", ["name", "region", "eni_id", "eni_mac", "eni_ip", "subnet_cidr"])
+def test_a_shared_interface_needs_each_of_these(key: str) -> None:
+    (said,) = existing.problems(described(SHARED, lambda settings, nodes: settings.pop(key)), "nat-a", NAMES)
+    assert f"cluster_{key} " in said
+
+
+@pytest.mark.parametrize("key", ["eni_ip", "subnet_cidr", "egress_ip", "eip_allocation_id", "route_table_ids"])
+def test_a_host_per_zone_takes_none_of_these(key: str) -> None:
+    (said,) = existing.problems({**described(ZONES), key: described(SHARED)[key]}, "nat-a", NAMES)
+    assert f"cluster_{key} is for one that they share" in said
+
+
+@pytest.mark.parametrize(
+    "key",
+    ["name", "address", "interface_id", "mac_address", "public_ip", "allocation_id", "route_table_ids", "client_cidrs"],
+)
+def test_two_hosts_cannot_both_have_this(key: str) -> None:
+    settings = described(ZONES, lambda settings, nodes: nodes[1].update({key: nodes[0][key]}))
+    (said,) = existing.problems(settings, "nat-a", NAMES)
+    assert f"is there twice, as the {key} " in said
+
+
+@pytest.mark.parametrize(
+    "key", ["address", "interface_id", "mac_address", "private_ips", "subnet_cidr", "allocation_id"]
+)
+def test_a_host_per_zone_needs_each_of_these(key: str) -> None:
+    said = existing.problems(described(ZONES, lambda settings, nodes: nodes[1].pop(key)), "nat-a", NAMES)
+    assert said == [f"cluster_nodes: nat-b has no {key}. Add what EC2 shows."]
