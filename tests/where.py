@@ -14,8 +14,15 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 CALLS = "tests/expected/test_calls.py"
+ACTIONS_IF = "tests/expected/test_what_if.py::test_what_the_actions_do_if"
+ROLES_IF = "tests/expected/test_what_if.py::test_what_the_roles_do_if"
 ON_A_HOST = "tests/expected/test_expected.py::test_what_is_written_on_a_host"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
+CALLERS = [
+    *(f"plugins/action/nat_{name}.py" for name in ("pair", "pair_removal", "pair_verify", "replacement")),
+    *(f"plugins/module_utils/_{name}.py" for name in ("host", "look", "pairs", "steps")),
+    "plugins/plugin_utils/_pair/",
+]
 SHIPPED = ("playbooks/", "plugins/", "roles/", "terraform/")
 # A file, or a folder for all that is not listed by itself.
 ELSEWHERE = {
@@ -33,8 +40,8 @@ ELSEWHERE = {
     "plugins/action/nat_host_ready.py": "tests/roles/test_host_steps.py",
     "plugins/action/nat_host_verify.py": "tests/roles/test_verify.py",
     "plugins/action/nat_pair_removal.py": "tests/lab/test_removal.py",
-    "plugins/action/nat_pair_verify.py": CALLS,
-    "plugins/action/nat_replacement.py": CALLS,
+    "plugins/action/nat_pair_verify.py": ACTIONS_IF,
+    "plugins/action/nat_replacement.py": ACTIONS_IF,
     "plugins/doc_fragments/": "tests/collection/test_specs.py",
     "plugins/filter/": "tests/unit/plugins/filter/test_filters.py",
     "plugins/filter/client_subnet_problem.py": "tests/unit/plugins/filter/test_subnets.py",
@@ -50,7 +57,7 @@ ELSEWHERE = {
     "plugins/module_utils/_addresses.py": "tests/lab/test_modules.py",
     "plugins/module_utils/_call.py": "tests/unit/plugins/module_utils/test_eni_plan.py",
     "plugins/module_utils/_drift.py": "tests/unit/agent/watcher/test_slow_check.py",
-    "plugins/module_utils/_look.py": CALLS,
+    "plugins/module_utils/_look.py": ACTIONS_IF,
     "plugins/module_utils/_questions.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/module_utils/_traffic/": "tests/lab/test_traffic.py",
     "plugins/modules/": "tests/roles",
@@ -62,18 +69,18 @@ ELSEWHERE = {
     "plugins/plugin_utils/_host.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/plugin_utils/_pair/": "tests/unit/plugins/plugin_utils/test_pair.py",
     "plugins/plugin_utils/_pair/account.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/addresses.py": CALLS,
+    "plugins/plugin_utils/_pair/addresses.py": ACTIONS_IF,
     "plugins/plugin_utils/_pair/further_policies.py": "tests/unit/plugins/plugin_utils/test_accounts.py",
-    "plugins/plugin_utils/_pair/interface_plan.py": CALLS,
-    "plugins/plugin_utils/_pair/interfaces.py": CALLS,
-    "plugins/plugin_utils/_pair/keys.py": CALLS,
-    "plugins/plugin_utils/_pair/plans.py": CALLS,
+    "plugins/plugin_utils/_pair/interface_plan.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/interfaces.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/keys.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/plans.py": ACTIONS_IF,
     "plugins/plugin_utils/_pair/preflight.py": "tests/unit/plugins/plugin_utils/test_plan.py",
     "plugins/plugin_utils/_pair/removable.py": "tests/unit/plugins/plugin_utils/test_removal.py",
-    "plugins/plugin_utils/_pair/role.py": CALLS,
+    "plugins/plugin_utils/_pair/role.py": ACTIONS_IF,
     "plugins/plugin_utils/_pair/routes.py": "tests/unit/plugins/plugin_utils/test_removal.py",
     "plugins/plugin_utils/_pair/zones.py": "tests/roles/test_local_zone.py",
-    "roles/": "tests/expected",
+    "roles/": "tests/expected/test_expected.py",
     "roles/cluster/files/install.py": "tests/unit/agent/test_install.py",
     "roles/cluster/files/planned_move.py": "tests/unit/agent/test_planned_move.py",
     "roles/cluster/templates/": ON_A_HOST,
@@ -111,29 +118,34 @@ ELSEWHERE = {
     f"{LIBRARY}watcher/": "tests/unit/agent/watcher/test_agent.py",
     f"{LIBRARY}watcher/home.py": "tests/unit/agent/watcher/test_claims.py",
 }
-# A file or a folder, and a test that sees it at work with others.
+# Tests that see files or folders at work with others. The quicker ones come first.
 ALSO = {
-    "plugins/action/nat_pair.py": CALLS,
-    "plugins/action/nat_pair_removal.py": CALLS,
-    "plugins/module_utils/_steps.py": CALLS,
-    "plugins/modules/": "tests/expected/test_expected.py::test_what_modules_do",
-    "plugins/plugin_utils/_pair/": CALLS,
-    "plugins/plugin_utils/_pair/interfaces.py": "tests/unit/plugins/plugin_utils/test_removal.py",
-    f"{LIBRARY}aws/answers.py": "tests/unit/agent/aws/test_ec2.py",
-    f"{LIBRARY}aws/http_server.py": "tests/unit/agent/aws/test_ec2.py",
-    f"{LIBRARY}aws/metadata.py": "tests/unit/agent/aws/test_ec2.py",
-    f"{LIBRARY}command/": "tests/expected/test_expected.py::test_what_commands_print",
-    f"{LIBRARY}command/troubles.py": "tests/unit/agent/command",
-    f"{LIBRARY}eip/client.py": "tests/unit/agent/eip/test_elastic_ip.py",
-    f"{LIBRARY}kernel/": "tests/unit/agent/kernel/test_real_kernel.py",
-    f"{LIBRARY}kernel/data_path.py": "tests/unit/agent/service/test_repair.py",
-    f"{LIBRARY}log.py": "tests/unit/agent/test_ocf.py",
-    f"{LIBRARY}memory/": "tests/unit/agent/memory/test_files_in_run.py",
-    f"{LIBRARY}pacemaker/cluster.py": "tests/unit/agent/command",
-    f"{LIBRARY}replication/conntrackd.py": "tests/unit/agent/replication/test_replica.py",
-    f"{LIBRARY}watcher/account.py": "tests/unit/agent/watcher/test_slow_check.py",
-    f"{LIBRARY}watcher/before.py": "tests/unit/agent/watcher/test_surroundings.py",
-    f"{LIBRARY}watcher/talkers.py": "tests/unit/agent/watcher/test_surroundings.py",
+    "tests/expected/test_expected.py::test_what_modules_do": ["plugins/modules/"],
+    "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/"],
+    "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/interfaces.py"],
+    "tests/unit/agent/aws/test_ec2.py": [f"{LIBRARY}aws/{name}.py" for name in ("answers", "http_server", "metadata")],
+    "tests/unit/agent/command": [f"{LIBRARY}command/troubles.py", f"{LIBRARY}pacemaker/cluster.py"],
+    "tests/unit/agent/eip/test_elastic_ip.py": [f"{LIBRARY}eip/client.py"],
+    "tests/unit/agent/kernel/test_real_kernel.py": [f"{LIBRARY}kernel/"],
+    "tests/unit/agent/memory/test_files_in_run.py": [f"{LIBRARY}memory/"],
+    "tests/unit/agent/replication/test_replica.py": [f"{LIBRARY}replication/conntrackd.py"],
+    "tests/unit/agent/service/test_repair.py": [f"{LIBRARY}kernel/data_path.py"],
+    "tests/unit/agent/test_ocf.py": [f"{LIBRARY}log.py"],
+    "tests/unit/agent/watcher/test_slow_check.py": [f"{LIBRARY}watcher/account.py"],
+    "tests/unit/agent/watcher/test_surroundings.py": [f"{LIBRARY}watcher/before.py", f"{LIBRARY}watcher/talkers.py"],
+    ROLES_IF: [
+        "playbooks/trial.yml",
+        "playbooks/upgrade.yml",
+        *(f"roles/{role}/templates/" for role in ("cluster", "router")),
+        *(
+            f"roles/{role}/{part}/"
+            for role in ("cluster", "provision", "router", "trial")
+            for part in ("defaults", "tasks", "vars")
+        ),
+    ],
+    ACTIONS_IF: CALLERS,
+    CALLS: CALLERS,
+    "tests/lab/test_modules.py": ["plugins/module_utils/_look.py"],
 }
 
 
@@ -150,7 +162,7 @@ def tests_of(file: str) -> list[str]:
     own = ROOT / own_test(file)
     topics = [str(each.relative_to(ROOT)) for each in sorted(own.parent.glob(f"{own.stem}_*.py"))]
     first = own_test(file) if own.exists() else _elsewhere(file)
-    return [*dict.fromkeys([first, *topics, *(test for place, test in ALSO.items() if file.startswith(place))])]
+    return [*dict.fromkeys([first, *topics, *(test for test, places in ALSO.items() if file.startswith((*places,)))])]
 
 
 def _elsewhere(file: str) -> str:

@@ -25,7 +25,8 @@ def test_each_file_is_tested_somewhere() -> None:
 
 
 def test_what_is_said_to_be_tested_elsewhere_is_there() -> None:
-    assert [place for place in (*where.ELSEWHERE, *where.ALSO) if not (ROOT / place).exists()] == []
+    places = [*where.ELSEWHERE, *(place for places in where.ALSO.values() for place in places)]
+    assert [place for place in places if not (ROOT / place).exists()] == []
 
 
 def test_a_file_has_its_own_test_first_and_then_the_others() -> None:

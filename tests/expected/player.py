@@ -20,12 +20,12 @@ from pathlib import Path
 from typing import Any
 
 from ansible._internal._task import TaskContext
+from ansible._internal._templating._engine import TemplateEngine
 from ansible.cli.playbook import PlaybookCLI
 from ansible.executor import task_executor
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_result import _RawTaskResult
-from ansible.plugins.loader import init_plugin_loader
-from ansible.plugins.lookup import template
+from ansible.plugins.loader import init_plugin_loader, lookup_loader
 
 init_plugin_loader()  # before anybody imports the collection
 
@@ -136,6 +136,20 @@ def work_here(worker: Any) -> None:
     worker._final_q.send_task_result(told)
 
 
+def template_quickly() -> None:
+    """Ansible copies all variables for each template file, and compiles each expression anew: half of the time."""
+    sys.modules[type(lookup_loader.get("ansible.builtin.template")).__module__].deepcopy = copy.copy
+    compile_, known = TemplateEngine._compile_template, {}
+
+    def compiled(engine: Any, text: str, options: Any) -> Any:
+        key = (str(text), options.overrides, options.escape_backslashes)
+        if key not in known:
+            known[key] = compile_(engine, text, options)
+        return known[key]
+
+    TemplateEngine._compile_template = compiled
+
+
 def play(folder: Path, name: str) -> int:
     scene, file = SCENES[name], folder / f"{name}.notes"
     find = task_executor.TaskExecutor._get_action_handler_with_module_context
@@ -148,7 +162,6 @@ def play(folder: Path, name: str) -> int:
 
     task_executor.TaskExecutor._get_action_handler_with_module_context = found
     WorkerProcess.start = work_here
-    template.deepcopy = copy.copy  # of all variables for each template, which took half of the time
     inventory = folder / f"{name}.json"
     inventory.write_text(json.dumps(scene.inventory))
     arguments = ["-i", str(inventory), "--forks=1", "-e", json.dumps(scene.variables), *scene.options]
@@ -158,6 +171,7 @@ def play(folder: Path, name: str) -> int:
 
 def main(folder: Path, names: list[str]) -> None:
     """Each in a process of its own, which has Ansible already."""
+    template_quickly()
     gc.disable()  # it would touch the memory that these processes share
     for name in names:
         child = os.fork()

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What actions and roles do in the cases of what-if-*.yml, beside what-if-*.txt, which `tests/expected/write` writes."""
+"""What actions and roles do in the cases of what-if-*.yml, beside what-if-*.txt.
+
+`tests/expected/write` writes these anew.
+"""
 
 from __future__ import annotations
 
