@@ -35,11 +35,8 @@ ELSEWHERE = {
     "playbooks/inventory/existing.yml": "tests/unit/plugins/action/test_nat_pair_parts.py",
     "playbooks/operator-policy.json": "tests/collection/test_policies.py",
     "playbooks/vars/": "tests/unit/plugins/action/test_role_settings.py",
-    "plugins/action/": "tests/roles",
-    "plugins/action/host_state.py": "tests/roles/test_host_state_module.py",
-    "plugins/action/nat_host_ready.py": "tests/roles/test_host_steps.py",
-    "plugins/action/nat_host_verify.py": "tests/roles/test_verify.py",
-    "plugins/action/nat_pair_removal.py": "tests/lab/test_removal.py",
+    "plugins/action/host_state.py": "tests/unit/plugins/action/test_host_state_action.py",
+    "plugins/action/nat_pair_removal.py": ACTIONS_IF,
     "plugins/action/nat_pair_verify.py": ACTIONS_IF,
     "plugins/action/nat_replacement.py": ACTIONS_IF,
     "plugins/doc_fragments/": "tests/collection/test_specs.py",
@@ -146,6 +143,9 @@ ALSO = {
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
     "tests/lab/test_modules.py": ["plugins/module_utils/_look.py"],
+    "tests/lab/test_removal.py": ["plugins/action/nat_pair_removal.py"],
+    "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],
+    "tests/roles/test_verify.py": ["plugins/action/nat_host_verify.py"],
 }
 
 

@@ -9,14 +9,18 @@ import json
 import os
 import re
 import shlex
+import signal
 import subprocess
 import sys
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import yaml
+
+from lab.hosts.wait import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 SECONDS = 1500.0  # a minute of CPU time, of which a busy machine leaves little to the suites without hosts
@@ -28,20 +32,45 @@ PROGRAMS = {
 LIBRARY, ARCHIVE = re.compile("lib/evernat-[0-9a-f]{12}"), re.compile(r"UEsDB[\w+/=\s]+(?=\n +END)")
 
 
-def played(work: Path, names: Iterable[str]) -> dict[str, list[Any]]:
-    """The notes of each of these scenes, and in the end what went wrong and the exit code."""
-    run(work, "player.py", str(work), *names)
-    return {name: [*_notes(work, name), _end(work, name)] for name in names}
+@contextmanager
+def playing(work: Path, names: Iterable[str]) -> Iterator[Callable[[str], list[Any]]]:
+    """These scenes, one after the other. So the first one is judged while the others are yet to come.
+
+    Yields who tells a scene's notes, and in the end what went wrong and the exit code.
+    """
+    player = subprocess.Popen(_command("player.py", str(work), *names), env=_environment(work), start_new_session=True)
+
+    def played(name: str) -> list[Any]:
+        code = work / f"{name}.code"
+        wait_until(
+            f"{name} is played", lambda: code.exists() or player.poll() is not None, SECONDS, lambda: "it is not"
+        )
+        return [*_notes(work, name), _end(work, name)]
+
+    try:
+        yield played
+    finally:
+        if player.poll() is None:
+            os.killpg(player.pid, signal.SIGKILL)
+        player.wait()
 
 
-def run(work: Path, program: str, *arguments: str) -> str:
-    """Returns what a program of this folder prints. Its Ansible has the collection, and nothing of this user's."""
+def printed_by(program: str, work: Path) -> str:
+    return subprocess.check_output(_command(program), timeout=SECONDS, env=_environment(work), text=True)
+
+
+def _command(program: str, *arguments: str) -> list[str]:
+    return [sys.executable, str(Path(__file__).with_name(program)), *arguments]
+
+
+def _environment(work: Path) -> dict[str, str]:
+    """Of an Ansible that has the collection, and nothing of this user's."""
     collections = work / "ansible_collections"
     (collections / "evernat").mkdir(parents=True)
     (collections / "evernat" / "aws").symlink_to(ROOT)
     (collections / "amazon").symlink_to(Path(sys.prefix) / "collections" / "ansible_collections" / "amazon")
     places = (work, ROOT / "tests/unit/plugins/plugin_utils")
-    environment = {
+    return {
         "PATH": os.environ["PATH"],
         "HOME": str(work),
         "LC_ALL": "C.UTF-8",
@@ -51,10 +80,6 @@ def run(work: Path, program: str, *arguments: str) -> str:
         "PYTHONPATH": os.pathsep.join(map(str, places)),
         "PYTHONWARNINGS": "ignore",
     }
-    command = [sys.executable, str(Path(__file__).with_name(program)), *arguments]
-    return subprocess.run(
-        command, timeout=SECONDS, check=True, env=environment, stdout=subprocess.PIPE, text=True
-    ).stdout
 
 
 def _notes(work: Path, name: str) -> list[Any]:

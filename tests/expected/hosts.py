@@ -41,5 +41,5 @@ def _asked(asked: dict[str, Any]) -> Iterator[str]:
 
 def _more(asked: dict[str, Any], name: str) -> str:
     """The name, and what else is said of it."""
-    more = (f"{key}={value}" for key, value in asked.items() if key not in (name, "when"))
+    more = (f"{key}={value}" for key, value in asked.items() if key != name)
     return " ".join([asked[name], *more])

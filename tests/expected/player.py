@@ -188,7 +188,8 @@ def main(folder: Path, names: list[str]) -> None:
                 sys.stdout.flush()
                 os._exit(code)
         _pid, status = os.waitpid(child, 0)
-        (folder / f"{name}.code").write_text(str(os.waitstatus_to_exitcode(status)))
+        (folder / "code").write_text(str(os.waitstatus_to_exitcode(status)))
+        (folder / "code").rename(folder / f"{name}.code")  # somebody waits for it
 
 
 if __name__ == "__main__":

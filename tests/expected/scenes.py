@@ -52,7 +52,8 @@ MAC = "02:00:00:00:00:64"
 KEY = "0123456789abcdef" * 16
 # What roles/cluster/tasks/configure/look.yml finds on a host that has no cluster, and on one of a pair at work.
 NO_CLUSTER = f"new {KEY}\n"
-DEBIANS_OWN = f"new {KEY}\ninstalled\n"  # the cluster of one host that Debian's packages start
+# The cluster of one host that Debian's packages start, on a host that the user has set up.
+DEBIANS_OWN = f"new {KEY}\nhas its own policy-rc.d\ninstalled\n"
 AT_WORK = f"""new {KEY}
 cluster_name: nat
 installed

@@ -7,25 +7,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 from commands import printed
 from comparison import compare, files
-from flows import as_text, played
+from flows import as_text, playing
 from hosts import written
 from scenes import SCENES, WRITTEN
 
 from modules import called
 
+Notes = Callable[[str], list[Any]]
+
 
 @pytest.fixture(scope="module")
-def playbooks(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Mapping[str, list[Any]]:
-    """The notes of those whose tests were chosen."""
-    chosen = {item.callspec.params.get("playbook") for item in request.session.items if hasattr(item, "callspec")}
-    return played(tmp_path_factory.mktemp("playbooks"), [name for name in SCENES if name in chosen])
+def notes(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Notes]:
+    """Of the scenes whose tests were chosen, which are played in the order of these."""
+    chosen = [item.callspec.params.get("playbook") for item in request.session.items if hasattr(item, "callspec")]
+    with playing(
+        tmp_path_factory.mktemp("playbooks"), [name for name in dict.fromkeys(chosen) if name in SCENES]
+    ) as played:
+        yield played
 
 
 def test_what_modules_do(tmp_path: Path) -> None:
@@ -37,15 +42,15 @@ def test_what_commands_print() -> None:
 
 
 @pytest.mark.parametrize(("file", "playbook"), WRITTEN.items())
-def test_what_is_written_on_a_host(file: str, playbook: str, playbooks: Mapping[str, list[Any]]) -> None:
-    compare(f"host-{file}", written(playbooks[playbook][:-1], "nat-a"))
+def test_what_is_written_on_a_host(file: str, playbook: str, notes: Notes) -> None:
+    compare(f"host-{file}", written(notes(playbook)[:-1], "nat-a"))
 
 
 @pytest.mark.parametrize("playbook", SCENES)
-def test_what_a_playbook_does(playbook: str, playbooks: Mapping[str, list[Any]]) -> None:
-    compare(f"playbook-{playbook}", as_text(playbooks[playbook]))
+def test_what_a_playbook_does(playbook: str, notes: Notes) -> None:
+    compare(f"playbook-{playbook}", as_text(notes(playbook)))
     # Also while the files are written anew.
-    *errors, end = playbooks[playbook][-1].splitlines()
+    *errors, end = notes(playbook)[-1].splitlines()
     code = SCENES[playbook].exit_code
     assert (end, bool(errors)) == (f"It ended with {code}.", bool(code))
 

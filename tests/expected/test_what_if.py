@@ -15,7 +15,7 @@ import pytest
 import yaml
 from calls import Account
 from comparison import HERE, compare, files
-from flows import run
+from flows import printed_by
 from pairs import KEY, instance, lead_to_home, own, site
 from what_if import WhatIf
 
@@ -85,7 +85,7 @@ def aws() -> Iterator[Aws]:
 
 
 def test_what_the_roles_do_if(tmp_path: Path) -> None:
-    compare("what-if-roles", run(tmp_path, "expressions.py"))
+    compare("what-if-roles", printed_by("expressions.py", tmp_path))
 
 
 @pytest.mark.parametrize("name", ACCOUNTS)

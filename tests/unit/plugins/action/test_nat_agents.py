@@ -1,0 +1,38 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When the agents are sent to a host, and what comes of a failure there."""
+
+from __future__ import annotations
+
+import pytest
+from ansible.errors import AnsibleActionFail
+from ansible_collections.evernat.aws.plugins.action.nat_agents import ActionModule
+from on_a_host import action, said
+
+OPTIONS = {"library": "/lib", "packed": "{}", "program": "install"}
+
+
+def test_a_host_that_has_them_is_not_changed() -> None:
+    assert action(ActionModule, [said("sudo: a lecture\n")], **OPTIONS).run() == {"changed": False, "files": []}
+
+
+def test_what_a_host_lacks_is_sent_as_a_secret_and_then_installed() -> None:
+    sending = action(ActionModule, [said("library.json\n"), {}, said("/bin/evernat\n")], **OPTIONS)
+    assert sending.run() == {"changed": True, "files": ["/lib/library.json", "/bin/evernat"]}
+    assert sending.host.call_args_list[1].args[1] == {"files": [{"path": "/lib/library.json", "secret": "{}"}]}
+
+
+def test_check_mode_only_looks() -> None:
+    looking = action(ActionModule, [said("library.json\n")], True, **OPTIONS)
+    assert looking.run()["changed"]
+    looking.host.assert_called_once_with("python3 -I -c install /lib look")
+
+
+def test_nothing_is_installed_of_what_did_not_arrive() -> None:
+    full = {"failed": True, "msg": "the disk is full"}
+    assert action(ActionModule, [said("library.json\n"), full], **OPTIONS).run() == full
+
+
+def test_a_program_that_fails_ends_the_task() -> None:
+    with pytest.raises(AnsibleActionFail, match="not installed: read-only"):
+        action(ActionModule, [said(rc=1, stderr="read-only")], **OPTIONS).run()

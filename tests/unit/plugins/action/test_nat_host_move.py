@@ -1,0 +1,45 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a task makes of the answer of `evernat move`."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+from ansible_collections.evernat.aws.plugins.action.nat_host_move import ActionModule
+from on_a_host import action, said
+
+
+def report(moves: int, refused: str = "") -> str:
+    return "sudo: a lecture\n" + json.dumps({"moves": [{}] * moves, "refused": refused, "text": "It is told."})
+
+
+@pytest.mark.parametrize(
+    ("answer", "changed", "failed"),
+    [
+        (said(report(1)), True, False),
+        (said(report(0)), False, False),
+        (said(report(1), rc=1), True, True),
+        (said(report(1, "nat-b is not ready"), rc=2), False, True),
+    ],
+)
+def test_the_exit_code_tells_whether_it_has_failed(answer: dict[str, Any], changed: bool, failed: bool) -> None:
+    result = action(ActionModule, [answer], command=["evernat", "move"]).run()
+    assert result == {"changed": changed, "failed": failed, "msg": "It is told.", "_ansible_verbose_always": True}
+
+
+@pytest.mark.parametrize("answer", [said("a lecture", stderr="not found\n"), said("not found\n")])
+def test_without_a_report_it_has_failed(answer: dict[str, Any]) -> None:
+    assert action(ActionModule, [answer], command=["evernat"]).run() == {"failed": True, "msg": "not found"}
+
+
+def test_a_refusal_asks_no_host() -> None:
+    assert action(ActionModule, [], command=["evernat"], refusal="No.").run() == {"failed": True, "msg": "No."}
+
+
+def test_check_mode_only_asks() -> None:
+    moving = action(ActionModule, [said(report(1))], True, command=["evernat", "move"])
+    moving.run()
+    moving.host.assert_called_once_with("evernat move --check")

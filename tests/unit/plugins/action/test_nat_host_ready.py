@@ -1,0 +1,44 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How long a new host is waited for, and what its cloud-init means."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible.errors import AnsibleError
+from ansible_collections.evernat.aws.plugins.action import nat_host_ready
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from on_a_host import action, said
+
+HOST = {"inventory_hostname": "nat-a", "ansible_host": "203.0.113.8"}
+
+
+@pytest.fixture(autouse=True)
+def virtual_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(nat_host_ready, "time", VirtualClock())
+
+
+def waited(answers: Any) -> tuple[dict[str, Any], int]:
+    """The result, and how often the connection was made anew."""
+    waiting = action(nat_host_ready.ActionModule, answers)
+    return waiting.run(task_vars=HOST), waiting._connection.reset.call_count
+
+
+@pytest.mark.parametrize("code", [0, 2])
+def test_a_host_is_asked_each_second_until_it_answers(code: int) -> None:
+    assert waited([AnsibleError("refused")] * 3 + [said(rc=code)]) == ({"changed": False, "elapsed": 3}, 3)
+
+
+def test_after_five_minutes_it_has_failed() -> None:
+    result, times = waited(AnsibleError("refused"))
+    assert (result["failed"], times) == (True, 300)
+    assert result["msg"].startswith("nat-a could not be reached at 203.0.113.8 within 300 s.")
+
+
+@pytest.mark.parametrize(("code", "how"), [(1, "ended with an error"), (124, "is not done ten minutes after the boot")])
+def test_trouble_of_cloud_init_is_a_warning(code: int, how: str) -> None:
+    result, _times = waited([said(rc=code)])
+    assert "failed" not in result
+    assert result["warnings"][0].startswith(f"nat-a: cloud-init {how}.")

@@ -1,0 +1,52 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a task makes of a host's verdict. test_host_answers.py has the verdict itself."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.action.nat_host_verify import ActionModule
+from on_a_host import action, said
+
+QUESTIONS = {"host": "nat-a", "commands": {}, "closing": "The routes are as they were."}
+VARIABLES = {
+    "inventory_hostname": "nat-a",
+    "ansible_play_hosts": ["nat-a", "nat-b"],
+    "hostvars": {},
+    "asked": QUESTIONS,
+}
+
+
+def verified(answer: dict[str, Any], **settings: Any) -> dict[str, Any]:
+    verifying = action(ActionModule, [answer], questions="asked")
+    verifying.settings = lambda *given, is_inside: settings
+    return verifying.run(task_vars=VARIABLES)
+
+
+def test_a_finding_fails_the_task() -> None:
+    result = verified({"answers": {"data_path": said("a rule is missing", rc=1)}})
+    assert result == {"failed": True, "msg": "nat-a: the data path: a rule is missing The routes are as they were."}
+
+
+def test_what_was_not_verified_is_a_warning() -> None:
+    result = verified({"answers": {"clients": said(rc=3, stderr="it is a standby")}})
+    assert (result["changed"], result.get("failed")) == (False, None)
+    assert result["warnings"] == [
+        "nat-a: whether this host forwards what clients ask was NOT verified: it is a standby"
+    ]
+
+
+def test_a_module_that_fails_fails_the_task() -> None:
+    assert verified({"failed": True, "msg": "no Python"}) == {"failed": True, "msg": "no Python"}
+
+
+def test_with_wrong_settings_no_host_is_asked() -> None:
+    assert verified({"answers": {}}, failed=True, msg="wrong") == {"failed": True, "msg": "wrong"}
+
+
+def test_the_other_host_speaks_for_itself() -> None:
+    troubles = '[{"kind": "barred", "host": "%s", "text": "it is barred", "remedy": "wait"}]'
+    for host, is_failed in (("nat-a", True), ("nat-b", False)):
+        status = said(f'{{"holder": "nat-a", "hosts": [{{}}, {{}}], "troubles": {troubles % host}}}')
+        assert verified({"answers": {"status": status}}).get("failed", False) == is_failed
