@@ -50,6 +50,8 @@ class Machine:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.at, self.waits, self.cancelled_at = 0.0, True, 0.0
         self.here, self.who = False, RUNS
+        self.refusals: list[str] = []
+        self.pauses: list[float] = []
         self.log = Recorder()
         monkeypatch.setattr(alone, "STORED_CIB", str(CIB))
         monkeypatch.setattr(alone, "run", self._run)
@@ -60,12 +62,16 @@ class Machine:
         monkeypatch.setattr(alone.time, "sleep", self._sleep)
 
     def _run(self, argv: list[str], seconds: float) -> Any:
-        if argv == alone.WAIT_NO_LONGER:
+        if " ".join(argv) != "corosync-cmapctl -g runtime.votequorum.wait_for_all_status":
+            assert " ".join(argv) == "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+            if self.refusals:
+                return subprocess.CompletedProcess(argv, 1, "", self.refusals.pop())
             self.waits, self.cancelled_at = False, self.at
         return subprocess.CompletedProcess(argv, 0, f"runtime.x (u8) = {int(self.waits)}\n", "")
 
     def _sleep(self, seconds: float) -> None:
         self.at += seconds
+        self.pauses.append(seconds)
         if self.at > 100:
             self.waits = False  # the other host has come
 
@@ -94,6 +100,15 @@ def test_it_waits_for_a_host_that_runs_and_says_so_once(machine: Machine) -> Non
     assert machine.cancelled_at == 0
     assert len(machine.log.lines) == 1
     assert RUNS in machine.log.last()["reason"]
+    assert machine.pauses[:12] == [1.0] * 10 + [10.0] * 2  # EC2 is asked seldom
+
+
+def test_a_corosync_that_refuses_is_asked_again(machine: Machine) -> None:
+    machine.here, machine.refusals = True, ["CS_ERR_TRY_AGAIN"]
+    assert (alone.main(), machine.cancelled_at) == (0, 1.0)
+    (_unused, refused), (_unused, done) = machine.log.lines
+    assert "CS_ERR_TRY_AGAIN" in refused["reason"]
+    assert OURS in done["reason"]
 
 
 def test_a_host_without_a_cluster_does_nothing(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -21,6 +21,7 @@ from deadline import Deadline
 from instance import attach, group, own, spot
 from kernel import host
 from kernel.netlink import Netlink
+from log import Log
 from module_utils._call import ApiError
 from module_utils._eni_move import MoveError
 
@@ -79,21 +80,29 @@ def test_corosync_does_not_wait_for_an_attachment_that_ec2_refuses() -> None:
     assert clock.now() < 1010
 
 
-@pytest.mark.parametrize(("link", "code", "ran"), [("ens6", 0, [["/bin/router", "apply"]]), (None, 1, [])])
+@pytest.mark.parametrize(
+    ("link", "applied", "levels", "reason"),
+    [("ens6", 0, ["notice"], ""), ("ens6", 1, ["notice", "warning"], "no nft"), (None, 0, ["error"], "no link with")],
+)
 def test_the_data_path_is_applied_once_the_link_is_here(
-    monkeypatch: pytest.MonkeyPatch, log: Recorder, link: Any, code: int, ran: Any
+    monkeypatch: pytest.MonkeyPatch, log: Recorder, link: Any, applied: int, levels: list[str], reason: str
 ) -> None:
-    attaches, run = Mock(), Mock(**{"return_value.returncode": 0})
-    monkeypatch.setattr(connection, "to_ec2", Mock())
+    code, ran = (0, [["/bin/router", "apply"]]) if link else (1, [])
+    attaches, to_ec2, run = Mock(), Mock(), Mock(return_value=subprocess.CompletedProcess([], applied, "", "no nft"))
+    monkeypatch.setattr(connection, "to_ec2", to_ec2)
     monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: OWN)
     monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: link)
     monkeypatch.setattr(attach, "attach", attaches)
     monkeypatch.setattr(attach, "run", run)
-    parameters = {**services("10.0.1.4")[0], "data_path": "/bin/router"}
+    parameters = {**services("10.0.1.4")[0], "data_path": "/bin/router", "endpoint": "https://ec2.example"}
     assert attach.bring(parameters, Deadline(60.0), log) == code
     assert attaches.call_args.args[2:4] == (parameters["interface_id"], OWN)
     assert [call.args[0] for call in run.call_args_list] == ran
-    assert [level for level, _fields in log.lines] == ["error" if code else "notice"]
+    assert [level for level, _fields in log.lines] == levels
+    assert reason in log.last().get("reason", "")
+    assert (parameters["interface_id"] in log.last().get("next", "")) is (link is None)
+    assert to_ec2.call_args.args[:2] == (parameters["region"], "https://ec2.example")
+    assert to_ec2.call_args.kwargs == {"mac": parameters["mac_address"]}
 
 
 def test_a_host_in_standby_is_not_replaced_by_its_group(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -175,6 +184,7 @@ NO_ANSWER = ApiError("Timeout", "no answer in time")
         ([TERMINATED], []),
         ([RUNNING, TERMINATED], []),
         ([("stopping", {"instance-stop"})], []),
+        ([("stopping", {"instance-retirement"})], []),
         ([("stopping", {"instance-reboot"})], ["enter nat-a"]),
         ([NO_ANSWER], []),
     ],
@@ -188,6 +198,7 @@ def test_only_a_host_that_a_person_stops_enters_standby(
     assert aws.notes == []  # a write would have Pacemaker plan anew while it hands the service over
     assert aws.at <= (0 if seen in ([STOPPED], [TERMINATED]) else group.STOP_SECONDS)
     assert bool(log.lines) == (bool(moves) or seen == [NO_ANSWER])
+    assert all(("won't replace" if moves else "will replace") in fields["reason"] for _level, fields in log.lines)
 
 
 def test_a_host_without_a_group_has_nobody_to_tell(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
@@ -212,7 +223,7 @@ def test_a_host_that_boots_leaves_standby(
     group.boot(aws, log)
     assert aws.moves == moves
     assert aws.notes == [OWN]
-    assert len(log.lines) == lines
+    assert len([fields["reason"] for _level, fields in log.lines]) == lines
 
 
 def test_a_group_that_does_not_answer_is_asked_seldom_and_for_ever(
@@ -290,9 +301,9 @@ def test_a_boot_fails_while_an_interface_is_missing(
 def test_the_group_is_told_of_a_host_that_is_switched_off_and_can_come_back(
     monkeypatch: pytest.MonkeyPatch, job: str, is_spot: bool | None, tells: bool
 ) -> None:
-    stop = Mock()
+    stop, jobs = Mock(), {"systemctl list-jobs --plain --no-legend": f"812 {job}.target start waiting\n"}
     monkeypatch.setattr(own, "read", lambda: services("10.0.1.4"))
-    monkeypatch.setattr(group, "run", lambda argv, seconds: Mock(stdout=f"812 {job}.target start waiting\n"))
+    monkeypatch.setattr(group, "run", lambda argv, seconds: Mock(stdout=jobs[" ".join(argv)]))
     monkeypatch.setattr(spot, "is_spot", lambda metadata: is_spot)
     monkeypatch.setattr(group, "stop", stop)
     assert (group.main(["stop"]), stop.called) == (0, tells)
@@ -304,7 +315,10 @@ def test_a_new_host_waits_for_its_cluster_and_then_listens_for_notices(monkeypat
     steps = Mock()
     monkeypatch.setattr(own, "read", Mock(side_effect=[[], services("10.0.1.4")]))
     monkeypatch.setattr(group.time, "sleep", steps.sleep)
-    monkeypatch.setattr(spot, "follow", steps.follow)
+    monkeypatch.setattr(group, "threading", steps)
     monkeypatch.setattr(group, "boot", steps.boot)
     assert group.main([]) == 0
-    assert (steps.sleep.call_count, steps.follow.call_count, steps.boot.call_count) == (1, 1, 1)
+    # Without the join, the end of the program would end the listening.
+    assert [each[0] for each in steps.mock_calls] == ["sleep", "Thread", "Thread().start", "boot", "Thread().join"]
+    listens = steps.Thread.call_args.kwargs
+    assert (listens["target"], [type(each) for each in listens["args"]]) == (spot.follow, [metadata.Metadata, Log])

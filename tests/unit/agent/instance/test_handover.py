@@ -23,7 +23,7 @@ def test_only_a_shutdown_moves_what_the_host_serves(
     moved: list[Any] = []
 
     def run(argv: Sequence[str], seconds: float) -> CompletedProcess[str]:
-        if argv[0] == "systemctl":
+        if argv == ["systemctl", "is-system-running"]:
             return CompletedProcess(argv, 1, f"{state}\n", "")
         if argv[0] == "crm_node":
             return CompletedProcess(argv, 0, "nat-a\n", "")
@@ -35,3 +35,4 @@ def test_only_a_shutdown_moves_what_the_host_serves(
     assert handover.main() == 0  # a shutdown goes on in any case
     assert moved == ([("/usr/local/bin/evernat", "move", "--from", "nat-a", 20.0)] if state == "stopping" else [])
     assert [line[0] for line in log.lines] == ([level] if level else [])
+    assert code == 0 or "nat-b is not ready" in log.last()["reason"]

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import subprocess
+import time
 from typing import Any
 from unittest.mock import Mock
 
@@ -30,7 +31,7 @@ class Host:
         self.answers = list(answers)
         self.asked: list[str] = []
         self.ran: list[list[str]] = []
-        self.events: list[str] = []
+        self.events: list[dict[str, str]] = []
         self._code = moves
         monkeypatch.setattr(spot, "run", self._run)
         monkeypatch.setattr(handover, "run", self._run)
@@ -39,7 +40,7 @@ class Host:
         monkeypatch.setattr(spot.time, "sleep", self.pauses.append)
         monkeypatch.setattr(spot.spool, "read_settings", lambda: {"pair": "nat", "topic": "alerts"})
         monkeypatch.setattr(spot.spool, "keep", lambda event, to: self.sent.append((to, event["event"], event["host"])))
-        monkeypatch.setattr(spot.alert, "to_journal", lambda fields: self.events.append(fields["MESSAGE"]))
+        monkeypatch.setattr(spot.alert, "to_journal", self.events.append)
 
     def item(self, name: str, timeout: float) -> str:
         self.asked.append(name)
@@ -82,7 +83,8 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert spot.look(host, log, told) == told
     assert host.ran[3:] == [handover.OWN_NAME, move]
     assert len(host.events) == len(log.lines) == 1
-    assert "AWS takes nat-a back at" in host.events[0]
+    assert "AWS takes nat-a back at" in host.events[0]["MESSAGE"]
+    assert [host.events[0][name] for name in ("SYSLOG_IDENTIFIER", "EVERNAT_EVENT")] == ["evernat", "taken-back"]
     assert host.sent == [("topic", "taken-back", "nat-a")]
 
 
@@ -96,7 +98,13 @@ def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) 
     ("notice", "at"), [(NOTICE, AT), ("", 5), ("[]", 5), ('{"time": 7}', 5), ('{"time": "soon"}', 5)]
 )
 def test_when_it_ends(notice: str, at: int) -> None:
-    assert spot.taken_back_at(notice, 5.4) == at
+    """In whatever time zone the host is."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("TZ", "JST-9")
+        time.tzset()
+        found = spot.taken_back_at(notice, 5.4)
+    time.tzset()
+    assert found == at
 
 
 @pytest.mark.parametrize("name", ["nat-a", "nat-b"])

@@ -6,6 +6,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
+from kernel import data_path, netlink
 from kernel.data_path import DataPath
 
 
@@ -15,3 +18,13 @@ def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -
     command.chmod(0o755)
     assert [DataPath(str(command), "eni-1").tell(verb) for verb in ("clients", "new")] == [["one", "clients"], []]
     assert DataPath(None, "eni-1").tell("clients") == []
+
+
+@pytest.mark.parametrize("name", ["forwarding", "rp_filter", "send_redirects"])
+def test_a_links_switch_that_is_changed_is_noticed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, name: str) -> None:
+    monkeypatch.setattr(data_path, "IPV4", str(tmp_path))
+    monkeypatch.setattr(netlink, "ruleset_generation", lambda: 1)
+    switch = tmp_path / "conf" / "ens6" / name
+    switch.parent.mkdir(parents=True)
+    switch.write_text("0\n")
+    assert f"{switch} 0" in data_path.fingerprint().splitlines()

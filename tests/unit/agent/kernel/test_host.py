@@ -8,11 +8,13 @@ import errno
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock, Mock, call
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
 
-from kernel import host, netlink, proc, tracking
+from deadline import Deadline
+from kernel import host, netlink, proc, tracking, udev
 from kernel.host import LinkConfig, View
 from kernel.netlink import Address, Link, Route, Rule
 
@@ -61,6 +63,7 @@ def test_a_host_in_service_has_no_faults(wanted: LinkConfig) -> None:
         ({"addresses": [Address(3, "10.0.1.101", 32)]}, "address 10.0.1.100 is not on ens6"),
         ({"routes": []}, "table 100 has no default route by 10.0.1.1 on ens6"),
         ({"routes": [Route(100, "0.0.0.0", 0, index=2, gateway="10.0.1.1")]}, "has no default route"),
+        ({"routes": [Route(100, "192.0.2.0", 24, index=3, gateway="10.0.1.1")]}, "has no default route"),
         ({"rules": [Rule(100, 100, source="10.0.1.100")]}, "routing rule iif ens6 lookup 100 is missing"),
         ({"rules": [Rule(100, 100, link="ens6")]}, "routing rule from 10.0.1.100 lookup 100 is missing"),
         ({"rules": [Rule(100, 100, source="10.0.1.100"), Rule(100, 100, link="ens6", plain=False)]}, "iif ens6"),
@@ -94,8 +97,24 @@ def test_stopped_means_no_link_or_down_without_address(
     assert host.is_stopped(view(**changes), wanted) is stopped
 
 
-def test_a_missing_blackhole_is_a_warning(wanted: LinkConfig) -> None:
-    assert "no blackhole default" in host.warnings(view(routes=[]), wanted)[0]
+@pytest.mark.parametrize("routes", [[], [Route(100, "192.0.2.0", 24, netlink.RTN_BLACKHOLE)]])
+def test_a_missing_blackhole_is_a_warning(wanted: LinkConfig, routes: list[Route]) -> None:
+    assert "no blackhole default" in host.warnings(view(routes=routes), wanted)[0]
+
+
+def test_only_a_link_that_is_up_can_lack_its_other_end() -> None:
+    """One that is down is for a repair to mend."""
+    links = [None, *(Link(3, "ens6", MAC, *state) for state in ((False, False), (True, True), (True, False)))]
+    assert [host.has_carrier(view(link=link)) for link in links] == [True, True, True, False]
+
+
+def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(tracking, "STATISTICS", str(tmp_path / "counted"))
+    assert tracking.dropped() == {}
+    (tmp_path / "counted").write_text(
+        "entries insert_failed drop early_drop\n00ff 0010 000a 0000\n00ff 0001 0001 0002\n"
+    )
+    assert tracking.dropped() == {"insert_failed": 17, "drop": 11, "early_drop": 2}
 
 
 @pytest.mark.parametrize(
@@ -183,10 +202,11 @@ class Vanishing:
         raise OSError(self.code, "delete_address")
 
 
+@pytest.mark.parametrize("code", [errno.ENODEV, errno.EADDRNOTAVAIL])
 def test_a_link_that_goes_while_it_is_taken_down_is_no_failed_stop(
-    wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch
+    wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch, code: int
 ) -> None:
-    monkeypatch.setattr(host, "Netlink", lambda: Vanishing(errno.ENODEV))
+    monkeypatch.setattr(host, "Netlink", lambda: Vanishing(code))
     assert host.tear_down(wanted)
 
 
@@ -333,6 +353,8 @@ def test_the_link_takes_the_packets_of_the_vpc(
     kernel.held["routes"] = [Route(netlink.MAIN_TABLE, "0.0.0.0", 0, index=2, source="10.0.1.4")]
     host.configure(wanted)
     assert kernel.link.mtu == after
+    assert kernel.link.switches == {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}
+    assert [route.source for route in kernel.routes(100)[1:]] == ["10.0.1.100"] * 2
     assert [(route.prefix, route.mtu or None) for route in kernel.routes(100)[1:]] == [(24, None), (0, 1500)]
 
 
@@ -350,3 +372,80 @@ def test_a_link_that_cannot_be_taken_down_is_a_failed_stop(wanted: LinkConfig, m
     monkeypatch.setattr(host, "Netlink", lambda: Vanishing(errno.EPERM))
     with pytest.raises(host.HostError, match="could not be taken down"):
         host.tear_down(wanted)
+
+
+@pytest.fixture
+def kernel(monkeypatch: pytest.MonkeyPatch, renaming: object) -> Mock:
+    """One with the link ens6 and nothing else. It keeps what it is asked for."""
+    made = MagicMock()
+    made.return_value = made.__enter__.return_value = made
+    made.links.return_value = [Link(3, "ens6", MAC, True, True, switches={"forwarding": 0})]
+    made.addresses.return_value = made.routes.return_value = made.rules.return_value = []
+    monkeypatch.setattr(host, "Netlink", made)
+    return made
+
+
+@pytest.mark.parametrize(
+    ("forward", "snat", "missing"),
+    [("1", True, []), ("0", True, ["ip_forward is 0"]), ("0", False, ["ip_forward is 0", "rule to 10.0.1.100"])],
+)
+def test_a_start_names_all_that_the_host_lacks(
+    wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch, forward: str, snat: bool, missing: list[str]
+) -> None:
+    monkeypatch.setattr(netlink, "has_snat_to", {"10.0.1.100": snat}.get)
+    monkeypatch.setattr(proc, "read", {"/proc/sys/net/ipv4/ip_forward": forward}.get)
+    found = host.missing_for_start(wanted)
+    assert len(found) == len(missing)
+    assert all(map(str.endswith, found, missing))
+
+
+def test_nothing_leaves_without_nat_before_the_link_is_here(wanted: LinkConfig, kernel: Mock) -> None:
+    host.prepare(wanted)
+    blackhole = Route(100, "0.0.0.0", 0, netlink.RTN_BLACKHOLE, metric=9999)
+    assert vars(kernel.replace_route.call_args.args[0]) == vars(blackhole)
+    assert [each.args[0].source for each in kernel.add_rule.call_args_list] == ["10.0.1.100"]
+
+
+def test_a_monitor_judges_the_links_own_address_and_switches(wanted: LinkConfig, kernel: Mock) -> None:
+    kernel.addresses.return_value = [Address(2, "10.0.1.100", 32)]
+    found = host.faults(host.look(wanted), wanted)
+    assert {"address 10.0.1.100 is not on ens6", "net.ipv4.conf/ens6/forwarding is 0"} <= {*found}
+
+
+def test_a_link_that_goes_meanwhile_is_told_as_gone(wanted: LinkConfig, kernel: Mock) -> None:
+    kernel.links.side_effect = [kernel.links(), [], []]
+    assert host.look(wanted).link is None
+    with pytest.raises(host.HostError, match="has gone"):
+        host.configure(wanted)
+
+
+def test_the_size_of_packets_is_not_taken_from_the_loopback(wanted: LinkConfig, kernel: Mock) -> None:
+    kernel.links.return_value += [Link(1, "lo", "", True, True, 65536), Link(2, "ens5", "02:aa", True, True, 9001)]
+    kernel.routes.return_value = [Route(netlink.MAIN_TABLE, "0.0.0.0", 0, index=2, source="10.0.1.4")]
+    host.configure(wanted)
+    kernel.set_mtu.assert_called_once_with(3, 9001)
+
+
+@pytest.mark.parametrize(("group", "marked"), [(0, [call(3, 7)]), (8, [])])
+def test_a_hosts_own_link_keeps_an_address_and_the_mark_of_its_first_service(
+    kernel: Mock, group: int, marked: list[Any]
+) -> None:
+    own = host.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
+    kernel.links()[0].group = group
+    host.configure(own)
+    added = [each.args[0] for each in kernel.add_address.call_args_list]
+    assert ([each.ip for each in added], kernel.set_group.call_args_list) == (["169.254.69.69", "10.0.1.100"], marked)
+    kernel.addresses.side_effect = [added, added[:1]]
+    assert [own.is_up(kernel), own.is_up(kernel)] == [True, False]
+
+
+def test_a_link_is_waited_for_until_it_has_its_name(kernel: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(udev, "wait_until_named", kernel.named)
+    (named,), early = kernel.links(), Link(3, "eth0", MAC, False, False)
+    kernel.links.side_effect = [[], [early], [named]]
+    assert host.wait_for_link(MAC, Deadline(60.0, lambda: 0.0)) is named
+    kernel.assert_any_call(groups=netlink.RTMGRP_LINK)
+    assert (kernel.wait_for_event.call_args_list, kernel.named.call_args.args[0]) == ([call(0.25)], early)
+    kernel.links.side_effect = [[named], [], [named], []]
+    assert [host.wait_until_gone(MAC, Deadline(left, lambda: 0.0)) for left in (60.0, 0.0)] == [True, False]
+    assert host.wait_for_link(MAC, Deadline(0.0)) is None

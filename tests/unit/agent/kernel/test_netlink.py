@@ -8,6 +8,8 @@ import errno
 import socket
 import struct
 from collections.abc import Callable, Iterator
+from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from broken import outcome
@@ -53,6 +55,8 @@ def iptables_rule(target: str, address: str) -> bytes:
         (iptables_rule("DNAT", "10.0.1.100"), False),
         (iptables_rule("SNAT", "10.0.1.10"), False),
         (expression("cmp", socket.inet_aton("10.0.1.100")) + iptables_rule("SNAT", "10.0.1.10"), False),
+        (expression("cmp", socket.inet_aton("10.0.1.100")) + nft_rule("10.0.1.101", 0), False),
+        (expression("immediate", socket.inet_aton("10.0.1.100")) + nft_rule("0.0.0.80", 0), True),  # then a port
         (b"", False),
     ],
 )
@@ -119,7 +123,7 @@ def test_an_interrupted_dump_is_asked_for_again(monkeypatch: pytest.MonkeyPatch)
     sent = []
 
     def answers(self: Netlink, sequence: int) -> object:
-        flags = netlink.NLM_F_DUMP_INTR if len(sent) < 2 else 0
+        flags = 0x10 if len(sent) < 2 else 0
         return iter([(16, flags, bytes([len(sent)])), (netlink.NLMSG_DONE, 0, b"\0\0\0\0")])
 
     monkeypatch.setattr(Netlink, "_send", lambda self, kind, body, flags: sent.append(kind))
@@ -171,3 +175,72 @@ def test_whatever_the_kernel_answers_is_read_or_an_error_of_its(answers: list[tu
     kernel = Netfilter([*answers, (netlink.NLMSG_DONE, 0, b"")])
     for read in (kernel.links, kernel.addresses, kernel.rules, lambda: kernel.routes(100)):
         assert isinstance(outcome(OSError, read), (list, OSError))
+
+
+def number(kind: int, value: int) -> bytes:
+    return attribute(kind, struct.pack("=I", value))
+
+
+@pytest.mark.parametrize("chosen", [{"source": "10.0.1.100"}, {"link": "ens6"}, {"mark": 7}])
+def test_a_rule_is_read_as_it_was_written(chosen: dict[str, Any]) -> None:
+    rule = netlink.Rule(1000, 90, **chosen)
+    body = netlink._rule_body(rule)
+    assert (vars(netlink._rule(body)), body[2]) == (vars(rule), 32 if rule.source else 0)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        *(HEAD[:place] + b"\x10" + HEAD[place + 1 :] for place in (1, 2, 3)),  # to a network, from one, by its tos
+        HEAD + number(netlink.FRA_FWMARK, 7) + number(netlink.FRA_FWMASK, 0xFFFF),
+    ],
+)
+def test_a_rule_that_selects_other_packets_is_not_taken_for_ours(body: bytes) -> None:
+    assert not vars(netlink._rule(body))["plain"]
+
+
+@pytest.mark.parametrize(
+    ("route", "scope", "flags"),
+    [
+        (netlink.Route(1000, "0.0.0.0", 0, netlink.RTN_BLACKHOLE, metric=9999), 0, 0),
+        (netlink.Route(1000, "10.0.1.0", 24, index=3, source="10.0.1.100"), 253, 0),
+        (netlink.Route(1000, "0.0.0.0", 0, index=3, gateway="10.0.1.1"), 0, 4),
+    ],
+)
+def test_a_route_is_read_as_it_was_written(route: netlink.Route, scope: int, flags: int) -> None:
+    kernel = Mock()
+    Netlink.replace_route(kernel, route)
+    body = kernel._request.call_args.args[1]
+    assert (vars(netlink._route(body)), *struct.unpack_from("=6xBxI", body)) == (vars(route), scope, flags)
+
+
+@pytest.mark.parametrize(("flags", "state"), [(0, (False, False)), (1, (True, False)), (0x10001, (True, True))])
+def test_a_link_is_read(flags: int, state: tuple[bool, bool]) -> None:
+    switches = attribute(26, attribute(socket.AF_INET, attribute(1, struct.pack("=8I", *range(11, 19)))))
+    link = netlink._link(struct.pack("=BxHiII", 0, 0, 3, flags, 0) + attribute(3, b"ens6\0") + switches)
+    assert (link.up, link.carrier) == state
+    assert link.switches == {"forwarding": 11, "send_redirects": 16, "rp_filter": 18}
+
+
+@pytest.mark.parametrize("kind", [netlink.NLMSG_ERROR, netlink.NLMSG_DONE])
+def test_a_dump_that_fails_is_no_empty_table(kind: int) -> None:
+    with pytest.raises(PermissionError):
+        Netfilter([(kind, 0, struct.pack("=i", -errno.EPERM))]).routes(100)
+    assert Netfilter([(kind, 0, struct.pack("=i", -errno.ENOENT))]).routes(100) == []
+
+
+def test_events_that_were_lost_end_the_wait_and_other_errors_are_raised() -> None:
+    kernel = Mock(**{"_socket.recv.side_effect": [socket.timeout(), OSError(errno.ENOBUFS, ""), PermissionError()]})
+    for seconds in (0.25, 0.0):
+        Netlink.wait_for_event(kernel, seconds)
+    assert [each.args[0] for each in kernel._socket.settimeout.call_args_list] == [0.25, 0.001]
+    with pytest.raises(PermissionError):
+        Netlink.wait_for_event(kernel, 0.25)
+
+
+def test_the_first_filter_that_counts_tells_how_many_packets_were_seen(monkeypatch: pytest.MonkeyPatch) -> None:
+    counts = [(44, 0, bytes(20) + attribute(2, attribute(9, struct.pack("=2Q", seen, 1)))) for seen in (700, 5)]
+    for filters, seen in (([], None), (counts, 700)):
+        told = Netfilter([(44, 0, bytes(20)), *filters, (netlink.NLMSG_DONE, 0, b"")])
+        monkeypatch.setattr(netlink, "Netlink", Mock(return_value=told))
+        assert netlink.seen_by_filters("lo", netlink.INGRESS) == seen

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
@@ -159,6 +160,18 @@ def test_a_host_that_is_protected_from_being_stopped_cannot_be_fenced(
         assert said in (caught.value.reason if isinstance(caught.value, ocf.Failure) else str(caught.value))
     else:
         account.may_stop([OWN, PEER])
+
+
+def test_the_other_host_is_still_checked_if_the_first_is_gone() -> None:
+    account, client = RealAccount.__new__(RealAccount), Mock()
+    account._client = client
+    client.rehearse.side_effect = [ApiError("InvalidInstanceID.NotFound"), None]
+    client.ask.return_value = ElementTree.fromstring(ATTRIBUTE.format("true"))
+    with pytest.raises(ocf.Failure, match=f"{PEER} is protected"):
+        account.may_stop([OWN, PEER])
+    assert client.rehearse.call_args.args[0] == {"Action": "StopInstances", "Force": "true", "InstanceId.1": PEER}
+    asked = {"Action": "DescribeInstanceAttribute", "Attribute": "disableApiStop", "InstanceId": PEER}
+    assert client.ask.call_args.args[0] == asked
 
 
 class PretendedAccount:

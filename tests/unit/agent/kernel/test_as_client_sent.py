@@ -1,0 +1,64 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What is sent and read for a client's connection. test_real_kernel.py has it pass through a kernel."""
+
+from __future__ import annotations
+
+import socket
+import struct
+from typing import Any
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from kernel import as_client
+from kernel.as_client import ACK, RST, SYN
+from kernel.netlink import Link
+
+MAC, CLIENT, SERVER = "02:00:00:00:00:01", "10.0.2.1", "192.0.2.10"
+ANSWER = as_client.packet(SERVER, (CLIENT, 40000), 443, 1, SYN | ACK)
+LEAVES, ARRIVES, SILENCE = ("ens6", 0, socket.PACKET_OUTGOING), ("ens6", 0, socket.PACKET_HOST), socket.timeout()
+
+
+@pytest.fixture
+def machine(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Stands for the kernel, its devices and tc. No time passes."""
+    made = MagicMock(O_RDWR=0, O_CLOEXEC=0, monotonic=lambda: 100.0)
+    made.__enter__.return_value = made
+    made.links.return_value = [Link(3, "ens6", MAC, True, True), Link(9, "nat-try0", "", False, False)]
+    made.ioctl.return_value, made.run.return_value.returncode = b"nat-try0".ljust(40, b"\0"), 0
+    for name in ("os", "fcntl", "time"):
+        monkeypatch.setattr(as_client, name, made)
+    for name in ("Netlink", "_watch"):
+        monkeypatch.setattr(as_client, name, lambda *_unused: made)
+    monkeypatch.setattr(as_client, "run", made.run)
+    return made
+
+
+@pytest.mark.parametrize(
+    ("shown", "stage", "waits"),
+    [
+        ([SILENCE, (ANSWER, LEAVES)], as_client.PASSED, [1.0, 2.0]),
+        ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], as_client.KEPT_BACK, [1.0, 2.0, 3.5, 3.5]),
+        ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], as_client.STAYED, [1.0, 1.0, 2.0, 3.5]),
+    ],
+)
+def test_a_connection_is_tried_until_its_answer_is_back_and_then_ended(
+    machine: Mock, shown: list[Any], stage: str, waits: list[float]
+) -> None:
+    machine.recvfrom.side_effect = shown
+    assert as_client.connect(MAC, CLIENT, (SERVER, 443)) == stage
+    assert [each.args[0] for each in machine.settimeout.call_args_list] == waits
+    sent = [struct.unpack_from("!22xH9xB", each.args[1]) for each in machine.write.call_args_list]
+    assert sent == [(443, SYN)] * len({*waits}) + [(443, RST)]
+    machine.bind.assert_called_once_with(("ens6", 3))
+    machine.set_link.assert_called_once_with(9, up=True)
+    machine.close.assert_called_once_with(machine.open.return_value)
+
+
+@pytest.mark.parametrize(("mac", "said"), [(MAC, "tc: no mirred"), ("02:00:00:00:00:02", "no link has the MAC")])
+def test_what_this_host_lacks_for_a_try_is_no_fault_of_its_forwarding(machine: Mock, mac: str, said: str) -> None:
+    machine.run.return_value = Mock(returncode=1, stderr="no mirred\n")
+    with pytest.raises(as_client.CannotTry, match=said):
+        as_client.connect(mac, CLIENT, (SERVER, 443))
+    assert machine.close.call_count == machine.open.call_count

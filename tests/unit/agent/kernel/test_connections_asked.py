@@ -1,0 +1,61 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How the kernel is asked for its connections. What is made of them is in command/test_top.py."""
+
+from __future__ import annotations
+
+import errno
+import socket
+import struct
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from kernel import clients, connections, netlink
+from kernel.netlink import _attribute as attribute
+
+DONE = struct.pack("=IHHIIi", 20, netlink.NLMSG_DONE, 2, 1, 0, 0)
+
+
+def message(client: str, kind: int = connections.NEW) -> bytes:
+    body = bytes(4) + attribute(1, attribute(1, attribute(1, socket.inet_aton(client)) + attribute(2, bytes(4))))
+    return struct.pack("=IHHII", 16 + len(body), kind, 0, 1, 0) + body
+
+
+@pytest.fixture
+def wire(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Stands for each socket. No time passes."""
+    made = MagicMock()
+    monkeypatch.setattr(socket, "socket", lambda *kind: made)
+    monkeypatch.setattr(connections, "time", Mock(monotonic=lambda: 100.0))
+    return made
+
+
+def test_the_table_is_read_to_its_end_or_not_at_all(wire: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    pieces = [message("10.0.2.1"), message("10.0.2.2") + DONE]
+    wire.recv.side_effect = [*pieces, struct.pack("=IHHIIi", 20, netlink.NLMSG_ERROR, 0, 1, 0, -errno.EPERM), pieces[0]]
+    assert connections.dump() == pieces
+    assert struct.unpack_from("=4xHH", wire.send.call_args.args[0]) == (0x101, 0x301)
+    with pytest.raises(PermissionError):
+        connections.dump()
+    monkeypatch.setattr(connections.time, "monotonic", Mock(side_effect=[0.0, 1.0, 60.0]))
+    with pytest.raises(TimeoutError):
+        connections.dump()
+
+
+def test_connections_that_end_are_heard_and_a_loss_of_some_is_told(wire: Mock) -> None:
+    ended = message("10.0.2.1", connections.DELETE) + message("10.0.2.2", connections.GET)
+    wire.recv.side_effect = [ended, socket.timeout(), OSError(errno.ENOBUFS, ""), BlockingIOError(), PermissionError()]
+    with connections.Ends() as ends:
+        wire.bind.assert_called_once_with((0, 4))
+        assert (ends.hear(2.0), ends.lost, wire.settimeout.call_args.args) == (1, False, (2.0,))
+        assert (ends.hear(), ends.lost) == (1, True)
+        with pytest.raises(PermissionError):
+            ends.hear()
+    assert [socket.inet_ntoa(each[2]) for each in connections.read(ends.pieces[0])] == ["10.0.2.1"]
+
+
+@pytest.mark.parametrize(("most", "found"), [(1, ["10.0.2.1"]), (5, ["10.0.2.1", "10.0.3.1"])])
+def test_some_clients_are_taken_from_the_beginning_of_the_table(wire: Mock, most: int, found: list[str]) -> None:
+    wire.recv.side_effect = [message("10.0.1.4") + message("10.0.2.1") * 2, message("10.0.3.1") + DONE]
+    assert (clients.some(["10.0.2.0/24", "10.0.3.0/24"], most), wire.recv.call_count) == (found, len(found))
