@@ -98,6 +98,14 @@ def test_a_server_that_has_moved_is_found_by_its_name(
     assert all(1 < each <= 600 for each in seconds.values())
 
 
+def test_without_a_last_good_address_the_name_service_has_all_the_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    question = Mock(found=["127.0.0.1"])
+    monkeypatch.setattr(addresses, "_Question", Mock(return_value=question))
+    monkeypatch.setattr(socket, "create_connection", Mock())
+    addresses.connect(NAME, 443, 60.0)
+    question.join.assert_called_once_with(60.0)
+
+
 def test_a_name_without_an_answer_is_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket, "getaddrinfo", Mock(return_value=[]))
     monkeypatch.setattr(socket, "create_connection", Mock())

@@ -9,7 +9,9 @@ from unittest.mock import Mock
 import pytest
 
 from aws import connection, ec2
-from aws.http_server import HttpServer
+from aws.http_server import Answer, HttpServer
+
+from .test_ec2 import KEYS
 
 
 @pytest.mark.parametrize("is_urgent", [False, True])
@@ -28,3 +30,17 @@ def test_ec2_is_the_regions_or_the_one_that_is_named(monkeypatch: pytest.MonkeyP
     assert opened.called == is_urgent
     connection.to_ec2("eu-west-1", "https://ec2.example.com")
     assert made.call_args.args[1].host_header == "ec2.example.com"
+
+
+@pytest.mark.parametrize(
+    ("name", "version"), [("autoscaling", "2011-01-01"), ("monitoring", "2010-08-01"), ("sns", "2010-03-31")]
+)
+def test_another_service_is_asked_in_its_own_version_and_signed_for_by_its_name(
+    monkeypatch: pytest.MonkeyPatch, name: str, version: str
+) -> None:
+    request = Mock(return_value=Answer(200, b"<r/>", None))
+    monkeypatch.setattr(HttpServer, "request", request)
+    connection.to_service(name, "eu-west-1", Mock(credentials=lambda timeout: KEYS)).ask({"Action": "Any"}, 3.0)
+    headers, body = request.call_args.args[2:4]
+    assert (headers["Host"], body.decode()) == (f"{name}.eu-west-1.amazonaws.com", f"Action=Any&Version={version}")
+    assert f"/eu-west-1/{name}/aws4_request" in headers["Authorization"]

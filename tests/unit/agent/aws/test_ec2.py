@@ -212,8 +212,15 @@ def test_writes_carry_what_they_were_told() -> None:
     assert server.bodies[0] == (
         "Action=AttachNetworkInterface&NetworkInterfaceId=eni-1&InstanceId=i-1&DeviceIndex=2&Version=2016-11-15"
     )
-    assert "Force" not in server.bodies[1]
-    assert "Force=true" in server.bodies[2]
+    detach = "Action=DetachNetworkInterface&AttachmentId=eni-attach-2"
+    assert server.bodies[1:] == [f"{detach}&Version=2016-11-15", f"{detach}&Force=true&Version=2016-11-15"]
+    assert server.headers[0]["Content-Type"].startswith(FORM["Content-Type"])
+    assert "SignedHeaders=content-type;host;x-amz-date;x-amz-security-token," in server.headers[0]["Authorization"]
+
+
+def test_an_attach_whose_answer_names_no_attachment_is_a_bad_answer() -> None:
+    with pytest.raises(ApiError, match="BadAnswer: EC2's answer has no attachmentId"):
+        client_of((200, b"<r/>"))[0].attach("eni-1", "i-1", 2, 3.0)
 
 
 @pytest.mark.parametrize(
@@ -268,7 +275,7 @@ def test_xml_of_an_encoding_or_with_entities_of_its_own_is_a_bad_answer(body: by
     client, _unused, _unused = client_of((200, body))
     with pytest.raises(ApiError) as caught:
         client.describe("eni-0123456789abcdef0", 3.0)
-    assert caught.value.code in ("BadAnswer", "InvalidNetworkInterfaceID.NotFound")
+    assert caught.value.code == "BadAnswer" or (b"encoding=" in body and caught.value.code.endswith("NotFound"))
     assert "xxxxxxxxxx" not in str(caught.value)
 
 
@@ -303,18 +310,21 @@ def test_a_date_header_that_is_none_is_not_believed(text: str) -> None:
     assert _http_date(text) is None
 
 
-def test_an_error_carries_message_and_request_id() -> None:
-    client, _unused, _unused = client_of((400, error_xml("IncorrectState", "not now")))
+@pytest.mark.parametrize("name", [b"RequestID", b"RequestId"], ids=["EC2", "other services"])
+def test_an_error_carries_message_and_request_id(name: bytes) -> None:
+    client, _unused, _unused = client_of((400, error_xml("IncorrectState", "not now").replace(b"RequestID", name)))
     with pytest.raises(ApiError) as caught:
         client.detach("eni-attach-1", False, 3.0)
     assert (caught.value.message, caught.value.request_id) == ("not now", "r-1")
 
 
-def test_a_clock_that_is_off_is_corrected_by_the_answer() -> None:
-    client, server, fetches = client_of((400, error_xml("RequestExpired")), (200, DESCRIBED), now=NOW + 600)
+@pytest.mark.parametrize(("off", "signed"), [(600, "124600"), (-300, "123100")])
+@pytest.mark.parametrize("code", ["RequestExpired", "AuthFailure", "InvalidSignatureException"])
+def test_a_clock_that_is_off_is_corrected_by_the_answer(code: str, off: int, signed: str) -> None:
+    client, server, fetches = client_of((400, error_xml(code)), (200, DESCRIBED), now=NOW + off)
     client.describe("eni-0123456789abcdef0", 3.0)
     assert server.headers[0]["X-Amz-Date"] == "20150830T123600Z"
-    assert server.headers[1]["X-Amz-Date"] == "20150830T124600Z"
+    assert server.headers[1]["X-Amz-Date"] == f"20150830T{signed}Z"
     assert fetches.count == 1
 
 
@@ -358,7 +368,10 @@ def test_dry_run(code: str, allowed: bool) -> None:
         else:
             with pytest.raises(ApiError, match="UnauthorizedOperation"):
                 ask()
-    assert all("DryRun=true" in body for body in server.bodies)
+    assert [body.partition("&DryRun=true&")[0] for body in server.bodies] == [
+        "Action=AttachNetworkInterface&NetworkInterfaceId=eni-1&InstanceId=i-1&DeviceIndex=1",
+        "Action=DetachNetworkInterface&AttachmentId=eni-attach-1",
+    ]
 
 
 @pytest.mark.parametrize(

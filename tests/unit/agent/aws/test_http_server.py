@@ -7,6 +7,7 @@ from __future__ import annotations
 import http.client
 import io
 import socket
+import threading
 import time
 from typing import Any
 from unittest.mock import Mock
@@ -76,3 +77,33 @@ def test_a_connection_that_is_kept_has_the_time_of_each_request() -> None:
     kept = server._connection = Mock(timeout=3.0, **{"getresponse.return_value.getheader.return_value": None})
     server.request("GET", "/", {}, b"", 30.0)
     assert (kept.timeout, kept.sock.settimeout.call_args.args) == (30.0, (30.0,))
+
+
+@pytest.mark.parametrize(
+    ("url", "port", "host", "target"),
+    [
+        ("http://hook.test", 80, "hook.test", "/"),
+        ("https://hook.test/in?key=1", 443, "hook.test", "/in?key=1"),
+        ("https://hook.test:8443/in", 8443, "hook.test:8443", "/in"),
+        ("http://hook.test:443", 443, "hook.test:443", "/"),
+    ],
+)
+def test_a_url_keeps_its_port_and_its_query(url: str, port: int, host: str, target: str) -> None:
+    server = HttpServer(url, "the server")
+    assert (server.port, server.host_header, server.target) == (port, host, target)
+
+
+def test_a_server_that_hangs_keeps_no_action_from_ending(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Python waits for each thread that is no daemon, and Pacemaker for Python."""
+    daemons = []
+
+    def connect(timeout: float) -> None:
+        daemons.append(threading.current_thread().daemon)
+        raise ConnectionRefusedError
+
+    server = HttpServer("http://127.0.0.1:9", "the server")
+    monkeypatch.setattr(server, "_connect", connect)
+    server.open_early(30.0)
+    with pytest.raises(ApiError, match="ConnectionRefusedError"):
+        server.request("GET", "/", {}, b"", 30.0)
+    assert daemons == [True, True]
