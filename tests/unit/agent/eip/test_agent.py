@@ -16,17 +16,20 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from old_ec2 import OldEc2
 
+import lock
 import ocf
 import service.start
 import service.stop
 from aws import connection
 from deadline import Deadline
-from eip import agent, history, migrate, packets, validate, watched
+from eip import agent, history, migrate, packets, rehearsal, validate, watched, witness
+from eip.association import Association
 from eip.client import Client
 from eip.elastic_ip import ElasticIp
 from kernel import host
 from kernel.netlink import Address
 from module_utils._call import ApiError
+from replication import follower
 from service import guard
 
 from .test_elastic_ip import EIP, PARAMETERS
@@ -84,6 +87,9 @@ def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.Monke
     ec2.refusals = {"AssociateAddress": ApiError("OperationNotPermitted", "says EC2")}
     with pytest.raises(ocf.Failure, match="EC2 would refuse AssociateAddress: OperationNotPermitted: says EC2"):
         validate.validate(call, tools)
+    ec2.away_until = float("inf")
+    with pytest.raises(ocf.Failure, match="Timeout"):
+        validate.validate(call, tools)
     missing.append("the rules of the router are missing")
     with pytest.raises(ocf.Failure, match="the rules of the router are missing"):
         validate.validate(call, tools)
@@ -117,3 +123,49 @@ def test_validate_all_asks_ec2_from_level_10_on(
 
 def test_it_is_the_other_hosts_address_that_answers_for_the_service(call: Any) -> None:
     assert call.settings.ip_elsewhere == PARAMETERS["peer_ip"]
+
+
+@pytest.mark.parametrize("association", ["eipassoc-1", ""])
+def test_only_an_association_that_is_there_is_ended_in_a_rehearsal(association: str) -> None:
+    calls = rehearsal.calls(Association(EIP, association), "eni-1", "10.0.1.4", ["rtb-1"])
+    ended = [each["AssociationId"] for each in calls if each["Action"] == "DisassociateAddress"]
+    assert ended == ([association] if association else [])
+
+
+@pytest.mark.parametrize(
+    ("code", "told"),
+    [
+        ("UnauthorizedOperation", "UnauthorizedOperation: its role may not call ReplaceRoute: no"),
+        ("OperationNotPermitted", "Refused: EC2 would refuse ReplaceRoute: OperationNotPermitted: no"),
+    ],
+)
+def test_the_watcher_blames_the_role_for_a_denial_alone(
+    monkeypatch: pytest.MonkeyPatch, call: Any, code: str, told: str
+) -> None:
+    ec2: Any = OldEc2(VirtualClock(), 0)
+    ec2.refusals, call.settings.elastic_ip = {"ReplaceRoute": ApiError(code, "no")}, EIP
+    monkeypatch.setattr(watched, "has_interface", lambda mac: True)
+    with pytest.raises(ApiError, match=f"^{told}$"):
+        watched.rehearse(call.settings, ec2, "i-1", 10.0)
+
+
+def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
+    monkeypatch: pytest.MonkeyPatch, call: Any
+) -> None:
+    made = Mock()
+    monkeypatch.setattr(follower, "OneOfSeveral", made)
+    call.settings.elastic_ip, call.settings.link = EIP, 2
+    watched.parts(call)
+    *named, alone = made.call_args.args
+    assert (named, made.call_args.kwargs) == ([EIP, PARAMETERS["public_ip"]], {"link": 2})
+    with lock.Lock(EIP, Deadline(0.0)), alone() as is_alone:
+        assert not is_alone
+
+
+@pytest.mark.parametrize("is_patient", [True, False])
+def test_a_witness_that_may_write_no_mark_asks_again_only_if_it_is_patient(
+    monkeypatch: pytest.MonkeyPatch, is_patient: bool
+) -> None:
+    client = Mock(**{"describe_anew.side_effect": ApiError("UnauthorizedOperation")})
+    monkeypatch.setattr(witness, "time", VirtualClock())
+    assert witness._describe_anew(client, "i-1", is_patient) is (client.insist if is_patient else client.describe)()

@@ -10,8 +10,16 @@ from xml.etree import ElementTree
 
 import pytest
 
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
+
+from old_ec2 import EIP, A, OldEc2
+
+from eip import claim, client
 from eip.association import Association
 from eip.client import Client, eagerly
+from module_utils import _call
+from module_utils._call import ApiError
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
 TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}
@@ -47,3 +55,41 @@ def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
     seen = Association("eipalloc-1", "eipassoc-1", "eni-1", "10.0.1.20")
     places = (("eni-1", "10.0.1.20"), ("eni-1", "10.0.1.21"), ("eni-2", "10.0.1.20"))
     assert [seen.leads_to(*place) for place in places] == [True, False, False]
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
+    made = VirtualClock()
+    for module in (client, _call):
+        monkeypatch.setattr(module, "time", made)
+    return made
+
+
+def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock) -> None:
+    """The other host may have claimed the address between the two."""
+    ec2: Any = OldEc2(clock, 2.0)
+    ec2.ask(claim.mark(EIP, A, clock.time()), 1.0)
+    clock.sleep(0.5)
+    ec2.ask(claim.write(EIP, "i-other", 7), 1.0)
+    assert Client(ec2, EIP).describe_anew(A, 10.0).claim == "i-other 7"
+
+
+def test_who_has_no_patience_is_told_the_first_error(clock: VirtualClock) -> None:
+    ec2 = Mock(**{"ask.side_effect": ApiError("RequestLimitExceeded")})
+    with pytest.raises(ApiError):
+        Client(ec2, EIP).describe_anew(A, 10.0, is_patient=False)
+    assert ec2.ask.call_count == 1
+
+
+def test_a_claim_by_a_wrong_clock_is_written_again_by_ec2s(clock: VirtualClock) -> None:
+    """It would be over at once for the other host, which would take the address."""
+    ec2 = Mock(clock_error=0.0)
+    ec2.ask.side_effect = lambda parameters, timeout: setattr(ec2, "clock_error", 10.0)
+    Client(ec2, EIP).claim(A, 10.0, 3.0)
+    assert ec2.ask.call_args.args[0]["Tag.1.Value"] == f"{A} {clock.time() + 20:.0f}"
+
+
+def test_a_route_that_is_missing_is_made_in_the_time_that_is_left(clock: VirtualClock) -> None:
+    ec2 = Mock(**{"ask.side_effect": [ApiError("InvalidParameterValue", "There is no route defined"), None]})
+    Client(ec2, EIP).put_route("rtb-1", "eni-1", 3.0)
+    assert ec2.ask.call_args.args == ({"Action": "CreateRoute", **ROUTE}, 3.0)

@@ -192,8 +192,9 @@ def test_who_loses_the_race_writes_no_route(bench: Callable[..., Bench]) -> None
             made.ec2.place, made.ec2.association = (PEER_ENI, PEER_IP, PEER), "eipassoc-the-others"
 
     made.ec2.before = win
-    with pytest.raises(ocf.Failure, match="lost the race"):
+    with pytest.raises(ocf.Failure, match=f"lost the race: {EIP} leads to {PEER_IP} of {PEER_ENI}"):
         made.take()
+    assert "disassociate" not in made.ec2.calls
     assert made.ec2.routes == {}
 
 
@@ -379,8 +380,11 @@ def test_no_call_is_given_more_time_than_the_start_has(bench: Callable[..., Benc
 
 
 def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
+    """That one takes all the 30 s of the start, and would not keep the agent from ending."""
+
     def late(target: Any, args: Any, daemon: bool) -> Any:
-        return SimpleNamespace(start=lambda: None, join=lambda timeout: target(*args))
+        assert daemon
+        return SimpleNamespace(start=lambda: None, join=lambda timeout: timeout >= 30 and target(*args))
 
     monkeypatch.setattr(elastic_ip, "threading", SimpleNamespace(Thread=late))
     made = bench()
@@ -402,7 +406,9 @@ def test_a_table_that_may_not_be_changed_keeps_no_others_waiting(bench: Callable
     made.ec2.errors["route"] = ["InvalidRouteTableID.NotFound"]
     made.take()
     assert len(made.ec2.routes) == 1
-    assert any("could not be put here" in str(fields.get("reason")) for _level, fields in made.log.lines)
+    (warning,) = (fields for level, fields in made.log.lines if level == "warning")
+    assert {warning["table"], *made.ec2.routes} == set(TABLES)
+    assert "could not be put here" in warning["reason"]
 
 
 def test_a_planned_move_never_leaves_it_free(bench: Callable[..., Bench]) -> None:
@@ -451,6 +457,7 @@ def test_a_claim_holds_for_a_while() -> None:
     assert not claim.seconds_left(text, PEER, 1000.0)
     assert not claim.seconds_left(text, ME, 1010.0)
     assert not claim.seconds_left(text, ME, 1010.0 - claim.LONGEST - 1)  # a clock that was far ahead
+    assert not claim.seconds_left(text, ME, 1010.0 - 600)
     assert not any(claim.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
 
 
@@ -646,6 +653,66 @@ def test_a_host_that_may_write_no_mark_takes_it_all_the_same(bench: Callable[...
     assert any("may not write evernat:asked" in fields.get("reason", "") for _level, fields in log.lines)
 
 
+def test_a_host_that_may_write_no_mark_heeds_the_other_ones_claim(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.claim, made.ec2.errors = "", f"{PEER} 1010", {"mark": ["UnauthorizedOperation"]}
+    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+        made.take()
+
+
+@pytest.mark.parametrize(
+    ("action", "calls"),
+    [("mark", "mark mark describe"), ("disassociate", "mark describe disassociate mark describe")],
+)
+def test_an_answer_from_before_ec2s_trouble_ends_no_association(
+    bench: Callable[..., Bench], action: str, calls: str
+) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.errors = "", {action: ["RequestLimitExceeded"]}
+    made.take()
+    assert made.ec2.calls == ["describe", *calls.split(), "disassociate", "associate", "route", "route"]
+
+
+def test_a_denied_end_does_not_hide_why_the_address_cannot_come_here(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors = {"disassociate": ["UnauthorizedOperation"] * 9, "associate": ["Gateway.NotAttached"] * 9}
+    with pytest.raises(ocf.Failure, match=r"EC2 refused: Gateway\.NotAttached"):
+        made.take()
+
+
+def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has_left(
+    bench: Callable[..., Bench],
+) -> None:
+    made = bench()
+    made.service._settings.route_tables, until = TABLES[:1], made.clock.now() + 10
+
+    def throttle(action: str) -> None:
+        if action == "route" and made.clock.now() < until:
+            made.ec2.place = (PEER_ENI, PEER_IP, PEER)
+            raise ApiError("RequestLimitExceeded")
+
+    made.ec2.before = throttle
+    with pytest.raises(ocf.Failure, match="has left again"):
+        made.take()
+    assert made.ec2.routes == {}
+
+
+def test_an_ec2_that_is_quick_again_is_given_the_usual_time(bench: Callable[..., Bench]) -> None:
+    """A call that is lost then would keep the clients waiting for twice as long."""
+    made, given = bench(), list[float]()
+    made.ec2.errors["associate"] = ["Timeout"]
+    made.ec2.wait = lambda action, timeout: given.append(timeout)
+    made.take()
+    assert given == [3.0, 3.0, 6.0, 3.0, 3.0]
+
+
+def test_a_move_tells_what_each_step_took(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.service._settings.route_tables = TABLES[:1]
+    made.ec2.wait = lambda action, timeout: made.clock.sleep(0.5)
+    assert made.take().phases == dict.fromkeys(("describe", "disassociate", "associate", "routes"), 0.5)
+
+
 def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:
     bench(PEER).take()
     assert [fields["step"] for _level, fields in log.lines if "step" in fields] == [
@@ -655,6 +722,10 @@ def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> N
         "route",
         "route",
     ]
+    ended, taken, *routes = (fields for level, fields in log.lines if level == "notice")
+    assert (ended["association"], ended["previous"]) == (f"eipassoc-{PEER}", PEER)
+    assert (taken["interface"], taken["address"]) == (OWN_ENI, OWN_IP)
+    assert sorted((each["table"], each["interface"]) for each in routes) == [(table, OWN_ENI) for table in TABLES]
 
 
 def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(bench: Callable[..., Bench]) -> None:

@@ -17,6 +17,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
 
 
+import lock
 import ocf
 from deadline import Deadline
 from eip import history, migrate, packets
@@ -99,6 +100,9 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     (move,) = moves.read()
     assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a planned move")
     assert (move["forced"], move["seconds"], move["connections"]) == (False, 0.0, 20)
+    assert move["phases"] == {"describe": 0.0, "associate": 0.1, "routes": 0.0, "effect": 3.0}
+    told = {"action": "migrate_from", "rc": 0, "eip": EIP, "previous": PEER, **move["phases"], "seconds": 0.0}
+    assert bench.call.log.lines == [("notice", told)]
 
 
 def test_without_replication_conntrackd_is_not_asked(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -117,6 +121,27 @@ def test_only_a_host_that_is_known_to_serve_skips_the_move(
     bench.tools.elastic_ip = SimpleNamespace(keep=lambda *_unused: True)
     assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == steps
+
+
+@pytest.mark.parametrize(("answer", "steps"), [(ApiError("Timeout"), MOVE[8:]), (False, MOVE)])
+def test_a_host_that_is_configured_serves_unless_ec2_says_no(
+    bench: Bench, monkeypatch: pytest.MonkeyPatch, answer: Any, steps: list[str]
+) -> None:
+    """Pacemaker calls it a move when a lost host is back. With EC2 silent that would fail, and end the service."""
+    monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link="ens6"))
+    monkeypatch.setattr(host, "faults", lambda view, config: [])
+    bench.tools.elastic_ip = Mock(**{"keep.side_effect": [answer]})
+    assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
+    assert bench.steps == steps
+    assert bench.tools.elastic_ip.keep.call_args.args[:2] == (PARAMETERS["interface_id"], PARAMETERS["private_ip"])
+
+
+def test_the_watcher_takes_a_planned_move_for_a_start(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
+    seen = []
+    monkeypatch.setattr(migrate, "Lock", lock.Lock)
+    monkeypatch.setattr(host, "configure", lambda config: seen.append((lock.is_locked(EIP), lock.last_deed(EIP))))
+    migrate.begin(bench.call, bench.tools)
+    assert seen == [(True, "start")]
 
 
 def test_a_move_that_is_over_leaves_its_traces(bench: Bench, tmp_path: Any) -> None:
@@ -154,6 +179,7 @@ def test_a_host_that_serves_by_now_goes_on_without_conntrackd(bench: Bench) -> N
     bench.fails[MOVE[7]] = ReplicaError("no daemon")
     assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
+    assert "may end: no daemon" in dict(bench.call.log.lines)["warning"]["reason"]
 
 
 def test_the_old_host_shares_the_clients_packets_and_goes_on(bench: Bench) -> None:

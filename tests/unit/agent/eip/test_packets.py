@@ -22,7 +22,7 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
     def run(argv: list[str], seconds: float) -> SimpleNamespace:
         commands.append(argv[1])
-        return SimpleNamespace(returncode=0, stderr="")
+        return SimpleNamespace(returncode=0, stderr="Warning: that is no failure")
 
     monkeypatch.setattr(packets, "run", run)
     monkeypatch.setattr(packets, "FAST_PATH", str(tmp_path / "fast"))
