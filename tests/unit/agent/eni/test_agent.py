@@ -7,6 +7,8 @@ from __future__ import annotations
 import subprocess
 import time
 from typing import Any, Callable
+from unittest.mock import ANY, Mock
+from xml.etree import ElementTree
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
@@ -15,6 +17,7 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 import lock
 import ocf
 import service.stop
+from aws import connection, metadata
 from deadline import Deadline
 from early import HOLDS, Early
 from eni import agent, interface, stop, validate, witness
@@ -23,6 +26,7 @@ from memory import failed_starts, moves
 from module_utils._call import ApiError
 from module_utils._eni_plan import Attachment, Interface
 from pacemaker.commands import is_alone
+from replication.conntrackd import ReplicaError
 from service import mover, repair, start
 from service.tools import Tools
 
@@ -371,6 +375,46 @@ def test_a_commit_that_fails_does_not_fail_the_start(bench: Callable[..., Bench]
     assert (made.log.last()["rc"], made.log.last()["commit"]) == (0, None)
 
 
+def test_a_replica_that_cannot_be_tidied_up_does_not_fail_the_start(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER, replication=True)
+    made.tools.ask_conntrackd = Mock(side_effect=ReplicaError("no daemon"))
+    assert made.start() == ocf.OCF_SUCCESS
+    assert made.log.lines[-1] == ("warning", {"action": "start", "reason": "no daemon"})
+
+
+@pytest.mark.parametrize("is_taken", [False, True])
+def test_a_start_holds_the_lock_and_goes_on_without_one_that_it_cannot_get(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, is_taken: bool
+) -> None:
+    made, seen = bench(), []
+    monkeypatch.setattr(host, "prepare", lambda wanted: seen.append((lock.is_locked(ENI), lock.last_deed(ENI))))
+    with lock.Lock(ENI if is_taken else "another", Deadline(0.0), "stop"):
+        assert made.start() == ocf.OCF_SUCCESS
+    assert seen == [(True, "stop" if is_taken else "start")]
+    assert ("no lock" in str(made.log.lines)) is is_taken
+
+
+def test_a_kernel_that_does_not_tell_fails_the_start_before_anything_is_moved(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.host.unreadable = True
+    with pytest.raises(ocf.Failure, match="could not be read"):
+        made.start()
+    assert made.ec2.calls == []
+
+
+@pytest.mark.parametrize(
+    ("holder", "whys"),
+    [(PEER, ["the other host had lost it"]), (None, ["the other host had given it up, or nobody had it"]), (ME, [])],
+)
+def test_why_it_has_moved_is_remembered_and_a_start_in_place_is_no_move(
+    bench: Callable[..., Bench], holder: str | None, whys: list[str]
+) -> None:
+    made = bench(holder)
+    made.alone, made.host.link = False, ENI if holder == ME else None
+    made.start()
+    assert [(each["eni"], each["forced"], each["why"]) for each in moves.read()] == [(ENI, False, why) for why in whys]
+
+
 def test_start_takes_it_from_a_silent_holder(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     assert made.start() == ocf.OCF_SUCCESS
@@ -404,6 +448,7 @@ def test_start_never_takes_it_from_a_holder_that_answers(bench: Callable[..., Be
     made.probes = [True]
     with pytest.raises(ocf.Failure, match=f"stays with {PEER}: it answers") as caught:
         made.start()
+    assert "answered" not in caught.value.reason  # no call has failed
     assert caught.value.code == ocf.OCF_ERR_GENERIC
     assert made.writes() == []
 
@@ -424,10 +469,12 @@ def test_an_instance_from_which_it_may_not_be_taken_is_named(
     assert made.writes() == [f"attach {ME} 1"] + ["detach"] * (1 + len(mover.REFUSED_PAUSES))
 
 
-def test_start_forces_a_detach_once_after_the_grace(bench: Callable[..., Bench]) -> None:
-    made = bench(PEER, detach_grace=5)
-    made.ec2.stuck = True
+@pytest.mark.parametrize("grace", [1, 5, 30])
+def test_start_forces_a_detach_once_after_the_grace(bench: Callable[..., Bench], grace: int) -> None:
+    made = bench(PEER, detach_grace=grace)
+    made.ec2.stuck, began = True, made.clock.now()
     assert made.start() == ocf.OCF_SUCCESS
+    assert grace <= made.clock.now() - began < grace + 3
     assert made.writes() == ["detach", "detach force", f"attach {ME} 1"]
     assert made.log.last()["forced"] == "true"
 
@@ -505,7 +552,7 @@ def test_a_holder_that_comes_back_while_ec2_throttles_keeps_it(bench: Callable[.
     made = bench(PEER)
     made.ec2.errors["detach"] = ["RequestLimitExceeded"]
     made.probes = [False, True]
-    with pytest.raises(ocf.Failure, match="it answers"):
+    with pytest.raises(ocf.Failure, match=r"DetachNetworkInterface answered RequestLimitExceeded; .*it answers"):
         made.start()
     assert made.writes() == ["detach"]
 
@@ -856,6 +903,17 @@ def test_stop_detaches_without_force_serves_until_the_link_leaves_and_takes_it_d
     assert made.writes() == ["detach"]
 
 
+def test_stop_serves_for_the_whole_grace_of_a_slow_detach_and_then_asks_no_more(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made, waits = bench(ME, detach_grace=20), []
+    monkeypatch.setattr(
+        host, "wait_until_gone", lambda mac, until: waits.append((mac, until.left(), made.ec2.calls[:]))
+    )
+    assert made.stop() == ocf.OCF_SUCCESS
+    assert waits == [(MAC, pytest.approx(20.0), made.ec2.calls)]
+
+
 def test_stop_never_forces(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.ec2.stuck = True
@@ -922,7 +980,8 @@ def test_stop_without_metadata_service(bench: Callable[..., Bench]) -> None:
     made.id_errors = ["ConnectionError"] * 2
     assert made.stop() == ocf.OCF_SUCCESS
     assert made.host.steps == ["tear_down"]
-    assert any(fields.get("detach") == "failed" for _unused, fields in made.log.lines)
+    warning = dict(made.log.lines)["warning"]
+    assert (warning["detach"], warning["reason"]) == ("failed", "ApiError: ConnectionError: no metadata service")
 
 
 def test_stop_spends_little_on_an_api_that_is_away(bench: Callable[..., Bench]) -> None:
@@ -930,7 +989,7 @@ def test_stop_spends_little_on_an_api_that_is_away(bench: Callable[..., Bench]) 
     made.ec2.errors["describe"] = ["Timeout"] * 1000
     began = made.clock.now()
     assert made.stop() == ocf.OCF_SUCCESS
-    assert made.clock.now() - began <= stop.STOP_ASK_SECONDS + stop.STOP_API_SECONDS + 0.1
+    assert made.clock.now() - began <= 7.1  # the other host starts only afterwards
 
 
 def test_stop_with_parameters_that_are_no_use(bench: Callable[..., Bench]) -> None:
@@ -951,6 +1010,7 @@ def test_an_api_error_is_a_soft_failure_of_start(bench: Callable[..., Bench], ac
         made.start()
     assert caught.value.code == ocf.OCF_ERR_GENERIC
     assert code in caught.value.reason
+    assert not caught.value.reason.startswith("None")
 
 
 @pytest.mark.parametrize("code", API_ERRORS)
@@ -1011,6 +1071,13 @@ def test_validate_all_level_10_tells_what_is_wrong(
         validate.validate(made.call("validate-all"), made.tools)
 
 
+def test_validate_all_refuses_an_interface_that_would_go_with_its_instance(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.interface = made.ec2.interface._replace(attachment=Attachment("eni-attach-1", PEER, 1, "attached", True))
+    with pytest.raises(ocf.Failure, match="would be deleted with the instance"):
+        validate.validate(made.call("validate-all"), made.tools)
+
+
 # EC2 as a witness
 
 
@@ -1022,3 +1089,19 @@ def test_ec2_tells_since_when_the_holder_has_it(
     ec2.age = age
     monkeypatch.setattr(witness, "time", VirtualClock())
     assert witness.look(ec2, ENI, ME).since == since
+
+
+def test_ec2_is_asked_about_a_holder_that_is_switched_off_too(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """It lists only instances that run unless it is told otherwise, and one that is not listed counts as running."""
+    made = bench(PEER)
+    ec2: Any = made.ec2
+    ec2.ask = Mock(return_value=ElementTree.fromstring("<r><instanceState><name>stopped</name></instanceState></r>"))
+    connect = Mock(return_value=ec2)
+    monkeypatch.setattr(connection, "to_ec2", connect)
+    monkeypatch.setattr(metadata, "find_instance_id", lambda service, timeout: ME)
+    assert witness.connect(made.settings, ENI)().who == witness.OFF
+    asked = {"Action": "DescribeInstanceStatus", "InstanceId.1": PEER, "IncludeAllInstances": "true"}
+    ec2.ask.assert_called_once_with(asked, ANY)
+    connect.assert_called_once_with("eu-west-1", None, ANY, private_ip="10.0.1.100")

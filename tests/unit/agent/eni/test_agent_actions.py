@@ -9,11 +9,14 @@ from unittest.mock import Mock
 
 import pytest
 
+import lock
 import service.start
 from aws import connection
-from eni import agent, stop, validate
+from deadline import Deadline
+from eni import agent, stop, validate, watched
 from eni.interface import Interface
 from pacemaker import commands
+from replication import follower
 from service import guard, tools
 
 
@@ -63,3 +66,10 @@ def test_validate_all_asks_ec2_from_level_10_on(
     monkeypatch.setattr(validate, "validate", lambda call: 6)
     call.check_level = level
     assert agent.validate_all(call) == code
+
+
+def test_the_watcher_leaves_the_replica_alone_during_a_start(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    monkeypatch.setattr(follower, "Follower", lambda alone: alone)
+    alone: Any = watched.parts(call)[0]
+    with lock.Lock(call.settings.service_id, Deadline(0.0)), alone() as is_alone:
+        assert not is_alone

@@ -4,9 +4,14 @@
 
 from __future__ import annotations
 
+from typing import Any
+from unittest.mock import Mock
+
 import pytest
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
+import service.guard
+from kernel import host, icmp
 from module_utils._eni_plan import Attachment
 from service.guard import HolderGuard
 
@@ -27,3 +32,24 @@ def test_the_holder_is_asked_each_second_of_the_holddown() -> None:
     guard = HolderGuard("i-own", 10.0, lambda: clock.now() > 1001.5, lambda attachment: 0.0, False, clock, 2000.0)
     assert guard(Attachment("eni-attach-1", "i-other", 1, "attached")) == "it answers on the interface's address"
     assert clock.now() == 1002.0
+
+
+@pytest.mark.parametrize(("status", "may"), [("attached", False), ("detaching", True)])
+def test_a_holder_that_is_back_keeps_it_unless_ec2_has_begun_the_detach(status: str, may: bool) -> None:
+    """The first detach may have been throttled."""
+    answers = [True, False]
+    guard = HolderGuard("i-own", 10.0, answers.pop, lambda attachment: 60.0, False, VirtualClock(), 2000.0)
+    assert guard(Attachment("eni-attach-1", "i-other", 1, "attached")) is True
+    assert (guard(Attachment("eni-attach-1", "i-other", 1, status)) is True) is may
+
+
+@pytest.mark.parametrize(("source", "answers"), [("primary", True), (None, False), (OSError(), False)])
+def test_the_other_host_is_asked_from_this_ones_primary_interface(
+    monkeypatch: pytest.MonkeyPatch, settings: Any, source: Any, answers: bool
+) -> None:
+    """Where that cannot be done nobody answers, and the start goes on."""
+    ping = Mock(return_value=True)
+    monkeypatch.setattr(host, "read_primary", Mock(side_effect=[source]))
+    monkeypatch.setattr(icmp, "answers", ping)
+    assert service.guard.answers(settings) is answers
+    assert [each.args[:2] for each in ping.call_args_list] == [("primary", "10.0.1.100")] * answers
