@@ -20,7 +20,7 @@ from kernel import proc, tracking
 from kernel.data_path import DataPath
 from memory import throttled
 
-from .test_top import CLIENT, NETWORKS, OTHER, message, table
+from .test_top import CLIENT, NETWORKS, OTHER, attribute, message, table
 
 UP, DOWN, PACKETS = "BytesInFromSource", "BytesOutToSource", "PacketsInFromSource"
 
@@ -72,6 +72,7 @@ def test_counters_are_told_by_what_they_grew() -> None:
         ("nat", "Peak", 1.5, "None", 9.0),
     ]
     asked = cloudwatch.parameters_of("NAT", told)
+    assert asked["Action"] == "PutMetricData"
     assert asked["MetricData.member.2.Value"] == "50"
     assert asked["MetricData.member.2.Timestamp"] == "1970-01-01T00:00:09Z"
 
@@ -97,11 +98,13 @@ def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatc
     for _unused in range(5):
         sender.send([("nat", UP, 1, "Bytes", 0.0)])
     assert sent == [1, 2, 3, 1, 1]
-    assert len(logged) == 2
+    sender.send([])  # a standby has nothing to tell, and makes no call
+    assert [fields["reason"] for fields in logged] == ["Timeout: no", f"{never}: no"]
     answers.append("Timeout")
     rows = [("nat", UP, 1, "Bytes", float(at)) for at in range(2000)]
     sender.send(rows)
     assert sender.waiting == rows[-cloudwatch.KEPT :]
+    assert len(sender.waiting) <= 1000  # CloudWatch takes no more at once
 
 
 class Kernel:
@@ -137,11 +140,14 @@ def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     assert told[UP] == ("nat-0123456789abcdef0", 600)
     assert told["ConnectionAttemptCount"][1] == 0
     assert told["PeakBytesPerSecond"][1] > 0
+    assert told["PeakPacketsPerSecond"][1] > 0
     kernel.asked = 130
     told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
     assert (told[UP][1], told["ConnectionAttemptCount"][1]) == (600, 30)
     served, kernel.served = kernel.served, []
+    before = kernel.carried
     assert minutes.next() == []
+    assert kernel.carried > before  # a standby lets the minute pass, too
     kernel.served, kernel.carried = served, 0  # a takeover: the kernel counts from here on
     assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 600
 
@@ -205,3 +211,29 @@ def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monk
     for sent in (607, 600):
         told = {name: (value, at) for _gateway, name, value, _unit, at in minutes.next()}
         assert (told[UP], told["PeakBytesPerSecond"][0]) == ((sent, 5970), 10)
+
+
+def test_a_tcp_connection_is_told_by_each_name_of_a_nat_gateway() -> None:
+    tcp = message(CLIENT, 1, (1, 20, 3, 400)).replace(attribute(1, b"\x11"), attribute(1, b"\x06"))
+    assert meter().total(cloudwatch.connections.read(tcp))["nat-a"] == {
+        ACTIVE: 1, UP: 20, "BytesOutToDestination": 20, DOWN: 400, "BytesInFromDestination": 400,
+        PACKETS: 1, "PacketsOutToDestination": 1, "PacketsOutToSource": 3, "PacketsInFromDestination": 3,
+    }  # fmt: skip
+
+
+def test_each_service_is_a_gateway_of_its_own(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = Kernel(monkeypatch)
+    kernel.served = [(SimpleNamespace(name=name), SimpleNamespace()) for name in ("nat-a", "nat-b")]
+    monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: NETWORKS)
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {"nat-a": "nat-01"}}, kernel)  # type: ignore[arg-type]
+    told = {gateway: value for gateway, name, value, _unit, _at in minutes.next() if name == UP}
+    assert told == {"nat-01": 600, "nat-b": 0}
+
+
+def test_a_connection_that_ends_while_the_table_is_read_is_not_missed(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel, readings = Kernel(monkeypatch), [[], [message(CLIENT, 2, (1, 7, 0, 0))]]
+    monkeypatch.setattr(cloudwatch.connections, "dump", lambda: kernel.pieces.extend(readings.pop(0)) or [])
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 7

@@ -4,8 +4,10 @@
 
 from __future__ import annotations
 
+import socket
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -111,7 +113,7 @@ def test_what_an_error_has_interrupted_is_put_back(aws: Aws, subject: Subject) -
     aws.holder = {}
     aws.errors = [ApiError("Unavailable", "not now"), ApiError("RequestLimitExceeded", "nor now")]
     subject.bring_back()
-    assert aws.holder == OURS
+    assert (aws.holder, aws.routes) == (OURS, SETTINGS.route_tables)
     aws.errors = [ApiError("UnauthorizedOperation", "no")] * 1000
     with pytest.raises(ApiError):
         subject.bring_back()
@@ -125,9 +127,11 @@ def test_another_host_that_has_taken_it_keeps_it(aws: Aws, subject: Subject) -> 
 
 
 def test_packets_that_take_another_way_tell_nothing(aws: Aws, subject: Subject) -> None:
+    aws.time = 1000.0
     subject._flows = lambda: True
     with pytest.raises(Refused, match="another way"):
         subject.move_off_and_on()
+    assert aws.time > 1020
     subject.bring_back()
     assert aws.holder == OURS
 
@@ -164,3 +168,22 @@ def test_its_table_has_its_own_steps() -> None:
 def test_the_service_is_an_option() -> None:
     assert measure._options(["--service", "nat-a", "--runs", "3"])["service"] == "nat-a"
     assert measure._options([])["service"] == ""
+
+
+@pytest.mark.parametrize("typed", ["--runs 0", "--runs 101", "--runs x", "--runs", "--out", "--rnus 3", "--interupt"])
+def test_a_mistyped_option_is_refused(typed: str) -> None:
+    with pytest.raises(Refused):
+        measure._options(typed.split())
+
+
+def test_the_table_has_the_median_the_p95_and_the_worst() -> None:
+    result = {"instance_type": "t3.small", "region": "eu-west-1", "runs": [{"on": float(n)} for n in range(21)]}
+    assert table(result, {"on": "so"})[2].split() == ["on", "10.00", "19.00", "20.00", "so"]
+
+
+def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: pytest.MonkeyPatch) -> None:
+    connect = Mock(side_effect=[Mock(), TimeoutError])
+    monkeypatch.setattr(socket, "create_connection", connect)
+    made = Subject("nat-a", Mock(**OURS, endpoint="https://ec2.example"), Mock())
+    assert (made._flows(), made._flows()) == (True, False)
+    assert connect.call_args.args[::2] == (("ec2.example", 443), ("10.0.1.20", 0))

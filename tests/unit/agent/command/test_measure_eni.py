@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import signal
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -31,18 +32,19 @@ class Host:
         self.began = self.clock.now()
         self.interrupt_at = float("inf")
         self.steps: list[str] = []
+        self.prepared: list[Any] = []
         self.troubles: list[Any] = []
         found, client = seen(), self.model.client(self.clock)
         found.settings = but(found.settings, interface_id=ENI, instance_id=OWN)
         client.may_detach = lambda *asked: self.steps.append("may detach")
         client.may_attach = lambda *asked: self.steps.append("may attach")
         patch.setattr(measure.os, "geteuid", lambda: 0)
-        patch.setattr(survey, "take", lambda is_root: [found])
+        patch.setattr(survey, "take", lambda is_root: [found] if is_root else [])
         patch.setattr(troubles, "find_all", lambda surveys: self.troubles)
         patch.setattr(connection, "to_ec2", lambda *place, **more: client)
         patch.setattr(measure_eni, "Metadata", lambda: SimpleNamespace(item=lambda name, seconds: "t3.small"))
         patch.setattr(measure, "run", self.run)
-        patch.setattr(host, "prepare", lambda config: None)
+        patch.setattr(host, "prepare", self.prepared.append)
         patch.setattr(host, "configure", lambda config: self.steps.append("configure"))
         patch.setattr(host, "wait_for_link", self.wait_for_link)
         patch.setattr(time, "monotonic", self.clock.now)
@@ -70,9 +72,12 @@ def here(monkeypatch: pytest.MonkeyPatch) -> Host:
     return Host(monkeypatch)
 
 
-def test_without_interrupt_ec2_is_only_asked(here: Host) -> None:
+def test_without_interrupt_ec2_is_only_asked(here: Host, capsys: Any) -> None:
     assert measure.main([]) == 0
     assert (here.steps, here.writes()) == (["may detach", "may attach"], [])
+    assert (
+        "detach and attach the interface.\nWith --interrupt, the clients lose NAT 10 times" in capsys.readouterr().out
+    )
 
 
 def test_pacemaker_looks_away_while_ec2s_times_are_taken(here: Host, tmp_path: Path) -> None:
@@ -95,6 +100,8 @@ def test_after_ctrl_c_the_interface_is_back(here: Host, capsys: Any, seconds: fl
     assert "all is back as it was" in capsys.readouterr().err
     assert here.writes() == [DETACH, ATTACH]
     assert here.steps[-2:] == ["configure", "maintenance-mode --delete"]
+    assert here.prepared
+    assert signal.getsignal(signal.SIGTERM) is signal.default_int_handler  # as by Ctrl-C
 
 
 def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: Host, capsys: Any) -> None:
@@ -116,3 +123,38 @@ def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, 
     assert "somebody else has detached the interface" in capsys.readouterr().err
     assert here.writes() == [DETACH, ATTACH, ATTACH]
     assert here.clock.now() - here.began < 10
+
+
+def test_without_out_the_times_are_on_the_screen_alone(here: Host, capsys: Any) -> None:
+    assert measure.main(["--interrupt", "--runs", "1"]) == 0
+    assert capsys.readouterr().out.startswith("t3.small in ")
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "stand_in", "told"),
+    [
+        (measure.os, "geteuid", lambda: 1000, "this needs root"),
+        (measure, "run", lambda *asked: SimpleNamespace(returncode=1, stderr="no"), "mode could not be changed: no"),
+    ],
+)
+def test_nothing_is_detached_unless_pacemaker_looks_away(
+    here: Host, capsys: Any, monkeypatch: pytest.MonkeyPatch, owner: Any, name: str, stand_in: Any, told: str
+) -> None:
+    monkeypatch.setattr(owner, name, stand_in)
+    assert (measure.main(["--interrupt"]), here.writes()) == (1, [])
+    assert told in capsys.readouterr().err
+
+
+def test_a_link_that_does_not_come_ends_it(here: Host, capsys: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: None)
+    assert measure.main(["--interrupt"]) == 1
+    assert "link did not come back" in capsys.readouterr().err
+    assert here.steps[2:] == ["maintenance-mode --update true", "maintenance-mode --delete"]
+
+
+def test_a_detach_that_does_not_end_is_left_to_pacemaker(here: Host, capsys: Any) -> None:
+    here.model.stuck, here.interrupt_at = True, 600.0
+    assert measure.main(["--interrupt"]) == 1
+    assert "still detaching after 120 s" in capsys.readouterr().err
+    assert here.steps[-1] == "maintenance-mode --delete"
+    assert here.clock.now() - here.began < 300

@@ -126,6 +126,8 @@ def test_what_stands_against_a_move_is_told_with_its_remedy() -> None:
     assert lost.cluster
     lost.cluster.takers["nat-b"] = False
     assert "nat-b could not take over" in against(lost)[0]
+    lost.cluster.takers["nat-b"], lost.cluster.holder, lost.barred_why = False, "", "it answers elsewhere"
+    assert against(lost) == ["nat-b could not take over the interface: see evernat status there"]
 
 
 def test_a_start_that_has_failed_costs_the_clients_of_an_interface_alone() -> None:
@@ -156,6 +158,8 @@ def test_a_preferred_old_host_would_get_it_back_and_maintenance_keeps_it_there()
     maintained.cluster.is_maintained, maintained.cluster.takers = True, {"nat-b": False}
     assert against(preferred)[0].startswith("nat-a is preferred")
     assert against(maintained)[0].startswith("Pacemaker is in maintenance mode")
+    preferred.cluster.preferred = ["nat-c"]  # of three hosts
+    assert against(preferred) == []
 
 
 def failed(reason: str, call: int) -> str:
@@ -412,3 +416,30 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
     move._carry_out(made, Deadline(10.0))
     assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
     assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"
+
+
+@pytest.mark.parametrize(
+    ("typed", "told"),
+    [
+        ("", "Each service is at home. To free a host, name it."),
+        *((typed, "There is nothing to move.") for typed in ("nat-a", "--from nat-b", "--service nat-a")),
+    ],
+)
+def test_where_nothing_moves_that_is_said(typed: str, told: str) -> None:
+    assert move.told([], move._options(typed.split())) == [told]
+
+
+def test_a_host_that_is_neither_of_the_two_moves_it_and_says_nothing_of_the_clients(pacemaker: Path) -> None:
+    answers(pacemaker, served_by("nat-b"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    made.seen.settings = None
+    move._send_connections([made])
+    move._carry_out(made, Deadline(600.0))
+    assert (move._did(made), made.as_data()["without_nat"]) == ("The interface went from nat-a to nat-b.", None)
+
+
+def test_a_pacemaker_that_has_fallen_silent_names_no_holder(pacemaker: Path) -> None:
+    (pacemaker / "crm_mon").write_text("#!/bin/sh\nexit 102\n")
+    made = move.Move(seen(), "nat-a", "nat-b")
+    move._carry_out(made, Deadline(0.0))
+    assert move.exit_code([made], checks=False) == move.NOT_SERVED

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import subprocess
+from unittest.mock import Mock
 
 import pytest
 from recorded import CIB, MONITOR, seen
@@ -64,5 +65,10 @@ def test_a_host_has_written_down_which_instance_it_is() -> None:
 )
 def test_the_journal_knows_since_when(monkeypatch: pytest.MonkeyPatch, last: str, since: float) -> None:
     entry = json.dumps({"__REALTIME_TIMESTAMP": "1797547314000000", "EVERNAT_EVENT": last}) if last else ""
-    monkeypatch.setattr(replaced, "run", lambda argv, *_unused: subprocess.CompletedProcess(argv, 0, entry))
+    run = Mock(return_value=subprocess.CompletedProcess([], 0, entry))
+    monkeypatch.setattr(replaced, "run", run)
     assert replaced.gone_since(["nat-b"], 1797547320.0, 5.0) == {"nat-b": since}
+    program, *asked = run.call_args.args[0]
+    events = {"EVERNAT_EVENT=host-lost", "EVERNAT_EVENT=host-joined"}
+    assert program == "journalctl"
+    assert {"--boot", "--output=json", "--lines=1", "EVERNAT_HOST=nat-b", *events} <= set(asked)

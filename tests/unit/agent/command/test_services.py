@@ -292,3 +292,11 @@ def test_two_hosts_that_have_lost_a_link_are_told() -> None:
 def test_each_conntrackd_is_asked_by_its_own_settings() -> None:
     assert conntrackd.command(1) == ["conntrackd"]
     assert conntrackd.command(2) == ["conntrackd", "-C", "/etc/conntrackd/conntrackd-2.conf"]
+
+
+def test_of_three_hosts_each_is_judged_by_the_services_that_it_may_serve() -> None:
+    surveys = seen_in_zones()
+    pair = surveys[1].cluster
+    pair.hosts["nat-c"], pair.takers = pair.hosts.pop("nat-a"), {"nat-c": True}
+    assert [host["ready"] for host in status.as_data(surveys, [])["hosts"]] == [True] * 3
+    assert "  nat-c        ready to take over the clients of nat-b" in status.as_text(surveys, [], NOW)

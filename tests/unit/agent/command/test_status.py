@@ -5,14 +5,16 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from pathlib import Path
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
 from recorded import CIB, MONITOR, seen
 
-from command import metrics, status, troubles
+from command import look, metrics, status, survey, troubles
 from command.survey import Survey
 from memory import api_errors, moves
 from module_utils import _drift as drift
@@ -130,6 +132,7 @@ def test_a_cut_ring_is_no_dead_nat() -> None:
     assert kinds(found) == ["host-lost"]
     assert "the other host, which Pacemaker has lost, serves" in next(status.as_text([found], [], NOW))
     found.barred_why = "it is silent, but the EC2 endpoint cannot be reached"
+    assert "nobody serves the interface" in status.headline(found, NOW)
     assert kinds(found) == ["unserved", "ec2", "host-lost"]
 
 
@@ -232,6 +235,7 @@ def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str
     text = "\n".join(status.as_text([found], troubles.find(found), NOW))
     assert f"nat: {host} {said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100), since 2 s." in text
     assert "no host may" not in text
+    assert f"  {host:12} {said} the interface\n" in text
     assert "    wait: it takes some seconds" in text
     assert status.as_data([found], [])["under_way"] == {"task": task, "host": host, "since": 1797549998}
 
@@ -411,5 +415,39 @@ def test_ec2s_errors_are_counted_by_their_codes() -> None:
 
 def test_the_exporter_may_read_the_file_of_metrics(tmp_path: Path) -> None:
     """It is another user's process."""
-    assert metrics.write([seen()], str(tmp_path / "evernat.prom")) == 0
+    before = os.umask(0o077)
+    try:
+        assert metrics.write([seen()], str(tmp_path / "evernat.prom")) == 0
+    finally:
+        os.umask(before)
     assert (tmp_path / "evernat.prom").stat().st_mode & 0o777 == 0o644
+
+
+def test_no_label_breaks_the_file_of_metrics() -> None:
+    found = seen()
+    found.pair = 'a"b\\c\nd'
+    assert 'evernat_holder{pair="a\\"b\\\\c d"} 1\n' in metrics.lines([found])
+
+
+def test_what_is_not_known_has_no_metric() -> None:
+    """A zero would be taken for a measurement."""
+    told = "".join(metrics.lines([Survey()]))
+    assert "evernat_info{" in told
+    assert ("evernat_replicat" in told, "evernat_host_ready" in told) == (False, False)
+
+
+@pytest.mark.parametrize("user", [0, 1000])
+def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, user: int) -> None:
+    asked: list[bool] = []
+    monkeypatch.setattr(os, "geteuid", lambda: user)
+    monkeypatch.setattr(survey, "take", lambda is_root: asked.append(is_root) or [seen()])
+    assert status.main(["status"]) == status.main(["metrics", str(tmp_path / "evernat.prom")]) == 0
+    assert (asked, (tmp_path / "evernat.prom").exists()) == ([user == 0] * 2, True)
+
+
+def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(monkeypatch: pytest.MonkeyPatch) -> None:
+    tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]
+    monkeypatch.setattr(survey, "take", lambda is_root: found if is_root else [])
+    monkeypatch.setattr(look.spool, "read_settings", lambda: {"pair": "nat"})
+    monkeypatch.setattr(look.lasting, "tell", tell)
+    assert (look.main([]), tell.call_args.args) == (1, (found,))

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
 from recorded import CIB, MONITOR, ZONES_CIB, ZONES_MONITOR
 
 from command import outdated, replaced, survey
@@ -229,6 +230,7 @@ def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
     assert here.seen("cut_from") == (["nat-b"],)
     here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('id="2" online="true"', 'id="2" online="false"'))
     assert here.seen("cut_from") == ([],)  # it is lost altogether
+    assert here.seen("gone") == ({},)  # and AWS does not replace it
 
 
 @pytest.mark.parametrize(
@@ -270,3 +272,15 @@ def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) 
     assert [each.service.name for each in surveys] == ["nat-a", "nat-b"]
     assert [each.elastic_ip for each in surveys] == [each.settings.public_ip for each in surveys]
     assert survey.by_link(surveys) == surveys[:1]
+
+
+def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    settings = but(here.seen("settings")[0], replication=False)
+    monkeypatch.setattr(survey, "_settings", lambda parameters, service: settings)
+    here.said["conntrackd -s"] = (1, "it is not installed")
+    assert here.seen("no_replication") == ("",)
+
+
+def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
+    here.said[" ".join(commands.OWN_NAME)] = (102, "Connection refused")
+    assert here.seen("name") == ("",)

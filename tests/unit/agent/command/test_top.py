@@ -72,6 +72,7 @@ def test_the_kernels_messages_are_read(number_first: bool) -> None:
 
 def test_only_what_came_between_the_readings_counts() -> None:
     seen = traffic(table((CLIENT, 1, (10, 1000, 10, 5000)), (CLIENT, 2, (1, 10, 1, 10)), ("10.9.9.9", 3, (1, 1, 1, 1))))
+    seen.end(table(("10.9.9.8", 6, (1, 1, 1, 1))))  # of no client
     seen.end(table((CLIENT, 2, (3, 30, 1, 10)), (CLIENT, 4, (2, 200, 2, 300))))  # an old one, and a short one
     seen.close(table((CLIENT, 1, (15, 1500, 20, 9000)), (OTHER, 5, (1, 50, 0, 0)), ("10.9.9.9", 3, (9, 9, 9, 9))))
     assert {socket.inet_ntoa(address): numbers(share) for address, share in seen.clients.items()} == {
@@ -88,6 +89,12 @@ def test_what_ends_while_the_table_is_read_counts_once() -> None:
     seen.end(table((CLIENT, 2, (5, 50, 0, 0))))
     seen.close(table((CLIENT, 2, (5, 50, 0, 0)), (CLIENT, 1, (1, 7, 0, 0), 99)))  # the same ports, and a new number
     assert numbers(seen.all) == (20 + 50 + 7, 0, 1 + 5 + 1, 1, 2, 7)
+
+
+def test_a_connection_with_the_ports_of_an_old_one_counts_from_nothing() -> None:
+    seen = traffic(table((CLIENT, 1, (9, 900, 0, 0)), ("10.9.9.9", 2, (1, 1, 1, 1))))
+    seen.close(table((CLIENT, 1, (1, 7, 0, 0), 99)))
+    assert (seen.all.sent, seen.missed) == (7, 0)
 
 
 def test_an_end_that_nobody_told_is_noticed() -> None:
@@ -119,9 +126,12 @@ def test_the_largest_come_first() -> None:
     assert lines[-1] == top.INCOMPLETE
 
 
-@pytest.mark.parametrize("wrong", [["--by", "size"], ["--seconds", "0"], ["--count"], ["nat-a"], ["--seconds", "x"]])
-def test_wrong_options_are_refused(wrong: list[str], capsys: pytest.CaptureFixture[str]) -> None:
-    assert top.main(wrong) == top.FAILED
+@pytest.mark.parametrize(
+    "wrong",
+    ["--by size", "--by", "--bye bytes", "--seconds 0", "--seconds x", "--seconds", "--count 0", "--count", "a"],
+)
+def test_wrong_options_are_refused(wrong: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert top.main(wrong.split()) == top.FAILED
     assert "usage: evernat top" in capsys.readouterr().err
 
 
@@ -168,6 +178,30 @@ def test_it_shows_what_was_carried_between_two_readings(
     (client,) = told["clients"]
     assert (client["address"], client["sent"], client["received"], told["whole"]) == (CLIENT, 520, 730, not is_lost)
     assert 0 < ends.hear.call_args_list[1].args[0] <= 7
+
+
+def test_the_screen_has_rates_under_their_names(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Of two seconds, in which a connection ends during the first reading, and another one goes unheard."""
+    ends = MagicMock(lost=False, pieces=[message(CLIENT, 1, (4, 500_000, 6, 2_000_000))], **{"hear.return_value": 1})
+    ends.__enter__.return_value = ends
+    first = [message(CLIENT, port, (0, 0, 0, 0)) for port in (1, 2)]
+    monkeypatch.setattr(connections, "Ends", lambda: ends)
+    monkeypatch.setattr(connections, "dump", Mock(side_effect=[first, []]))
+    monkeypatch.setattr(top, "time", Mock(**{"monotonic.side_effect": [100.0, 100.0, 102.0]}))
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.survey, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+    assert top.main(["--by", "connections"]) == top.DONE
+    lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
+    assert lines[:4] == [
+        "client download upload packets open new so far",
+        "Mbit/s Mbit/s a second a second MB",
+        f"{CLIENT} 8.00 2.00 5 0 0.0 0.0",
+        "all 1 8.00 2.00 5 0 0.0 0.0",
+    ]
+    assert (lines[-2][:15], lines[-1]) == ("Seen for 2.0 s.", top.INCOMPLETE)
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ import pytest
 from aws import addresses
 from command import trace
 from command.trace import BLOCKED, PASSES, UNKNOWN, CannotTry, Obstacle
-from kernel import as_client
+from kernel import as_client, host, obstacles
 from kernel.data_path import DataPath
 
 DROPPED = Obstacle("a chain drops them", "remove it")
@@ -92,3 +92,36 @@ def test_the_users_server_is_asked_at_its_second_address_too(monkeypatch: pytest
     monkeypatch.setattr(trace, "_resolve", lambda name, port: {"own.example": ["10.9.0.1", "10.9.0.2"]}[name])
     assert trace.find(settings, "http://own.example:8080") is None
     assert [call.args[2] for call in connect.call_args_list[:2]] == [("10.9.0.1", 8080), ("10.9.0.2", 8080)]
+
+
+def test_people_read_the_obstacle_with_its_remedy_and_need_root(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(trace, "find", lambda settings, url: DROPPED)
+    monkeypatch.setattr(trace.survey, "settings_here", lambda: [(SimpleNamespace(name=""), None)])
+    monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
+    assert (trace.main([]), capsys.readouterr().out) == (BLOCKED, "a chain drops them\n    remove it\n")
+    monkeypatch.setattr(trace.os, "geteuid", lambda: 1000)
+    assert trace.main([]) == UNKNOWN
+    assert "sudo evernat trace" in capsys.readouterr().err
+
+
+def test_a_first_address_that_answers_is_enough(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    stages = {"10.9.0.1": as_client.PASSED, "10.9.0.2": as_client.UNANSWERED}
+    monkeypatch.setattr(as_client, "connect", lambda mac, client, to: stages[to[0]])
+    monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
+    monkeypatch.setattr(trace, "_resolve", lambda name, port: list(stages))
+    assert trace.find(settings, "http://own.example") is None
+
+
+@pytest.mark.parametrize("hook", [obstacles.PREROUTING, obstacles.FORWARD, obstacles.POSTROUTING])
+def test_routes_are_blamed_for_what_does_not_leave_and_chains_at_each_hook_for_the_answers(
+    monkeypatch: pytest.MonkeyPatch, hook: int
+) -> None:
+    monkeypatch.setattr(host, "look", lambda config: Mock())
+    monkeypatch.setattr(host, "faults", lambda view, config: [])
+    monkeypatch.setattr(obstacles, "outgoing_link", lambda *packet: "")
+    monkeypatch.setattr(obstacles, "rules_before", lambda priority: [])
+    monkeypatch.setattr(obstacles, "droppers", lambda hooks: ["theirs"] * (hook in hooks))
+    for stage, told in ((as_client.STAYED, "has no route for them"), (as_client.KEPT_BACK, "'theirs' drops them")):
+        assert trace._explain(stage, Mock(), "10.0.2.1", "192.0.2.1").text.endswith(told)

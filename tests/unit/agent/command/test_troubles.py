@@ -29,6 +29,8 @@ def changed(here: str = "nat-a", pair: Any = (), a: Any = (), b: Any = (), **own
 UNBARRED = {"attributes": {"barred": "0"}}
 NOBODY = {"holder": "", "takers": {}}
 STANDBY = {"standby": True}
+NO_TAKER = {"takers": {"nat-b": False}}
+CHECK, ACL = "cut-off: the source/dest check is on", "cut-off: the network ACL acl-1 lets nothing in"
 
 
 @pytest.mark.parametrize(
@@ -37,6 +39,13 @@ STANDBY = {"standby": True}
         ({}, []),
         ({"b": UNBARRED}, ["unguarded nat-b"]),
         ({"b": UNBARRED, "pair": {"since": NOW - 1}}, []),  # it has just moved
+        ({"b": UNBARRED, "pair": {"step": Step("start", "nat-b", NOW)}}, []),
+        ({"b": UNBARRED, "pair": {"since": NOW - 10}}, ["unguarded nat-b"]),
+        ({"b": {"attributes": {"barred": "1", "path": "0"}}}, ["path nat-b"]),
+        ({"unjudged": "no answer"}, ["unprepared nat-a"]),
+        ({"pair": NO_TAKER, "b": {"is_given_up": True}}, ["failed nat-b"]),
+        ({"pair": NO_TAKER, "b": UNBARRED}, ["unguarded nat-b", "unready nat-b"]),
+        ({"here": "nat-b", "ec2": ["it refuses"]}, ["ec2 nat-b"]),
         ({"b": {**UNBARRED, "online": False}}, ["host-lost nat-b"]),
         ({"b": {**UNBARRED, "leaves": True}}, ["host-lost nat-b"]),
         ({"b": {"complaint": "so", "online": False}}, ["host-lost nat-b"]),
@@ -61,6 +70,8 @@ def test_what_is_a_trouble(facts: dict[str, Any], told: list[str]) -> None:
         ({"b": UNBARRED}, "it would take the interface from nat-a, which serves"),
         ({"a": {"attributes": {"barred": "1"}}}, "the cluster may take the interface from it"),
         ({"b": {"leaves": True}}, "nat-b is shutting down"),
+        ({"b": {"is_given_up": True}}, "nat-b failed too often; for now, Pacemaker does not start the interface there"),
+        ({"pair": NO_TAKER}, "Pacemaker would not start the interface there"),
         ({"b": {"leaves": True, "joins": True, "online": False}}, "nat-b is not in the cluster"),
         ({"b": {"online": False}}, "nat-b is not in the cluster: nobody could take over the interface"),
         ({"b": {"joins": True, "online": False}}, "nat-b is joining the cluster: it could not take over yet"),
@@ -80,6 +91,8 @@ def test_what_a_trouble_says(facts: dict[str, Any], words: str) -> None:
         ({"b": {"joined": NOW - 1, "leaves": True}}, False),
         ({"here": "nat-b", "uptime": 5.0, "barred_why": "", "pair": {**NOBODY, "is_quorate": False}}, True),
         ({"uptime": 5.0, "b": STANDBY}, False),
+        ({"b": {"joined": NOW - 1, **UNBARRED}}, True),
+        ({"b": {"joined": NOW - 1}, "pair": NO_TAKER}, True),
     ],
 )
 def test_nobody_is_told_to_wait_for_what_does_not_end_by_itself(facts: dict[str, Any], waits: bool) -> None:
@@ -134,3 +147,21 @@ def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> No
     trouble = troubles.find(changed("nat-b", barred_why="", **facts))[0]
     assert (trouble.said, trouble.passes) == (f"nobody serves the interface{said}", passes)
     assert (trouble.remedy == unserved.WAIT) == ("yet" in said)
+
+
+@pytest.mark.parametrize(
+    ("facts", "remedy"),
+    [
+        ({"drift": [ACL]}, "change that back in AWS"),
+        ({"b": {"complaint": ACL}}, "change that back in AWS"),
+        ({"drift": [ACL, CHECK]}, "evernat.aws.site"),
+        ({"b": {"complaint": "not-forwarding: the route table of subnet-1"}}, "evernat trace"),
+        ({"pair": {"banned": {"nat-b": "my-own"}}}, "rsc_location[@id='my-own']"),
+        ({"here": "nat-b", "pair": {"fencing": ["nat-a"]}}, troubles.CONTACT),  # it serves, and is not heard
+        ({"no_replication": "it does not run", "closed_by": ["ip filter INPUT"]}, "systemctl start conntrackd"),
+        ({"limits": ["pps"], "instance_type": "t4g.micro"}, "provision_instance_type: t4g.small"),
+        ({"limits": ["linklocal"], "instance_type": "t3.micro"}, "larger types have the same limit"),
+    ],
+)
+def test_the_remedy_is_one_that_helps(facts: dict[str, Any], remedy: str) -> None:
+    assert remedy in troubles.find(changed(**facts))[0].remedy

@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from recorded import seen, seen_in_zones
@@ -26,6 +28,9 @@ def test_the_holder_leaves_the_clusters_packages_alone_and_the_standby_takes_the
     starting = seen("nat-a")
     starting.here = False  # Pacemaker has given it the interface, and the link is not there yet
     assert not updates.may_restart(starting)
+    alone = seen("nat-a")
+    alone.cluster = None  # it serves while Pacemaker does not answer
+    assert not updates.may_restart(alone)
 
 
 def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
@@ -145,3 +150,28 @@ def test_a_boot_that_waits_is_a_trouble_with_its_remedy() -> None:
     (trouble,) = troubles.find(found)
     assert (trouble.kind, trouble.level) == ("reboot", troubles.WARNING)
     assert "evernat.aws.upgrade" in trouble.remedy
+
+
+def test_a_boot_is_asked_for_by_what_is_so_now(
+    host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Nobody has looked before."""
+    for name in ("BOOT/vmlinuz-6.12.10-amd64", "BOOT/config-6.12.11-amd64", "REQUIRED"):
+        (host / name).touch()
+    monkeypatch.setattr(os, "uname", lambda: SimpleNamespace(release="6.12.9-amd64"))
+    assert updates.main(["boot"]) == 0
+    assert capsys.readouterr().out.splitlines() == [
+        "its kernel is 6.12.9-amd64, and 6.12.10-amd64 is installed",
+        "replaced libraries are in use, as by corosync.service",
+    ]
+
+
+def test_what_waits_is_not_forgotten_when_apt_fails(
+    host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(updates, "WAITING", str(host / "WAITING"))
+    monkeypatch.setenv("LC_ALL", "POSIX")
+    for apt, code in (('[ "$LC_ALL" = C ] && echo Inst corosync', 0), ("exit 100", 1)):
+        monkeypatch.setattr(updates, "UPGRADABLE", ["sh", "-c", apt])
+        assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (code, "corosync\n")
+    assert "exit status 100" in capsys.readouterr().err

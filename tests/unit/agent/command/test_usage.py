@@ -47,6 +47,9 @@ def test_what_is_mistyped_is_named(typed: list[str], said: str, capsys: pytest.C
         (move.main, ["--form", "nat-a"], "There is no option '--form'. Did you mean: --from\n"),
         (move.main, ["--chekc"], "There is no option '--chekc'. Did you mean: --check\n"),
         (top.main, ["--secnds=5"], "There is no option '--secnds'. Did you mean: --seconds\n"),
+        (top.main, ["--count=5", "--jsn"], "There is no option '--jsn'. Did you mean: --json\n"),
+        (move.main, ["nat-a", "nat-b"], "usage: evernat move"),
+        (events.main, ["--tset"], "evernat events does not take '--tset'.\n"),
     ],
 )
 def test_so_is_an_option(program: Any, typed: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
@@ -62,8 +65,9 @@ def test_it_says_its_release(typed: str, capsys: pytest.CaptureFixture[str]) -> 
 
 
 @pytest.mark.parametrize("program", [status.main, move.main, top.main, measure.main])
-def test_help_is_no_mistake(program: Any, capsys: pytest.CaptureFixture[str]) -> None:
-    assert program(["--help"]) == 0
+@pytest.mark.parametrize("typed", ["--help", "-h"])
+def test_help_is_no_mistake(program: Any, typed: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert program([typed]) == 0
     assert capsys.readouterr().out.startswith("usage: evernat")
 
 
@@ -163,3 +167,15 @@ def test_no_error_has_the_webhooks_url(url: str) -> None:
     with pytest.raises((Refused, ApiError)) as error:
         delivery._post({}, {"webhook": url})
     assert "SECRET" not in str(error.value)
+
+
+def test_root_alone_is_shown_where_events_go_and_nothing_is_sent_for_that(
+    settings: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert (events.main([]), capsys.readouterr().out) == (0, f"{events.NOBODY}\n")
+    settings.write_text(json.dumps({"webhook": SECRET}))
+    monkeypatch.delitem(delivery.SENDERS, spool.WEBHOOK)
+    assert (events.main([]), capsys.readouterr().out) == (0, "Events are sent to the webhook. 0 are waiting.\n")
+    monkeypatch.setattr(events.os, "geteuid", lambda: 1000)
+    assert events.main([]) == 3
+    assert "sudo evernat events" in capsys.readouterr().err
