@@ -63,6 +63,7 @@ def test_without_a_subnet_only_the_form_is_judged() -> None:
         ("10.0.0.0/15", "10.0.0.0/16", [], "10.0.0.0/15 is outside of 10.0.0.0/16: give a part of 10.0.0.0/16."),
         ("10.1.0.0/24", "10.0.0.0/16", [], "10.1.0.0/24 is outside of 10.0.0.0/16: give a part of 10.0.0.0/16."),
         ("10.0.1.0/25", "", ["10.0.1.0/24"], "10.0.1.0/25 overlaps 10.0.1.0/24: give a CIDR of its own to each."),
+        ("10.0.0.0/23", "", ["10.0.1.0/24"], "10.0.0.0/23 overlaps 10.0.1.0/24: give a CIDR of its own to each."),
         ("10.0.1.0", "10.0.0.0/16", [], "10.0.1.0 is no CIDR: it has no prefix length, as in 10.0.2.0/24."),
     ],
 )

@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.filter.cidrs_behind import cidrs_behind
 from ansible_collections.evernat.aws.plugins.filter.client_subnet_problem import client_subnet_problem
 from ansible_collections.evernat.aws.plugins.filter.default_route_problem import default_route_problem
 from ansible_collections.evernat.aws.plugins.filter.public_subnet_problem import public_subnet_problem
@@ -80,6 +81,7 @@ def test_a_subnet_behind_the_nat_is_served(subnet_id: str, clients: list[str], c
     assert bool(problem) is cut_off
     if cut_off:
         assert "subnet-private (10.0.2.0/24) gets its default route from rtb-private" in problem
+        assert ("is in none of" in problem) == (clients == ["10.0.22.0/24"])
 
 
 @pytest.mark.parametrize(
@@ -115,3 +117,15 @@ def test_a_part_of_a_subnet_that_is_left_out_is_named(clients: list[str], left_o
 def test_a_default_route_that_serves_another_is_named(route: dict[str, Any], said: str) -> None:
     pairs = [{"id": "eni-old", "tags": {"evernat:pair": "old"}}, {"id": "eni-own", "tags": {"evernat:pair": "own"}}]
     assert default_route_problem(table("rtb-1", **route), "eni-own", pairs) == said
+
+
+def test_before_the_pair_has_an_interface_no_route_is_its_own() -> None:
+    assert default_route_problem(PRIVATE) == "Route table rtb-private sends 0.0.0.0/0 to nat-1."
+
+
+def test_subnets_of_other_vpcs_and_of_ipv6_alone_are_no_clients() -> None:
+    own = {"subnet_id": "subnet-new", "vpc_id": "vpc-1", "cidr_block": "10.0.2.0/24"}
+    other, of_ipv6 = {**own, "vpc_id": "vpc-2", "cidr_block": "10.1.2.0/24"}, {**own, "cidr_block": None}
+    tables = [{**MAIN, "vpc_id": "vpc-1"}]
+    assert cidrs_behind([own, other, of_ipv6], tables, ["rtb-main"]) == ["10.0.2.0/24"]
+    assert client_subnet_problem(of_ipv6, tables, ["rtb-main"], ["10.0.9.0/24"]) == ""

@@ -64,6 +64,7 @@ HALVES = ((1024, 40000), (40001, 65535))
         ),
         pytest.param([entry("in", cidr="10.0.2.0/25", RuleAction="deny"), entry("in"), OUT], id="some clients alone"),
         pytest.param([entry("in", CidrBlock=None, RuleAction="deny"), entry("in"), OUT], id="no IPv6"),
+        pytest.param([entry("in"), entry("out", cidr="10.0.0.0/7")], id="a network that is half private"),
         pytest.param([entry("in", ports=(0, 0)), OUT], id="a rule for all protocols has no ports"),
     ],
 )  # fmt: skip
@@ -119,6 +120,8 @@ def test_what_an_acl_keeps_back_is_named(entries: list[Entry], told: list[str]) 
 def test_the_first_rule_that_matches_decides() -> None:
     late = [entry("in", RuleAction="deny", RuleNumber=200), entry("in", RuleNumber=90), OUT]
     assert pair(*late) == []
+    as_text = [{**each, "RuleNumber": str(each["RuleNumber"])} for each in late[:2]]  # as in EC2's XML
+    assert pair(*as_text, OUT) == []
     assert pair(entry("in", RuleAction="deny", RuleNumber=80), entry("in", RuleNumber=90), OUT) != []
 
 
@@ -150,6 +153,13 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
     [
         ([group(rule("-1", *CLIENTS), ECHO, *OPEN)], []),
         ([group(rule("-1", VPC))], []),
+        ([group(rule("-1", "10.0.3.0/24", *CLIENTS))], []),
+        ([group({"IpProtocol": "tcp", "IpRanges": [{"CidrIp": VPC}]})], []),
+        ([group(rule("tcp", VPC, FromPort="", ToPort=""))], []),
+        (
+            [group(), {**group(), "GroupId": "sg-2"}],
+            [("the security groups sg-1, sg-2 let nothing of the clients 10.0.2.0/24 in", True)],
+        ),
         ([group(rule("-1", "10.0.2.0/25", "10.0.2.128/25"))], []),
         ([group(ECHO), {**group(rule("-1", *CLIENTS)), "GroupId": "sg-2"}], []),
         ([group(rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
@@ -210,7 +220,8 @@ def test_groups_that_site_has_made_leave_all_flows_untracked_or_none(groups: lis
 @pytest.mark.parametrize(
     ("leads_to", "state", "is_stopped"),
     [("igw-1", "create-complete", False), ("igw-1", "delete-complete", True), ("", "delete-complete", True),
-     ("tgw-1", "delete-complete", False)],
+     ("tgw-1", "delete-complete", False), ("igw-1", "create-in-progress", False), ("igw-1", "update-complete", False),
+     ("igw-1", "update-in-progress", False)],
 )  # fmt: skip
 def test_whom_vpc_block_public_access_stops(leads_to: str, state: str, is_stopped: bool) -> None:
     subnet = {"SubnetId": "subnet-1", "BlockPublicAccessStates": {"InternetGatewayBlockMode": "block-ingress"}}

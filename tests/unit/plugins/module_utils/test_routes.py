@@ -64,6 +64,7 @@ def test_further_routes_to_an_interface_are_found() -> None:
         ([default({"TransitGatewayId": "tgw-1"})], ""),
         ([{"DestinationCidrBlock": "0.0.0.0/1", "GatewayId": "igw-1"}], ""),
         ([LOCAL], "has no route for 0.0.0.0/0"),
+        ([default({"InstanceId": "i-1"})], "sends 0.0.0.0/0 to i-1, and not to an internet gateway"),
         ([default({"NatGatewayId": "nat-1"})], "sends 0.0.0.0/0 to nat-1, and not to an internet gateway"),
         (
             [default({"GatewayId": "igw-1", "State": "blackhole"})],
@@ -85,6 +86,7 @@ def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
     [
         ([to("10.8.0.0/16", "tgw-1")], ""),
         ([to("10.8.1.128/25", "tgw-1")], ""),
+        ([to("10.8.1.128/25", "pcx-1"), to("10.8.0.0/16", "tgw-1")], ""),
         ([{"DestinationPrefixListId": "pl-1", "GatewayId": "tgw-1"}], ""),
         ([{"DestinationPrefixListId": "pl-1", "GatewayId": "vpce-1"}], "has no route back to them: "),
         ([to("10.9.0.0/16", "tgw-1")], "has no route back to them: "),

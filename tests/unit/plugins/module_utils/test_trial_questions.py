@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from ansible_collections.evernat.aws.plugins.module_utils import _trial_questions
 from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
@@ -16,15 +17,18 @@ TAGS = {"evernat:trial": "nat"}
 class Ec2:
     """Has one Elastic IP and one route table. Nothing is told late, but it doesn't know a new address at first."""
 
-    def __init__(self, refuses: str = "") -> None:
+    def __init__(self, refuses: str = "", code: str = "UnauthorizedOperation") -> None:
+        self._code = code
         self.made: list[Any] = []
         self.address: dict[str, Any] = {}
         self.routes: list[Any] = []
+        self.asked: dict[str, Any] = {}
         self._refuses, self._knows, self._associations = refuses, False, 0
 
     def ask(self, operation: str, **asked: Any) -> Any:
+        self.asked[operation] = asked
         if operation == self._refuses:
-            raise ApiError("UnauthorizedOperation", "no")
+            raise ApiError(self._code, "no")
         self.made += asked.get("TagSpecifications", [])
         if operation == "associate_address":
             return self._associate(**asked)
@@ -79,3 +83,28 @@ def test_all_that_it_makes_has_the_tags_by_which_it_is_removed() -> None:
 def test_a_refusal_ends_the_questions_and_not_the_trial() -> None:
     told = asked_of(Ec2(refuses="create_route_table"))
     assert (told["answers"][-1]["seen"], told["ages"]) == ("not asked to the end: UnauthorizedOperation: no", [])
+
+
+def test_it_reads_and_changes_its_own_things_alone() -> None:
+    ec2 = Ec2()
+    asked_of(ec2)
+    for operation, name, value in (
+        ("create_network_interface", "SubnetId", "subnet-1"),
+        ("create_route_table", "VpcId", "vpc-1"),
+        ("associate_address", "AllocationId", "eipalloc-1"),
+        ("create_tags", "Resources", ["eipalloc-1"]),
+        ("replace_route", "RouteTableId", "rtb-1"),
+        ("describe_addresses", "Filters", [{"Name": "allocation-id", "Values": ["eipalloc-1"]}]),
+        ("describe_route_tables", "Filters", [{"Name": "route-table-id", "Values": ["rtb-1"]}]),
+    ):
+        assert ec2.asked[operation][name] == value
+
+
+@pytest.mark.parametrize(("code", "seconds"), [("UnauthorizedOperation", 0), ("InvalidAllocationID.NotFound", 30)])
+def test_only_what_ec2_does_not_know_yet_is_asked_again_and_not_for_ever(code: str, seconds: int) -> None:
+    ec2: Any = Ec2("associate_address", code)
+    clock = VirtualClock()
+    began = clock.now()
+    told = _trial_questions.run(ec2, clock, began + 600, "subnet-1", TAGS)
+    assert code in told["answers"][-1]["seen"]
+    assert clock.now() - began == pytest.approx(seconds, abs=1)

@@ -32,6 +32,8 @@ KNOWN = {
         ("provision_instance_typ", "provision_instance_type"),
         ("provision_instancetype", "provision_instance_type"),
         ("provision_tag", "provision_tags"),
+        ("provision_tegs", "provision_tags"),
+        ("evernat_pears", "evernat_pairs"),
         ("cluster_fencng", "cluster_fencing"),
         ("Cluster_Fencing", "cluster_fencing"),
         ("cluster-fencing", "cluster_fencing"),
@@ -89,6 +91,7 @@ def test_a_variable_is_complained_of_once() -> None:
     problems = ["There is no variable provision_tag. Did you mean provision_tags?", "provision_name is NAT: no."]
     more = ["Choose another provision_name.", "provision_tags: x is odd.", "provision_tags: x is odd.", ""]
     assert beyond(problems, more) == ["provision_tags: x is odd."]
+    assert beyond(problems, ["There is no subnet for provision_name."]) == ["There is no subnet for provision_name."]
 
 
 @pytest.mark.parametrize(
@@ -102,6 +105,7 @@ def test_a_variable_is_complained_of_once() -> None:
             {"evernat_pars": ["nat-1a"]},
             "The inventory has a group evernat_pars. Did you mean evernat_pairs?",
         ),
+        (["evernat_hosts"], {}, "evernat_hosts is a group, not a variable."),
         (["evernat_pairs"], {}, "evernat_pairs is a group, not a variable. Describe it in an inventory, and give that"),
     ],
 )
@@ -115,3 +119,21 @@ def test_pairs_in_no_group_that_the_playbooks_know_are_named(
 def test_no_slip_is_seen_of_what_has_its_value() -> None:
     slips, strangers = judge_names({"provision_tag": {}}, KNOWN, ["provision_tags"])
     assert (slips, strangers) == ({}, ["provision_tag is no variable of evernat.aws, and has no effect on the pair."])
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "is_slip"),
+    [
+        ("cluster_fencng", "aws", True),
+        ("cluster_fencng", ["aws"], True),
+        ("cluster_fencng", [], False),
+        ("cluster_fencng", {"a": "b"}, False),
+        ("cluster_node", {"name": "a"}, True),
+        ("cluster_node", [{"name": "a"}, {"name": "b"}], True),
+        ("cluster_node", "name=a", True),
+        ("cluster_node", 7, False),
+        ("provison_other", "x", False),
+    ],
+)
+def test_a_value_that_would_fit_our_variable_makes_a_slip_certain(name: str, value: Any, is_slip: bool) -> None:
+    assert bool(judge_names({name: value}, KNOWN)[0]) == is_slip

@@ -68,3 +68,24 @@ def test_a_way_round_a_host_leads_over_the_third_one(host: str) -> None:
 def test_no_two_hosts_have_the_same_end_of_the_tunnel() -> None:
     macs = {plan(in_ring(host))["tunnel"]["mac"] for host in ("nat-a", "nat-b", "nat-c")}
     assert macs == {"02:45:00:00:00:01", "02:45:00:00:00:02", "02:45:00:00:00:03"}
+
+
+def test_both_ends_of_a_link_of_the_replication_have_one_port() -> None:
+    ports = {}
+    for settings in map(in_ring, ("nat-a", "nat-b", "nat-c")):
+        ports.update(
+            {(settings["sync_address"], each["address"]): each["port"] for each in plan(settings)["neighbours"]}
+        )
+    assert ports == {(other, own): port for (own, other), port in ports.items()}
+    assert len({*ports.values()}) == 3
+
+
+def test_clients_that_a_neighbour_serves_are_led_through_the_tunnel() -> None:
+    found = plan(in_ring("nat-a"))
+    assert found["tunnel"]["mac"] in found["macs"]
+    led = {(selects, table) for priority, selects, table in found["routing_rules"] if priority == 102}
+    assert led == {
+        (f"fwmark {service['mark']:#x}/0xff", each["table"])
+        for each in found["neighbours"]
+        for service in each["services"]
+    }

@@ -7,6 +7,8 @@ from __future__ import annotations
 from typing import Any
 from xml.etree import ElementTree
 
+import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils import _trial_report
 from ansible_collections.evernat.aws.plugins.plugin_utils._trial_report import report
 
 PHASES = {"describe": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5, "configure": 0.1}
@@ -80,6 +82,8 @@ def test_an_outage_without_an_end_and_a_strange_address_are_harm() -> None:
     assert "no end" in endless["lines"][1]
     assert "EC2's own times were not measured: no root." in endless["lines"]
     assert endless["harm"] == ["crash of nat-a: the client's packets were not answered any more."]
+    assert report([a_run(addresses=[])], PAIR)["harm"] == endless["harm"]
+    assert "no end, 21 of 21" in endless["picture"]
     strange = report([a_run(addresses=["198.51.100.7", "203.0.113.9"])], PAIR)
     assert "and should see 198.51.100.7 alone" in strange["harm"][0]
 
@@ -98,3 +102,19 @@ def test_in_two_zones_the_other_clients_have_a_row_and_each_an_address_of_their_
     others["traffic"]["addresses"] = ["198.51.100.7"]
     (harm,) = report([own, others], PAIR)["harm"]
     assert harm.startswith("crash of nat-a, other zone: the server saw 198.51.100.7, and should see 198.51.100.8")
+
+
+def test_a_fault_has_the_longest_pause_of_its_runs_and_ec2s_part_of_those_that_know_it() -> None:
+    moved = {**a_run(longest_pause_ms=100), "phases": {"disassociate": 0.1, "associate": 0.2, "routes": 0.4}}
+    figures = report([moved, {**a_run(), "phases": {}}], PAIR)["record"]["faults"]["crash"]
+    assert (figures["longest_pause_ms"], figures["ec2_ms"]) == (7100, 700)
+
+
+def test_the_picture_shows_the_outage_from_its_first_lost_packet_with_a_second_around_it(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(_trial_report, "timeline_svg", lambda timeline: timeline)
+    drawn = report([a_run()], PAIR)["picture"]
+    lost = [moment for moment, good in drawn.lanes[0].events if not good]
+    assert (lost[0], lost[-1], *drawn.window) == pytest.approx((0, 5.99, -1, 6.99))
+    assert len(lost) > 20  # near enough to each other for one bar
