@@ -76,14 +76,24 @@ def settings(spool: Path, **more: str) -> None:
     (spool.parent / "events.json").write_text(json.dumps({"pair": "nat", "host": "nat-b", **more}))
 
 
-def test_an_event_is_a_line_of_the_journal_with_fields(spool: Path) -> None:
+@pytest.mark.parametrize(
+    ("environ", "name", "priority", "text"),
+    [
+        (operation("start"), "serves", 5, "nat-b serves the interface"),
+        (alert(kind="fencing", node="nat-b", desc="Timed\nout", rc="-62"), "fencing-failed", 4, "fencing: Timed out"),
+        (operation("start", "1", "fence-nat-a"), "failed", 4, f"start of fence-nat-a failed on nat-b: {alerts.ASK}"),
+    ],
+)
+def test_an_event_is_a_line_of_the_journal_with_fields(
+    spool: Path, environ: dict[str, str], name: str, priority: int, text: str
+) -> None:
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(spool.parent / "journal"))
         journal.settimeout(5)
-        assert alerts.tell(operation("start")) == 0
+        assert alerts.tell(environ) == 0
         lines = journal.recv(4096).decode().splitlines()
-    assert lines[0] == "MESSAGE=nat-b serves the interface"
-    assert "EVERNAT_EVENT=serves" in lines
+    assert lines[:3] == [f"MESSAGE={text}", f"PRIORITY={priority}", "SYSLOG_IDENTIFIER=evernat"]
+    assert lines[3:] == [f"EVERNAT_EVENT={name}", "EVERNAT_HOST=nat-b"]
     assert spools.waiting(spools.WEBHOOK) == []  # nobody wants to be told
 
 
@@ -158,8 +168,9 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     assert delivery.explain(spooled, lambda: 1001.0) == spooled  # Pacemaker does not answer
     told.update(crm_mon=monitor, cibadmin=complaining)
     assert delivery.ask_for_reason("degraded", "nat-a") == "the check is on"
-    explained = delivery.explain(spooled, lambda: 1001.0)["text"]
-    assert explained == "eni on nat-a serves, but needs attention: the check is on"
+    assert delivery.ask_for_reason("failed", "nat-a") == delivery.ask_for_reason("degraded", "nat-gone") == ""
+    explained = delivery.explain(spooled, lambda: 1001.0)
+    assert explained == {**spooled, "text": "eni on nat-a serves, but needs attention: the check is on"}
     assert delivery.explain(spooled, lambda: 2000.0) == spooled  # what Pacemaker says by now may be another one's
 
 
@@ -175,13 +186,16 @@ def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, l
 
     assert delivery.deliver([delivery.Target(spools.WEBHOOK, send, log)], lambda: 0.0, lambda seconds: None) == 0
     assert got == [0, 2]
-    assert log.last()["dropped"] == "event 1"
+    assert (
+        log.last().items()
+        >= {"target": "webhook", "dropped": "event 1", "reason": "the webhook answered HTTP 400"}.items()
+    )
 
 
 @pytest.mark.parametrize(
     ("status", "fate"),
     [(200, None), (204, None), (301, delivery.Refused), (400, delivery.Refused), (401, delivery.Refused)]
-    + [(status, ApiError) for status in (408, 429, 500, 503)],
+    + [(status, ApiError) for status in (408, 425, 429, 500, 503)],
 )
 def test_what_a_webhooks_answer_means(monkeypatch: pytest.MonkeyPatch, status: int, fate: Any) -> None:
     """As Prometheus' Alertmanager has it: what is refused is not sent again, what is not taken now is."""
@@ -195,12 +209,12 @@ def test_what_a_webhooks_answer_means(monkeypatch: pytest.MonkeyPatch, status: i
 
 
 def test_a_webhook_gets_its_token() -> None:
-    got: list[tuple[str | None, Any]] = []
+    got: list[Any] = []
 
     class Hook(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
             body = self.rfile.read(int(self.headers["Content-Length"]))
-            got.append((self.headers["Authorization"], json.loads(body)))
+            got.append((self.path, self.headers["Content-Type"], self.headers["Authorization"], json.loads(body)))
             self.send_response(204)
             self.end_headers()
 
@@ -211,7 +225,7 @@ def test_a_webhook_gets_its_token() -> None:
         threading.Thread(target=server.handle_request, daemon=True).start()
         url = f"http://127.0.0.1:{server.server_port}/hook?pair=1"
         delivery._post({"event": "test"}, {"webhook": url, "token": "a-word"})
-    assert got == [("Bearer a-word", {"event": "test"})]
+    assert got == [("/hook?pair=1", "application/json", "Bearer a-word", {"event": "test"})]
 
 
 def test_a_topic_is_asked_in_its_own_region(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -285,10 +299,96 @@ def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, lo
     assert away.tries < 5 + 600 / 30  # less and less often
     assert away.now <= 600 + delivery.AGAIN_SECONDS[1]
     assert len(log.lines) == 1  # once, not each time
+    assert (log.last()["target"], log.last()["reason"]) == (
+        "webhook",
+        "Timeout: no answer from the webhook within 10.0 s",
+    )
 
 
-@pytest.mark.parametrize(("code", "raised"), [("InvalidParameter", delivery.Refused), ("Throttling", ApiError)])
+@pytest.mark.parametrize(
+    ("code", "raised"),
+    [(code, delivery.Refused) for code in ("InvalidParameter", "InvalidParameterValue", "ParameterValueInvalid")]
+    + [("Throttling", ApiError)],
+)
 def test_only_what_sns_will_never_take_is_dropped(monkeypatch: pytest.MonkeyPatch, code: str, raised: Any) -> None:
     monkeypatch.setattr(connection, "to_service", lambda name, region: Mock(**{"ask.side_effect": ApiError(code)}))
     with pytest.raises(raised, match=code):
         delivery._publish({"pair": "nat", "event": "serves"}, {"topic": "arn:aws:sns:eu-west-1:123456789012:ops"})
+
+
+def test_a_journal_that_is_stuck_holds_no_alert_up(spool: Path) -> None:
+    settings(spool, webhook="http://localhost/")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
+        journal.bind(str(spool.parent / "journal"))
+        for _unused in range(600):  # more than the kernel queues
+            alerts.to_journal({"MESSAGE": "nobody reads it"})
+        assert alerts.tell(operation("start")) == 0
+    assert len(spools.waiting(spools.WEBHOOK)) == 1
+
+
+def test_everyday_business_is_told_to_nobody(spool: Path) -> None:
+    settings(spool, webhook="http://localhost/")
+    assert (alerts.tell(operation("monitor")), spools.waiting(spools.WEBHOOK)) == (0, [])
+
+
+@pytest.mark.parametrize("unit", ["spool", "missing"])
+def test_a_new_host_is_promised_only_where_aws_replaces_them(
+    spool: Path, monkeypatch: pytest.MonkeyPatch, unit: str
+) -> None:
+    monkeypatch.setattr(alerts, "GROUP_UNIT", str(spool.parent / unit))
+    event = alerts.read_alert(alert(kind="node", node="nat-a", desc="lost"))
+    assert event.text.endswith("AWS replaces it") == (unit != "missing")
+
+
+def test_each_target_gets_the_whole_event_in_its_own_way(spool: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    request, sns, topic = Mock(return_value=Answer(200, b"", None)), Mock(), "arn:aws:sns:eu-west-1:1:nat"
+    monkeypatch.setenv("HA_LOGFACILITY", "none")
+    monkeypatch.setattr(HttpServer, "request", request)
+    monkeypatch.setattr(connection, "to_service", lambda name, region: sns)
+    monkeypatch.setattr(delivery, "ask_for_reason", lambda *about: " ".join(about))
+    settings(spool, webhook="http://localhost/", topic=topic)
+    alerts.tell(operation("start", "1", "eip-nat-a"))
+    assert delivery.deliver(sleep=pytest.fail) == 0
+    headers, body = request.call_args.args[2:4]
+    assert "Authorization" not in headers
+    assert json.loads(body)["text"] == "start of eip-nat-a failed on nat-b: failed nat-b nat-a"
+    published = {"Action": "Publish", "TopicArn": topic, "Subject": "nat: failed nat-a", "Message": body.decode()}
+    assert [each.args[0] for each in sns.ask.call_args_list] == [published]
+
+
+def test_sns_gets_no_subject_that_is_too_long_and_no_id_twice() -> None:
+    first, second = (delivery.message_of({"pair": "n" * 200, "at": at}, "ops.fifo") for at in (1, 2))
+    assert len(first["Subject"]) == 100
+    assert first["MessageDeduplicationId"] != second["MessageDeduplicationId"]
+
+
+@pytest.mark.parametrize(("code", "is_told"), [("BadAnswer", False), ("ConnectionError", True)])
+def test_only_an_error_that_may_quote_the_webhooks_url_is_hidden(
+    monkeypatch: pytest.MonkeyPatch, code: str, is_told: bool
+) -> None:
+    monkeypatch.setattr(HttpServer, "request", Mock(side_effect=ApiError(code, "the details")))
+    with pytest.raises(ApiError, match=code) as raised:
+        delivery._post({}, {"webhook": "http://localhost/"})
+    assert ("the details" in str(raised.value)) == is_told
+
+
+def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path, log: Recorder) -> None:
+    receiver, waited = Receiver(), []
+    target = delivery.Target(spools.WEBHOOK, receiver.send, log)
+    for away in (700, 1):
+        receiver.back_at = receiver.now + away
+        spools.keep({"number": away}, spools.WEBHOOK)
+        delivery.deliver([target], lambda: receiver.now, receiver.sleep)
+        waited.append(receiver.now - receiver.back_at)
+    assert waited[0] <= 60
+    assert waited[1] <= 5
+    assert len(log.lines) == 2
+
+
+def test_a_target_that_is_away_delays_no_event_of_another(spool: Path, log: Recorder) -> None:
+    clock, sent = Receiver(back_at=600), []
+    there = delivery.Target(spools.TOPIC, lambda event, settings: sent.append(clock.now), log)
+    for target in (spools.WEBHOOK, spools.TOPIC, spools.TOPIC):
+        spools.keep({"number": 1}, target)
+    delivery.deliver([delivery.Target(spools.WEBHOOK, clock.send, log), there], lambda: clock.now, clock.sleep)
+    assert sent == [0, 0]

@@ -110,6 +110,7 @@ def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_p
     }  # fmt: skip
     assert event["text"] == "CRITICAL broken: nat-a: link ens6 is down"
     assert "evernat-router apply" in event["remedy"]
+    assert "service" not in event
     assert delivery.message_of(event, "arn:aws:sns:eu-west-1:1:nat")["Subject"] == "nat: trouble CRITICAL broken"
 
 
@@ -133,3 +134,24 @@ def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.Mon
         ("trouble-over", "nat-a", "5"),
         ("trouble", "nat-b", "4"),
     ]
+    assert {line["SYSLOG_IDENTIFIER"] for line in lines} == {"evernat"}
+    assert lines[1]["MESSAGE"] == f"It is over: {lines[0]['MESSAGE']}"
+
+
+def test_the_same_trouble_is_told_for_each_service_and_each_host(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    told, clock, found = [], [1000.0], []
+    for host, service in (("nat-a", "nat-a"), ("nat-a", "nat-b"), ("nat-gone", "nat-b")):
+        found.append(troubles.Trouble("broken", host, "a rule is missing"))
+        found[-1].service = service
+    found.append(troubles.Trouble(troubles.ELSEWHERE, "nat-gone", "what that host says of itself"))
+    monkeypatch.setattr(troubles, "find_all", lambda surveys: found)
+    monkeypatch.setattr(spool, "keep_for_all", lambda event, settings: told.append((event["host"], event["service"])))
+    monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
+    monkeypatch.setattr(alert, "JOURNAL", str(tmp_path / "journal"))
+    monkeypatch.setattr(lasting, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(lasting.time, "monotonic", lambda: clock[0])
+    for clock[0] in (1000.0, 1200.0):
+        lasting.tell(seen_in_zones("nat-a"))
+    assert told == [("nat-a", "nat-a"), ("nat-a", "nat-b"), ("nat-gone", "nat-b")]
