@@ -46,7 +46,7 @@ def test_a_row_is_starts_that_follow_one_another(monkeypatch: pytest.MonkeyPatch
     now += 1
     assert failed_starts.begin(ENI) == 1
     assert failed_starts.undo(ENI) == 2
-    now += failed_starts.ROW_SECONDS + 1
+    now += 31
     assert failed_starts.begin(ENI) == 0
 
 
@@ -59,3 +59,11 @@ def test_without_a_place_to_write_to_nothing_fails(monkeypatch: pytest.MonkeyPat
 
 def test_the_pause_begins_after_three_failures_and_doubles_up_to_ten_seconds() -> None:
     assert [failed_starts.pause(failed) for failed in (0, 3, 4, 5, 6, 7, 8, 100)] == [0, 0, 1, 2, 4, 8, 10, 10]
+
+
+def test_the_patience_doubles_from_the_third_start_on() -> None:
+    assert [failed_starts.patience(5.0, failed) for failed in (0, 1, 2, 3, 5000)] == [5, 5, 10, 20, 5120]
+
+
+def test_each_service_has_a_row_of_its_own() -> None:
+    assert [failed_starts.begin(service) for service in (ENI, "eipalloc-1", ENI)] == [0, 0, 1]

@@ -1,0 +1,84 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What AWS held back is added up, and worth a warning only if it lasts."""
+
+from __future__ import annotations
+
+import pytest
+
+from kernel import allowances
+from memory import throttled
+
+
+def link(packets: int, **held_back: int) -> dict[str, int]:
+    return {**dict.fromkeys(allowances.REASONS, 0), **held_back, "packets": packets}
+
+
+def lately(*readings: dict[int, dict[str, int]], every: float = throttled.INTERVAL) -> list[str]:
+    """The limits that are told after these readings."""
+    state, now = None, 1000.0
+    for read in readings:
+        now += every
+        state = throttled.advance(state, read, now)
+    return state.lately(now) if state else []
+
+
+def test_what_lasts_is_told_and_a_burst_is_not() -> None:
+    assert lately(*({2: link(n * 10**6, bw_in=n * 2000)} for n in range(5))) == ["bw_in"]
+    assert lately(*({2: link(n * 10**6, bw_in=min(n, 2) * 9000)} for n in range(9))) == []
+
+
+@pytest.mark.parametrize(
+    ("held_back", "told"),
+    [
+        pytest.param({"pps": 900, "bw_in": 900, "bw_out": 900}, [], id="less than 0.1 % of a million"),
+        pytest.param({"pps": 1000, "bw_out": 1000}, ["bw_out", "pps"], id="0.1 %"),
+        pytest.param({"linklocal": 59}, [], id="less than one a second"),
+        pytest.param({"linklocal": 60}, ["linklocal"], id="few packets, of which each counts"),
+    ],
+)
+def test_the_bound(held_back: dict[str, int], told: list[str]) -> None:
+    readings = [{2: link(n * 10**6, **{name: n * each for name, each in held_back.items()})} for n in range(5)]
+    assert lately(*readings) == told
+
+
+def test_it_is_over_ten_minutes_later() -> None:
+    readings = [{2: link(n * 10**6, bw_in=min(n, 5) * 2000)} for n in range(20)]
+    assert lately(*readings[:13]) == ["bw_in"]
+    assert lately(*readings) == []
+
+
+def test_after_a_pause_of_the_watcher_it_is_judged_by_the_minute() -> None:
+    assert lately(*({2: link(0, pps=n * 200)} for n in range(4)), every=200) == ["pps"]
+    assert lately(*({2: link(0, pps=n * 200)} for n in range(4)), every=300) == []
+
+
+def test_the_total_never_falls() -> None:
+    """The interface comes with counters of its own, and leaves with them."""
+    state = throttled.advance(None, {2: link(0, bw_in=7)}, 0.0)
+    totals = []
+    for read in (
+        {2: link(0, bw_in=9), 5: link(0, bw_in=50_000)},
+        {2: link(0, bw_in=9), 5: link(0, bw_in=50_001)},
+        {2: link(0, bw_in=9)},
+        {2: link(0, bw_in=1)},  # the driver began anew
+    ):
+        state = throttled.advance(state, read, 60.0)
+        assert state
+        totals.append(state.totals["bw_in"])
+    assert totals == [9, 10, 10, 11]
+
+
+def test_the_first_reading_has_all_since_the_boot_of_the_limits_that_the_driver_counts() -> None:
+    state = throttled.advance(None, {2: {"packets": 90, "pps": 7}, 3: {"packets": 10, "pps": 1, "bw_in": 2}}, 0.0)
+    assert (state.totals, state.lately(0.0)) == ({"pps": 8, "bw_in": 2}, [])
+
+
+def test_a_warning_ends_though_nobody_reads_any_more() -> None:
+    state = throttled.State(180.0, {}, {}, {"pps": [60.0, 120.0, 180.0]})
+    assert [state.lately(now) for now in (180.0, 659.0, 661.0)] == [["pps"], ["pps"], []]
+
+
+def test_the_totals_stay_while_no_link_has_counters() -> None:
+    state = throttled.advance(None, {5: link(100, pps=7)}, 0.0)
+    assert throttled.advance(state, {}, 60.0).totals == state.totals
