@@ -35,6 +35,8 @@ def made(environ: dict[str, str], tmp_path: Path) -> Any:
         "security_groups": "sg-0123456789abcdef0",
         "route_tables": "rtb-0123456789abcdef0",
         "hosts": "10.0.1.4,10.0.1.5",
+        "endpoint": "http://127.0.0.1:9",
+        "repair_drift": "route",
     }
     return account.of(agent.AGENT.settings_of({**environ, **{f"OCF_RESKEY_{name}": more[name] for name in more}}))
 
@@ -42,13 +44,14 @@ def made(environ: dict[str, str], tmp_path: Path) -> Any:
 def test_the_parameters_say_what_is_expected(made: Any) -> None:
     place = "eni-0123456789abcdef0", "10.0.1.100", "eipalloc-0123456789abcdef0"
     assert vars(made.expected) == vars(Expected(*place, ["sg-0123456789abcdef0"], ["rtb-0123456789abcdef0"]))
+    assert (made._allowed, made._mac) == (["route"], "02:00:00:00:00:01")
 
 
 def test_each_look_has_a_connection_of_its_own(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "to_ec2", lambda region, endpoint, _metadata: (region, endpoint))
     monkeypatch.setattr(metadata, "find_instance_id", lambda _metadata, timeout: "i-own")
     client, instance_id = made._connect()
-    assert (client, instance_id(1.0)) == (("eu-west-1", None), "i-own")
+    assert (client, instance_id(1.0)) == (("eu-west-1", "http://127.0.0.1:9"), "i-own")
 
 
 def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:

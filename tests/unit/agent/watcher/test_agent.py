@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import fcntl
+import io
 import itertools
 import os
 import signal
@@ -621,6 +622,10 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))
     assert agent.validate_all(validation) == ocf.OCF_SUCCESS
     assert (findings.read("eni-1"), findings.read("eni-1", findings.TROUBLE)) == (["still so"], [])
+    findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
+    asked.look_from_standby.return_value = account.Outcome([], "it still would")
+    agent.validate_all(validation)
+    assert findings.read("eni-1", findings.TROUBLE) == ["it still would"]
     asked.rehearse.return_value = "the clock is wrong"
     with pytest.raises(ocf.Failure, match="the clock is wrong"):
         agent.validate_all(validation)
@@ -707,3 +712,52 @@ def test_a_host_that_was_silent_before_the_interface_left_is_given_its_time() ->
     loss = Loss(lambda: False, PATIENCE)
     assert not any(loss.work(True, False, False) for _unused in range(20))
     assert loss.work(False, False, False)
+
+
+def test_a_data_path_that_cannot_be_looked_at_is_not_taken_for_whole(
+    call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(agent, "_is_here", lambda settings: False)
+    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", Mock(side_effect=OSError("no answer")))
+    monkeypatch.setattr(repair, "in_reserve", lambda call, path: ocf.OCF_DEGRADED)
+    known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
+    assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
+
+
+def test_a_watcher_touches_only_the_attributes_of_its_own_service(
+    call: Callable[..., ocf.Call], attrd: Attrd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    own = call("monitor", attribute="barred-nat-b", home_after=60, replication=False, path_targets=[("192.0.2.1", 443)])
+    with open(heartbeat.FILE.format("barred-nat-b"), "w") as file:
+        write_beat(file.fileno(), 0, 1, 2)
+    agent._keep_attributes(own)
+    assert attrd.known == {"barred-nat-b": "0", "replica-nat-b": "1", "path-nat-b": "2"}
+    attrd.asked.clear()
+    monkeypatch.setattr(agent, "start", Mock())
+    agent.reload_agent(own)
+    agent.stop(own)
+    assert attrd.asked == [(f"{name}-nat-b", "--delete") for name in ("replica", "barred", "replica", "path", "wanted")]
+
+
+def test_a_short_reason_leaves_nothing_of_a_long_one(tmp_path: Path) -> None:
+    with open(tmp_path / "beat", "w") as file:
+        for why in ("long " * 50, "it is here"):
+            write_beat(file.fileno(), 1, None, None, why)
+    assert read_beat(str(tmp_path / "beat")).why == "it is here"
+
+
+def test_a_lock_that_cannot_be_read_is_not_taken_for_free(tmp_path: Path) -> None:
+    with pytest.raises(ocf.Failure, match="cannot be read"):
+        lock_holder(str(tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("words", "is_outdated"), [("-I /lib/new start", False), ("-I /lib/old start", True), ("", False)]
+)
+def test_a_daemon_is_outdated_if_it_runs_another_library(
+    monkeypatch: pytest.MonkeyPatch, words: str, is_outdated: bool
+) -> None:
+    lines = {"/proc/self/cmdline": "/bin/python3 -I /lib/new monitor", "/proc/4711/cmdline": f"/bin/python3 {words}"}
+    monkeypatch.setattr(heartbeat, "open", lambda path: io.StringIO(lines[path].replace(" ", "\0")), raising=False)
+    monkeypatch.setattr(heartbeat, "lock_holder", {"runs": 4711}.get)
+    assert (heartbeat.is_outdated("runs"), heartbeat.is_outdated("ended")) == (is_outdated, False)

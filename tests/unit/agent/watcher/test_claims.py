@@ -9,6 +9,7 @@ import threading
 from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -600,3 +601,32 @@ def test_only_the_first_error_of_a_silence_makes_a_host_ask_again(world: World) 
         if not world.claims.is_claimed():
             break
     assert not world.claims.is_claimed()
+
+
+@pytest.mark.parametrize("here", [True, False])
+def test_that_nobody_claimed_it_in_an_earlier_silence_allows_no_takeover(world: World, here: bool) -> None:
+    world.rounds(3, here=False)
+    assert not world.claims.is_claimed()
+    world.rounds(1, here=here, host_answers=not here)
+    world.rounds(0.5, here=False)
+    assert world.claims.is_claimed() == UNKNOWN
+
+
+def test_ec2_gets_more_time_only_after_its_first_error(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    ask = Mock(side_effect=[OSError("no answer"), 60.0])
+    monkeypatch.setattr(world, "claimed_for", ask)
+    world.rounds(5, here=False)
+    assert [each.args for each in ask.call_args_list] == [(False,), (True,)]
+
+
+def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world: World) -> None:
+    """The same trouble may hold up its renewal."""
+    world.answers = False
+    world.rounds(ASK_AFTER + 0.2, here=False)
+    world.answers = True
+    world.rounds(MORE_SECONDS, here=False)
+    world.others = 12
+    world.rounds(3, here=False)
+    world.others, world.asked = 0, []
+    seconds_until_free(world)
+    assert len(world.asked) == 3

@@ -17,10 +17,12 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 import ocf
+import programs
 from deadline import Deadline
 from lock import Lock
+from pacemaker import commands
 from replication.follower import Follower
-from watcher import daemon, heartbeat
+from watcher import account, daemon, fast_path, forwarding, heartbeat, holder
 from watcher.agent import AGENT
 from watcher.judge import UNHEARD
 from watcher.loop import Watcher
@@ -137,8 +139,12 @@ def test_a_replica_is_followed_from_the_beginning(begin: Begin) -> None:
     Follower.start.assert_called_once_with()
 
 
-def test_only_watchers_that_share_a_link_choose_who_looks_after_the_fast_path(begin: Begin) -> None:
+def test_only_watchers_that_share_a_link_choose_who_looks_after_the_fast_path(
+    begin: Begin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(fast_path, "Choice", Mock())
     assert begin(interface_id=ENI, data_path="/bin/true").fast_path._is_chosen is None
+    assert begin(**OF_ZONES, data_path="/bin/true").fast_path._is_chosen is fast_path.Choice().is_mine
 
 
 def test_a_watcher_that_is_told_to_end_ends_though_it_beats_once_more(begin: Begin) -> None:
@@ -175,3 +181,56 @@ def test_the_daemon_holds_the_lock_and_nothing_of_its_caller(
             assert heartbeat.lock_holder(path) == pid == group
     assert session not in (pid, os.getsid(0))
     assert rest == ["/", 0o077, "evernat-watch\n", sorted(["/dev/null", os.path.realpath(path)])]
+
+
+def test_the_given_hosts_targets_and_endpoint_are_probed(begin: Begin) -> None:
+    watcher = begin(hosts="10.0.1.4,10.0.1.5", endpoint="http://127.0.0.1:8080", path_targets="192.0.2.1:443")
+    prober = watcher.path._ask.__self__
+    servers = [(each._name, each._port) for each in (watcher.ec2, prober._endpoint, *prober._targets)]
+    assert servers == [("127.0.0.1", 8080), ("127.0.0.1", 8080), ("192.0.2.1", 443)]
+    assert (watcher.probes._hosts, prober._mac, prober._ip) == (
+        ["10.0.1.4", "10.0.1.5"],
+        LEAST["mac_address"],
+        "10.0.1.100",
+    )
+
+
+def test_each_part_has_its_own_time(begin: Begin) -> None:
+    watcher = begin(**OF_ZONES, path_targets="192.0.2.1:443", path_holddown="70", home_after="80", check_interval="90")
+    assert (watcher.path._health._holddown, watcher.home._seconds, watcher.check._interval) == (70, 80, 90)
+
+
+def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
+    done = Mock()
+    for module, name in ((holder, "write"), (forwarding, "trace"), (programs, "run"), (fast_path, "Choice")):
+        monkeypatch.setattr(module, name, getattr(done, name))
+    more = {"data_path": "/bin/true", "CRM_meta_on_node": "nat-a", "path_targets": "192.0.2.1:443"}
+    watcher = begin(**OF_ZONES, **more, attribute="barred-nat-b", check_interval="300")
+    watcher.holder._write(False)
+    watcher.forwarding._trace()
+    watcher.fast_path._tell_router("off")
+    done.write.assert_called_once_with("holder-nat-b", "nat-a", False)
+    done.trace.assert_called_once_with("nat-b")
+    assert done.run.call_args.args[0] == ["/bin/true", "fast-path", "off"]
+    assert watcher.path._ask.__self__._name == "path-nat-b"
+    assert watcher.check._interface_id == watcher.forwarding._service_id == OF_ZONES["elastic_ip"]
+
+
+def test_the_slow_check_looks_here_rehearses_elsewhere_and_can_be_hurried(
+    begin: Begin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2 = Mock()
+    monkeypatch.setattr(account, "of", lambda settings: ec2)
+    watcher = begin(interface_id=ENI, check_interval="300", data_path="/bin/true")
+    assert (watcher.check._look, watcher.check._look_from_standby) == (ec2.look, ec2.look_from_standby)
+    assert watcher.forwarding._ask_ec2 == watcher.check.hurry
+
+
+def test_the_parts_know_what_the_agent_of_the_service_does(begin: Begin) -> None:
+    watcher = begin(interface_id=ENI)
+    questions = watcher.is_starting, watcher.loss._was_stopped, watcher.unheard._was_stopped
+    assert [ask() for ask in questions] == [False] * 3
+    for deed in ("start", "stop"):
+        with Lock(ENI, Deadline(1.0), deed):
+            assert [ask() for ask in questions] == [deed == "start", True, True]
+    assert watcher.unheard._has_joined is commands.sees_others

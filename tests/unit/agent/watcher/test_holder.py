@@ -109,3 +109,9 @@ def test_a_host_that_has_lost_the_service_does_not_write_its_name_late(log: Reco
     written.problems = ["no DC"]
     written.after(1, here=False)
     assert [written.after(0.5, here=True), written.after(60, here=False)] == [1, 0]
+
+
+def test_a_write_that_pacemaker_refuses_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(commands, "begin", lambda argv: argv)
+    monkeypatch.setattr(commands, "end", lambda argv, deadline: (102, "not connected\n"))
+    assert write_holder("holder", "nat-a", False) == "crm_attribute ended with 102: not connected"

@@ -114,3 +114,16 @@ def test_who_has_taken_over_and_lost_it_is_barred_though_its_start_still_runs() 
         loop.round(time.monotonic())
     assert [each.args[0].value for each in loop.attribute.set.call_args_list] == [FREE, BARRED]
     assert loop.claims.work.call_args.args == (True, True, True, False)
+
+
+def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = Mock()
+    monkeypatch.setattr("watcher.loop.time", clock)
+    loop, values = watcher(), []
+    loop.probes.is_here.return_value = False
+    for clock.monotonic.return_value in (100.0, 101.0, 160.0, 162.0):
+        for answers in (True, False, False, False):
+            loop.probes.ask.return_value = answers, True
+            loop.round(0.0)
+        values.append(loop.attribute.set.call_args.args[0].value)
+    assert values == [FREE, BARRED, BARRED, FREE]

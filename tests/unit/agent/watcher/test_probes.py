@@ -122,3 +122,19 @@ def test_a_round_takes_its_time(monkeypatch: pytest.MonkeyPatch) -> None:
     pause(99.0)
     pause(100.5)
     module.time.sleep.assert_called_once_with(0.5)
+
+
+def test_the_primary_link_is_looked_up_now_and_then_and_the_old_sockets_are_closed(
+    probes: Probes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(module, "time", Mock(monotonic=lambda: now))
+    monkeypatch.setattr(FakeEcho, "close", Mock())
+    for now in (100.0, 104.0, 106.0):
+        probes.ask(now)
+    assert (len(FakeEcho.made), FakeEcho.close.call_count) == (4, 2)
+
+
+def test_an_answer_that_comes_after_the_wait_counts(probes: Probes, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(FakeEcho, "answered", lambda self, seconds: False)
+    FakeEcho.answering = {"10.0.1.100"}
+    assert probes.ask(time.monotonic()) == (True, False)

@@ -7,9 +7,11 @@ from __future__ import annotations
 import socket
 import time
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
+from aws import addresses
 from watcher.server import REACHABLE_SECONDS, Server
 
 
@@ -50,3 +52,17 @@ def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pyt
         now[0] += 10.0
     assert time.monotonic() - began < 10
     assert len(calls) == 1
+
+
+def test_the_last_good_address_serves_until_the_name_service_answers(monkeypatch: pytest.MonkeyPatch) -> None:
+    addresses.remember("ec2.example", "127.0.0.1")
+    moved = [(socket.AF_INET, (f"127.0.0.{number}", 443)) for number in (2, 3, 4)]
+    connect, now = Mock(side_effect=OSError("refused")), [100.0]
+    monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=[socket.gaierror(), moved]))
+    monkeypatch.setattr(socket, "create_connection", connect)
+    way = Server("ec2.example", 443, lambda: now[0])
+    for now[0] in (100.0, 101.0, 106.0):
+        way.refresh()
+        way._thread.join()
+        assert not way.is_reachable()
+    assert [each.args[:2] for each in connect.call_args_list] == [((f"127.0.0.{n}", 443), 0.5) for n in (1, 1, 2, 3)]

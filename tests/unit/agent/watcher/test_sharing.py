@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import threading
+
 import pytest
 
 from watcher.sharing import Sharing
@@ -66,3 +68,15 @@ def test_what_went_wrong_is_told_once(host: Host) -> None:
     host.problem = "no table"
     host.see(True, True, 5)
     assert host.told == ["no table"]
+
+
+def test_the_end_waits_for_a_beginning_that_still_runs(host: Host) -> None:
+    may_end = threading.Event()
+    host.sharing._share = lambda begins: host.share(begins) if not begins or may_end.wait(30) else ""
+    host.sharing.work(True, True)
+    first = host.sharing._background.thread
+    host.sharing.work(False, True)
+    assert host.sharing._background.thread is first
+    may_end.set()
+    host.see(False, True, 1)
+    assert host.done == [True, False]

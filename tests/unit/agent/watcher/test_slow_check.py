@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -271,8 +272,11 @@ def test_a_repair_that_is_refused_is_told_beside_the_finding() -> None:
 
 def test_the_rehearsal_tries_each_repair_that_is_allowed() -> None:
     client = FakeEc2()
+    client.rehearse = Mock()
+    account_of(client).rehearse()
     account_of(client, *drift.REPAIRABLE).rehearse()
-    assert client.actions()[2:] == [
+    assert client.actions() == ["DescribeNetworkInterfaces", "DescribeRouteTables"] * 2, "nothing is changed"
+    assert [each.args[0]["Action"] for each in client.rehearse.call_args_list] == [
         "ModifyNetworkInterfaceAttribute",
         "ModifyNetworkInterfaceAttribute",
         "AssociateAddress",
@@ -306,6 +310,46 @@ def test_a_default_route_that_leads_elsewhere_is_named() -> None:
     )
     (finding,) = account_of(FakeEc2(DescribeRouteTables=elsewhere)).look().found or []
     assert "leads to nat-1" in finding.reason
+
+
+def test_a_repair_that_is_refused_keeps_no_other_one_back() -> None:
+    wrong = INTERFACE.replace(">false<", ">true<").replace(WANTED.elastic_ip, "")
+    client = FakeEc2(DescribeNetworkInterfaces=wrong, ModifyNetworkInterfaceAttribute=ApiError("UnauthorizedOperation"))
+    outcome = account_of(client, *drift.REPAIRABLE).look()
+    changes = [action for action in client.actions() if not action.startswith("Describe")]
+    assert (changes, len(outcome.repaired)) == (["ModifyNetworkInterfaceAttribute"] * 2 + ["AssociateAddress"], 1)
+
+
+def test_a_repair_is_told_though_ec2_is_silent_after_it() -> None:
+    client = FakeEc2(DescribeNetworkInterfaces=INTERFACE.replace("<sourceDestCheck>false", "<sourceDestCheck>true"))
+
+    def ask(parameters: dict[str, str], timeout: float) -> Any:
+        assert 0 < timeout <= account.CHECK_SECONDS
+        if "ModifyNetworkInterfaceAttribute" in client.actions():
+            raise ApiError("Timeout", "no answer")
+        return FakeEc2.ask(client, parameters, timeout)
+
+    client.ask = ask
+    outcome = account_of(client, "source_dest_check").look()
+    assert (len(outcome.repaired), len(outcome.found), outcome.trouble) == (1, 1, "Timeout: no answer")
+
+
+def test_a_secondary_address_is_found_by_the_mac_and_has_an_elastic_ip_of_its_own() -> None:
+    item = (
+        "<item><privateIpAddress>{}</privateIpAddress><association><allocationId>{}</allocationId></association></item>"
+    )
+    items = item.format("10.0.1.4", "eipalloc-9") + item.format(WANTED.private_ip, WANTED.elastic_ip)
+    shown = INTERFACE.replace(WANTED.elastic_ip, "eipalloc-9")
+    shown = shown.replace("<vpcId>", f"<privateIpAddressesSet>{items}</privateIpAddressesSet><vpcId>")
+    client = FakeEc2(DescribeNetworkInterfaces=shown)
+    assert Account(WANTED, (), lambda: (client, lambda timeout: HERE), Mock(), "02:00:00:00:00:01").find() == []
+    assert client.asked[0]["Filter.2.Value.1"] == "02:00:00:00:00:01"
+
+
+def test_the_standby_rehearses_as_itself_and_tells_what_makes_a_takeover_worse() -> None:
+    client, rehearse = FakeEc2(), Mock(return_value=[drift.Finding("route", "slower")])
+    outcome = Account(WANTED, (), lambda: (client, lambda timeout: HERE), rehearse).look_from_standby()
+    assert (outcome.found, rehearse.call_args.args[:2]) == (rehearse.return_value, (client, HERE))
 
 
 # when it looks, and what it tells
@@ -569,6 +613,22 @@ def test_the_file_is_for_root_alone_and_a_full_disk_is_said_once(looks: Looks, l
 
 def no_space(*arguments: Any) -> None:
     raise OSError(28, "No space left on device")
+
+
+def test_a_wrong_clock_is_a_note_of_its_own_and_no_trouble(looks: Looks) -> None:
+    looks.outcome = Outcome([], clock="10 min behind")
+    looks.run(SERVING)
+    assert (findings.read(ENI, findings.CLOCK), looks.trouble(), looks.check.has_trouble()) == (
+        ["10 min behind"],
+        [],
+        False,
+    )
+
+
+def test_a_hurry_brings_one_look(looks: Looks) -> None:
+    looks.check.hurry()
+    looks.run(70)
+    assert looks.looks == 1
 
 
 # in the agent

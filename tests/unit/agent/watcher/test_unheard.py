@@ -236,3 +236,37 @@ def test_a_stop_after_the_interface_has_come_back_is_no_loss() -> None:
     assert rig.rounds(5)
     rig.rounds(1, here=True)
     assert not rig.rounds(1)
+
+
+def cut_again(rig: Rig) -> None:
+    rig.rounds(1, here=True)
+    rig.lost_at = rig.at
+    assert rig.rounds(ROUND)
+
+
+@pytest.mark.parametrize(("heard", "seconds"), [(True, 600), (False, 3600)])
+def test_it_is_left_for_an_hour_at_most_and_hosts_that_heard_each_other_begin_anew(heard: bool, seconds: int) -> None:
+    rig = Rig()
+    for _unused in range(5):
+        cut_again(rig)
+    rig.rounds(2, answers=heard)
+    cut_again(rig)
+    rig.at += seconds - 2
+    assert [rig.rounds(1), rig.rounds(2)] == [True, False]
+
+
+def test_a_cut_that_is_over_keeps_nobody_from_replacing_a_host_that_fails_aws_checks() -> None:
+    rig = Rig()
+    rig.rounds(2, answers=True)
+    rig.sees = AILING
+    cut_again(rig)
+    assert not rig.rounds(1)
+
+
+def test_moments_in_which_nobody_has_it_do_not_add_up() -> None:
+    rig = Rig()
+    for rig.sees in (NOBODY, RUNS, NOBODY):
+        assert rig.rounds(3)
+    cut_again(rig)
+    assert rig.rounds(FREE_SECONDS - 1)
+    assert not rig.rounds(3)
