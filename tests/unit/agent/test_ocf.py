@@ -9,6 +9,7 @@ import signal
 import socket
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
@@ -50,6 +51,8 @@ def agent_of(handler: Any) -> Agent:
         (parsers.aws_id("i"), "i-12345678", "i-12345678"),
         (parsers.region, "us-gov-west-1", "us-gov-west-1"),
         (parsers.http_url, "https://ec2.example:8443/", "https://ec2.example:8443"),
+        (parsers.http_url, "https://ec2.example", "https://ec2.example"),
+        (parsers.words, ["--to=a=b", "c=d"], ["--to", "a=b", "c=d"]),
     ],
 )
 def test_good_values(parse: Any, text: str, value: Any) -> None:
@@ -99,7 +102,7 @@ def test_a_missing_and_a_bad_parameter_are_configuration_errors(environ: dict[st
     del environ["OCF_RESKEY_private_ip"]
     assert ENI.main(["validate-all"], environ) == ocf.OCF_ERR_CONFIGURED
     environ["OCF_RESKEY_private_ip"] = "10.0.1.300"
-    assert ENI.main(["monitor"], environ) == ocf.OCF_ERR_CONFIGURED
+    assert ENI.main(["monitor"], environ) == 6
 
 
 def test_an_empty_value_is_the_default(environ: dict[str, str]) -> None:
@@ -145,6 +148,8 @@ def test_stop_goes_on_with_a_bad_parameter() -> None:
     assert agent_of(handler).main(["start"], environ) == ocf.OCF_ERR_CONFIGURED
     assert agent_of(handler).main(["stop"], environ) == ocf.OCF_SUCCESS
     assert seen == {"count": 3}
+    assert Agent("toy", "", "", ENI.settings_type, [Action("stop", 10, handler)]).main(["stop"], environ) == 0
+    assert seen["mac_address"] is None
 
 
 @pytest.mark.parametrize(
@@ -209,6 +214,8 @@ def test_log_lines_are_key_value_on_one_line(tmp_path: Any) -> None:
         syslog.bind(device)
         log = Log("eni(eni)", {"HA_LOGFACILITY": "daemon", "HA_debug": "0"}, device)
         log("debug", action="start")
+        Log("eni", {"HA_LOGFACILITY": "user", "HA_debug": "1"}, device)("debug", action="start")
+        assert syslog.recv(1000, socket.MSG_DONTWAIT).startswith(b"<15>eni[")
         log("notice", action="start", reason='a "b"\nc', seconds=1.5, none=None)
         line = syslog.recv(1000).decode()
     assert line == f"<29>eni(eni)[{os.getpid()}]: action=start reason=\"a 'b' c\" seconds=1.500"
@@ -246,6 +253,27 @@ def test_meta_data_is_well_formed_and_complete(agent: Agent) -> None:
     for each in agent.parameters:
         assert each.default == "" or each.parse(each.default) is not None
         assert not (each.required and each.default)
+
+
+def test_pacemaker_learns_each_parameters_type_and_whether_a_change_needs_a_stop(capsys: Any) -> None:
+    class Mixed(Counted):
+        on: bool = parameter("On.", parsers.boolean, reloadable=False)
+        name: str = parameter("A name.", str, required=True)
+
+    assert Agent("toy", "short", "long", Mixed, []).main(["meta-data"], {}) == 0
+    found = ElementTree.fromstring(capsys.readouterr().out).iter("parameter")
+    told = {each.get("name"): (each[2].get("type"), each.get("reloadable")) for each in found}
+    assert told == {"on": ("boolean", None), "name": ("string", None), "count": ("integer", "1")}
+
+
+@pytest.mark.parametrize("end", [0, Failure("no link")])
+def test_a_late_sigterm_does_not_replace_the_result(monkeypatch: pytest.MonkeyPatch, log: Any, end: Any) -> None:
+    monkeypatch.setattr(ocf, "Log", lambda *_unused: log)
+    monkeypatch.setenv("OCF_RESKEY_count", "7")
+    handler = Mock(side_effect=[end])
+    assert agent_of(handler).main(["start"]) == bool(end)
+    assert (signal.getsignal(signal.SIGTERM), handler.call_args.args[0].settings.count) == (signal.SIG_IGN, 7)
+    assert log.lines == [("error", {"action": "start", "rc": 1, "reason": "no link"})] * bool(end)
 
 
 def test_meta_data_escapes_xml() -> None:

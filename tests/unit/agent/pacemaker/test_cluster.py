@@ -87,6 +87,8 @@ FAILED = eni('role="Started" failed="true"')
         (OPTIONS.format('maintenance-mode="true"') + eni(), "is_maintained", True),
         (eni('managed="false"'), "is_maintained", True),
         (eni('role="Migrating"'), "is_shared", True),
+        (eni('role="Migrating"'), "holder", "nat-a"),
+        ('<bans><ban resource="eni" id="eni-planned-move" node="nat-a"/></bans>', "banned", {}),
         (f"<fence_history>{FENCINGS}</fence_history>", "fencing", ["nat-b"]),
         (f"<resources>{FENCES}</resources>", "idle_fences", ["idle"]),
         (FAILED + history(done='<operation_history call="6" task="monitor" rc="0"/>'), "holder", "nat-a"),
@@ -116,7 +118,8 @@ def test_pacemaker_gives_a_host_up_after_so_many_failures(count: str, most: int,
 )
 def test_what_has_failed_is_told_also_without_a_reason(operation: str, code: int, told: str) -> None:
     failure = f'<failure node="nat-a" op_key="{operation}" exitcode="{code}" exitstatus="Timed Out"/>'
-    assert parsed(f"<failures>{failure}</failures>").hosts["nat-a"].failed == told
+    host = parsed(f"<failures>{failure}</failures>").hosts["nat-a"]
+    assert (host.failed, bool(host.failed_starts)) == (told, operation == "eni_start_0")
 
 
 def state(name: str, *operations: tuple[str, str, int], status: int = 0, crmd: str = "online") -> str:
@@ -159,8 +162,14 @@ def test_only_a_members_start_or_stop_of_the_service_is_a_move(name: str, of: st
 def test_a_host_could_take_over_only_if_the_scheduler_names_it(action: str) -> None:
     answer = f'<r><actions><rsc_action action="{action}" resource="eni" source="nat-a" dest="nat-b"/></actions></r>'
     assert [cluster.takes(answer, name) for name in ("nat-a", "nat-b")] == [False, True]
+    assert not cluster.takes(answer.replace(f'"{action}"', '"stop"').replace("dest", "node"), "nat-b")
 
 
 def test_one_of_two_links_that_is_lost_is_told() -> None:
     links = "   LINK: 0 udp (10.0.1.4->10.0.2.4) enabled connected\n   LINK: 1 udp (10.0.1.5->10.0.2.5) enabled\n"
     assert cluster.lost_links(f"nodeid: 2 reachable\n{links}") == ["2"]
+
+
+def test_a_failure_of_another_service_is_not_this_ones() -> None:
+    failure = '<failure node="nat-a" op_key="eip-nat-b_start_0" exitcode="1" exitstatus="error"/>'
+    assert parsed(f"<failures>{failure}</failures>").hosts["nat-a"].failed == ""

@@ -138,3 +138,23 @@ def test_a_slow_command_has_its_time_and_its_complaint_is_kept() -> None:
     with mock.patch.object(child, "communicate", wraps=child.communicate) as waits:
         assert commands.end(child, Deadline(60.0, lambda: 0.0)) == (102, "no DC\n")
     assert waits.call_args.kwargs["timeout"] == 60.0
+
+
+@pytest.mark.parametrize(
+    ("argv", "asked"),
+    [
+        (commands.SIMULATE, "crm_simulate --run --output-as=xml --xml-pipe"),
+        (commands.MONITOR, "crm_mon -1 --output-as=xml"),
+        (commands.OWN_NAME, "crm_node --name"),
+    ],
+)
+def test_a_command_is_found_in_sbin_speaks_english_and_gets_its_input(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, argv: list[str], asked: str
+) -> None:
+    program = tmp_path / asked.split()[0]
+    program.write_text('#!/bin/sh\nread in; printf "${0##*/} $* $LC_ALL $CIB_shadow_dir $CIB_user $in \\377"\n')
+    program.chmod(0o755)
+    monkeypatch.setattr(commands, "os", mock.Mock(environ={"PATH": "/nowhere", "LC_ALL": "de_DE", "CIB_user": "ann"}))
+    monkeypatch.setattr(commands, "PATH", str(tmp_path))
+    said = commands.end(commands.begin(argv, takes_input=True), Deadline(600.0), "<cib/>\n")
+    assert said == (0, f"{asked} C /run ann <cib/> \ufffd")

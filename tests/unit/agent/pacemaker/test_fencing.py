@@ -258,3 +258,7 @@ def test_a_fencing_is_in_the_log_and_a_monitor_is_not(monkeypatch: pytest.Monkey
     monkeypatch.setattr(fencing, "Log", lambda *_unused: log)
     assert run(action="monitor", region="eu-west-1") == run(**OFF) == 0
     assert [(level, fields["plug"]) for level, fields in log.lines] == [("notice", PEER)]
+    assert f"{PEER} is stopped" in log.last()["reason"]
+    monkeypatch.setattr(PretendedAccount, "states", lambda *_unused: {})  # as in a wrong region
+    assert run(action="monitor", region="eu-west-2") == 1
+    assert "check the region" in log.last()["reason"]

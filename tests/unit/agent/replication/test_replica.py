@@ -9,7 +9,7 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from pathlib import Path
 from unittest.mock import Mock, call
 
@@ -370,10 +370,14 @@ def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleare
     run = Mock(return_value=STATISTICS.format(flows=1, received=1))
     monkeypatch.setattr(conntrackd, "run_command", run)
     monkeypatch.setattr(conntrackd, "identity", lambda link: link)
-    daemon.follower = OneOfSeveral("eipalloc-1", "198.51.100.1", lambda: nullcontext(True), link=2)
+    daemon.follower = OneOfSeveral("eipalloc-1", "198.51.100.1", daemon.alone, link=2)
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
     notes.mark(50.0, "eipalloc-1")
     daemon.follower.observe(here=False, answers=True)
+    daemon.starting = True
+    daemon.steps(10)
+    assert all(each.args[0][0] == "conntrackd" for each in run.call_args_list)
+    daemon.starting = False
     daemon.steps(10)
     others = [each.args[0] for each in run.call_args_list if each.args[0][:-1] != conntrackd.command(2)]
     assert others == [["conntrack", "-D", "-f", "ipv4", "--reply-dst", "198.51.100.1"]]
@@ -586,6 +590,7 @@ def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatc
     commit = Commit(run, clock.now)
     threads.Thread.call_args.kwargs["target"]()
     assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(REFUSED_SECONDS, abs=0.3))
+    assert {each.args[0][1] for each in run.call_args_list} == {"-s"}
 
 
 @pytest.mark.parametrize(("command", "fast_path"), [(None, ""), ("router", "missing")])
@@ -598,6 +603,7 @@ def test_without_a_fast_path_only_conntrackd_is_asked(
     daemon.now += 0.5
     threads.Thread.call_args.kwargs["target"]()
     assert (daemon.asked, commit.seconds) == (["-c", "-R"], 0.5)
+    assert Commit(service="eipalloc-1").afterwards() == ["-f external", "-R", "-n"]  # the other host serves another one
 
 
 def test_a_commit_holds_a_start_up_for_some_seconds_at_most(daemon: Conntrackd, threads: Mock) -> None:
