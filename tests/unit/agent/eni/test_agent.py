@@ -341,7 +341,7 @@ def test_a_probe_is_quiet(bench: Callable[..., Bench], capsys: pytest.CaptureFix
 
 
 def test_start_of_a_free_interface(bench: Callable[..., Bench]) -> None:
-    made = bench()
+    made = bench(data_path="/nowhere/data-path")  # nothing is missing, so it is not run
     assert made.start() == ocf.OCF_SUCCESS
     assert made.writes() == [f"attach {ME} 1"]
     assert made.host.steps == ["prepare", "wait_for_link", "configure"]
@@ -364,6 +364,7 @@ def test_connections_are_there_before_the_link_comes_up(bench: Callable[..., Ben
     assert made.host.steps == ["prepare", "commit", "wait_for_link", "joined", "configure", "-f external"]
     line = made.log.last()
     assert (line["flows"], line["commit"], line["whole"]) == (20480, 0.19, "true")
+    assert "warning" not in dict(made.log.lines)
 
 
 def test_a_commit_that_fails_does_not_fail_the_start(bench: Callable[..., Bench]) -> None:
@@ -826,7 +827,7 @@ def test_a_link_that_cannot_be_configured_is_tried_again_for_seconds(
             made.start()
         assert made.host.steps[-1] == "tear_down"
         assert made.writes() == [f"attach {ME} 1", "detach"]
-    assert made.clock.now() - began < start.CONFIGURE_SECONDS + 1
+    assert made.clock.now() - began < min(seconds, 5.0) + 0.3
 
 
 def test_the_starts_that_failed_are_forgotten_by_pacemaker_once_one_serves(bench: Callable[..., Bench]) -> None:

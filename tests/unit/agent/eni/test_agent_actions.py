@@ -73,3 +73,10 @@ def test_the_watcher_leaves_the_replica_alone_during_a_start(monkeypatch: pytest
     alone: Any = watched.parts(call)[0]
     with lock.Lock(call.settings.service_id, Deadline(0.0)), alone() as is_alone:
         assert not is_alone
+
+
+def test_the_replicas_commit_knows_the_command_of_the_data_path(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(tools, "Commit", dict)
+    settings.data_path = "/usr/local/sbin/evernat-router"
+    assert tools.Tools(settings).commit() == {"data_path": settings.data_path}

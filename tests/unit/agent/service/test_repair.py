@@ -12,7 +12,7 @@ from typing import Any, Callable
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import PARAMETERS, Recorder, but
 
 import lock
 import ocf
@@ -20,7 +20,7 @@ import programs
 from deadline import Deadline
 from eni import agent as eni_agent
 from eni.agent import AGENT as ENI
-from kernel import data_path, host, netlink
+from kernel import data_path, host, netlink, tracking
 from kernel.data_path import DataPath, Memory, PathError
 from kernel.netlink import Rule
 from lock import Lock
@@ -255,7 +255,7 @@ def test_an_interface_that_leaves_during_the_repair_is_not_running(
 
 def test_a_stop_that_is_under_way_is_given_way_to(machine: Machine, monitor: Callable[..., int], settings: Any) -> None:
     machine.faults = list(FAULT)
-    given_way = "not repaired: a start, a stop or another repair is under way"
+    given_way = f"{FAULT[0]}; not repaired: a start, a stop or another repair is under way"
     with (
         Lock(settings.interface_id, Deadline(0.0)),
         pytest.raises(ocf.Failure, match=given_way),
@@ -288,13 +288,20 @@ def test_a_probe_as_an_operators_cleanup_has_it_run_ends_the_complaint(
     assert machine.steps == []  # what the command said is still known
 
 
-def test_a_repair_does_not_hide_what_the_slow_check_found(
-    machine: Machine, monitor: Callable[..., int], settings: Any, capsys: pytest.CaptureFixture[str]
+@pytest.mark.parametrize("faults", [[], FAULT])
+def test_what_the_slow_check_found_and_a_full_table_are_told_with_a_repair_and_without(
+    machine: Machine,
+    monitor: Callable[..., int],
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    faults: list[str],
 ) -> None:
-    findings.write(settings.interface_id, ["the source/dest check is on"])
-    machine.faults = list(FAULT)
+    monitor()
+    findings.write(PARAMETERS["interface_id"], ["the source/dest check is on"])
+    monkeypatch.setattr(tracking, "crowding", lambda: ["the table is nearly full"])
+    machine.faults = list(faults)
     assert monitor() == ocf.OCF_DEGRADED
-    assert "the source/dest check is on" in capsys.readouterr().err
+    assert "the source/dest check is on; the table is nearly full" in capsys.readouterr().err
 
 
 # the host without the interface
@@ -342,6 +349,24 @@ def test_the_other_host_tells_which_part_of_its_repair_failed(
     monkeypatch.setattr(data_path.programs, "run", Mock(side_effect=done))
     assert reserve() == ocf.OCF_DEGRADED
     assert why in capsys.readouterr().err
+
+
+def test_the_other_host_tells_of_repairs_that_do_not_last(machine: Machine, reserve: Callable[..., int]) -> None:
+    codes = []
+    for _unused in range(data_path.REPEATED):
+        machine.missing = [RULE]
+        codes.append(reserve())
+    assert codes == [0, 0, ocf.OCF_DEGRADED]
+
+
+def test_a_command_that_fails_and_mends_it_all_the_same_is_only_logged(
+    reserve: Callable[..., int], monkeypatch: pytest.MonkeyPatch, log: Recorder
+) -> None:
+    steps = (("check", 1, RULE), ("apply", 4, ""), ("check", 0, ""))
+    done = [subprocess.CompletedProcess(["path", verb], code, text, "") for verb, code, text in steps]
+    monkeypatch.setattr(data_path.programs, "run", Mock(side_effect=done))
+    assert reserve() == ocf.OCF_SUCCESS
+    assert "apply ended with 4" in log.last()["error"]
 
 
 def test_a_start_is_not_kept_waiting_by_the_other_hosts_check(

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 import lock
 import ocf
@@ -74,6 +75,19 @@ def test_link_and_address_go_between_what_the_service_does(kernel: Kernel, setti
     assert [address.ip for address in kernel.held] == ["10.0.1.4"]
     assert [level for level, _fields in log.lines] == ["notice"]
     assert (log.last()["action"], log.last()["rc"], lock.last_deed(settings.service_id)) == ("stop", 0, "stop")
+
+
+def test_a_start_that_hangs_holds_a_stop_up_for_seconds_only(
+    kernel: Kernel, settings: Any, log: Recorder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    clock = VirtualClock()
+    monkeypatch.setattr(lock, "time", clock)
+    stopping = ocf.Call("stop", {}, settings, Deadline(60.0, clock.now), log)  # type: ignore[arg-type]
+    with lock.Lock(settings.service_id, Deadline(0.0)):
+        assert stop.stop(stopping, lambda has_served: None) == ocf.OCF_SUCCESS
+    assert not kernel.link.up
+    assert "no lock" in dict(log.lines)["warning"]["reason"]
+    assert (log.last()["eni"], log.last()["seconds"]) == (settings.service_id, pytest.approx(5.0, abs=0.1))
 
 
 def test_after_a_start_that_failed_this_host_has_not_served(kernel: Kernel, settings: Any, log: Recorder) -> None:
