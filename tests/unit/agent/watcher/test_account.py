@@ -74,3 +74,8 @@ def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.
 def test_an_answer_of_another_form_is_an_error_of_ec2s() -> None:
     with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), account._as_expected():
         int("no number")
+
+
+def test_a_data_path_without_counters_counts_nothing(made: Any, tmp_path: Path) -> None:
+    (tmp_path / "router").write_text("#!/bin/sh\n")
+    assert made._surroundings.who_talks._count() is None

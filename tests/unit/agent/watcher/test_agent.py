@@ -509,6 +509,7 @@ def test_a_reload_replaces_the_daemon_and_keeps_the_attribute(
         (False, True, {}, False),
         (True, False, {}, False),  # there it is eni's
         (False, False, {"data_path": None}, False),
+        (False, False, {"interface_id": None}, False),
         (False, False, {"OCF_RESKEY_CRM_meta_interval": "0"}, False),
     ],
 )
@@ -617,6 +618,8 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     asked.find.return_value = [Finding("routes", "still so")]
     monkeypatch.setattr(account, "of", lambda settings: asked)
     monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
+    agent.validate_all(Mock(check_level=10, settings=Mock(service_id="eni-1")))
+    assert not asked.find.called, "a standby would find that the interface is not its own"
     findings.write("eni-1", ["over by now", "still so"])
     findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
     validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))

@@ -29,3 +29,10 @@ def test_a_subnet_that_was_led_away_is_told_for_a_day() -> None:
 def test_a_subnet_that_was_deleted_is_forgotten() -> None:
     before = Before()
     assert found(before, OURS, 0) == found(before, None, 1) == found(before, NOWHERE, 2) == []
+
+
+def test_a_subnet_behind_the_main_route_table_is_known_by_its_network_acl() -> None:
+    before, acls = Before(), [{"NetworkAclId": "acl-1", "Entries": [], "Associations": [{"SubnetId": "subnet-1"}]}]
+    told = before.judge([{**OURS, "Associations": [{"Main": True}]}], acls, ["rtb-ours"], 0.0)
+    assert told
+    assert all("acl-1 of subnet-1" in each.text for each in told)

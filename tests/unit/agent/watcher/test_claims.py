@@ -630,3 +630,9 @@ def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world:
     world.others, world.asked = 0, []
     seconds_until_free(world)
     assert len(world.asked) == 3
+
+
+def test_who_has_stopped_in_a_silence_gives_the_other_host_time_to_claim(world: World) -> None:
+    world.rounds(3, here=True)
+    world.rounds(ASK_AFTER - 0.1, here=False)
+    assert "others" not in world.asked

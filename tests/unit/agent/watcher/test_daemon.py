@@ -19,6 +19,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 import ocf
 import programs
 from deadline import Deadline
+from kernel import netlink
 from lock import Lock
 from pacemaker import commands
 from replication.follower import Follower
@@ -212,6 +213,10 @@ def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.M
     done.write.assert_called_once_with("holder-nat-b", "nat-a", False)
     done.trace.assert_called_once_with("nat-b")
     assert done.run.call_args.args[0] == ["/bin/true", "fast-path", "off"]
+    monkeypatch.setattr(
+        netlink.Netlink, "links", lambda self: [netlink.Link(3, "ens6", LEAST["mac_address"], True, True)]
+    )
+    assert watcher.fast_path._find_link() == "ens6"
     assert watcher.path._ask.__self__._name == "path-nat-b"
     assert watcher.check._interface_id == watcher.forwarding._service_id == OF_ZONES["elastic_ip"]
 

@@ -274,3 +274,21 @@ def test_a_second_watcher_is_not_chosen(world: World) -> None:
         finally:
             os._exit(2)
     assert os.waitpid(child, 0)[1] == 0
+
+
+def test_packets_that_come_seldom_add_up_while_it_is_tried(traffic: Traffic) -> None:
+    assert traffic.look(100, 0, LOOKS) == OFF
+    assert [traffic.look(0, 0), traffic.look(1, 1), traffic.look(0, 0, 20), traffic.look(1, 1)] == ["", "", "", BROKEN]
+
+
+def test_counters_that_cannot_be_read_change_nothing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fast_path.netlink, "counters", lambda table: {})
+    for _unused in range(2 * LOOKS):
+        world.look(100, 0)
+    assert world.told == [""]
+
+
+def test_rules_that_were_loaded_anew_are_noticed_though_the_filters_count_on(shared_link: World) -> None:
+    before = fast_path.read_counters("ens6")
+    shared_link.own = {"own_in": 0, "own_out": 0}
+    assert fast_path.read_counters("ens6").is_anew(before)

@@ -39,7 +39,8 @@ def times(*readings: tuple[int, int] | None, every: float = 10.0) -> list[float]
 
 def test_clients_that_ask_without_an_answer_are_noticed_within_half_a_minute() -> None:
     assert times((100, 90), (200, 180), (300, 180), (400, 180), (500, 180)) == [30.0, 40.0]
-    assert times((0, 0), (3, 0), (6, 0)) == [20.0]
+    assert times((0, 0), (2, 0), (3, 0)) == [20.0]
+    assert times((900, 900), (10, 0), (20, 0), (30, 0)) == [30.0], "also after the rules were loaded anew"
 
 
 @pytest.mark.parametrize(
@@ -343,10 +344,13 @@ def test_ec2_is_asked_where_clients_get_no_answers_and_once_where_none_comes(wor
     assert ask_ec2.call_count == 0
     world.run(60, asks=0)
     assert (ask_ec2.call_count, world.traces) == (1, 0)
+    world.run(120, asks=5)
+    world.run(60, asks=0)
+    assert ask_ec2.call_count == 2, "once each time"
     world.watcher._habit = forwarding.Habit()  # it has never seen an answer, so no share drops
     world.works = False
     world.run(40)
-    assert ask_ec2.call_count > 1
+    assert ask_ec2.call_count > 2
 
 
 def test_an_obstacle_to_half_of_the_clients_is_told_until_all_are_answered(world: World) -> None:
@@ -376,3 +380,11 @@ def test_the_counters_are_read_once_in_an_interval(world: World) -> None:
     count = world.watcher._count = Mock(return_value="")
     world.run(61)
     assert count.call_count == 60 / forwarding.INTERVAL
+
+
+def test_a_silence_that_was_harmless_begins_anew(world: World) -> None:
+    world.works = False
+    world.run(35)
+    assert world.traces == 1
+    world.run(600, asks=0)
+    assert world.traces == 1

@@ -127,3 +127,10 @@ def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pyt
             loop.round(0.0)
         values.append(loop.attribute.set.call_args.args[0].value)
     assert values == [FREE, BARRED, BARRED, FREE]
+
+
+def test_a_watcher_without_further_parts_beats_and_ends() -> None:
+    loop = watcher(Mock())
+    loop.round = lambda until: setattr(loop, "stopping", True)
+    loop.run()
+    loop.beat.assert_called_once_with(1, None, None)

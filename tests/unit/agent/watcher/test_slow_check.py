@@ -352,6 +352,27 @@ def test_the_standby_rehearses_as_itself_and_tells_what_makes_a_takeover_worse()
     assert (outcome.found, rehearse.call_args.args[:2]) == (rehearse.return_value, (client, HERE))
 
 
+@pytest.mark.parametrize("way", ["look", "find", "rehearse", "look_from_standby"])
+def test_all_calls_of_a_look_share_its_time(way: str) -> None:
+    client, given = FakeEc2(DescribeNetworkInterfaces=INTERFACE.replace(">false<", ">true<")), []
+
+    def ask(parameters: dict[str, str], timeout: float) -> Any:
+        given.append(timeout)
+        return FakeEc2.ask(client, parameters, timeout)
+
+    client.ask = client.rehearse = ask
+    connected = client, lambda timeout: given.append(timeout) or HERE
+    made = Account(
+        WANTED,
+        drift.REPAIRABLE,
+        lambda: connected,
+        lambda *told: given.append(told[2]),
+        now=lambda: 1000.0 + len(given),
+    )
+    getattr(made, way)()
+    assert given == [20 - second for second in range(max(3, len(given)))]
+
+
 # when it looks, and what it tells
 
 FIRST = 160.0  # seconds after which a standby has looked once
@@ -629,6 +650,15 @@ def test_a_hurry_brings_one_look(looks: Looks) -> None:
     looks.check.hurry()
     looks.run(70)
     assert looks.looks == 1
+
+
+def test_the_standby_looks_again_soon_after_a_finding_has_come_or_gone(looks: Looks) -> None:
+    for looks.rehearsal in (found("it would be slow"), found()):
+        before = looks.rehearsals
+        while looks.rehearsals == before:
+            looks.run(10, here=False)
+        looks.run(70, here=False)
+        assert looks.rehearsals == before + 2
 
 
 # in the agent

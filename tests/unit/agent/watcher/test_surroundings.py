@@ -15,7 +15,7 @@ from module_utils import _drift as drift
 from module_utils._call import ApiError
 from watcher.account import Account
 from watcher.before import MEANT_SECONDS, Before
-from watcher.surroundings import HostsOwn, Surroundings
+from watcher.surroundings import HostsOwn, Reader, Surroundings
 from watcher.talkers import Talkers
 
 from .test_slow_check import ENI, HERE, INTERFACE, TABLE, FakeEc2
@@ -203,6 +203,17 @@ def test_what_the_hosts_need_of_each_other(rules: list[str], words: str) -> None
     assert [words in reason and not drift.cuts_off(reason) for reason in reasons] == [True] * bool(words), reasons
 
 
+def test_a_group_of_the_hosts_that_cannot_be_read_is_no_finding() -> None:
+    account = account_of(DescribeSecurityGroups=ApiError("UnauthorizedOperation"))
+    account._surroundings.host = lambda: HostsOwn(["sg-9"], ["10.0.1.11"])
+    assert account.find() == []
+
+
+def test_a_filter_without_a_value_asks_for_nothing() -> None:
+    client: Any = FakeEc2()
+    assert (Reader(client, lambda: 1.0).read("DescribeSecurityGroups", {"group-id": []}), client.asked) == ([], [])
+
+
 def test_an_exclusion_from_vpc_block_public_access_counts() -> None:
     arn = "arn:aws:ec2:eu-west-1:1:subnet/subnet-1"
     mode = "<internetGatewayExclusionMode>allow-bidirectional</internetGatewayExclusionMode>"
@@ -255,7 +266,9 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     class Vpc(FakeEc2):
         def ask(self, parameters: dict[str, str], timeout: float) -> Any:
             if parameters.get("Filter.2.Name") == "network-interface-id":
-                shown = interface(ENI, "nat") + interface("eni-9", pair)
+                shown = "".join(
+                    interface(*each) for each in ((ENI, "nat"), ("eni-9", pair)) if each[0] in parameters.values()
+                )
                 return ElementTree.fromstring(f"<R><networkInterfaceSet>{shown}</networkInterfaceSet></R>")
             return super().ask(parameters, timeout)
 
@@ -263,6 +276,8 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     answers = {**SOUND, "DescribeRouteTables": tables(private=route(ENI) + route("eni-9", "10.0.9.0/24"))}
     account._connect = lambda: (Vpc(**answers), lambda timeout: HERE)  # type: ignore[assignment, return-value]
     assert ["leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())] == [True] * is_told
+    answers["DescribeRouteTables"] = tables(private=route("igw-1") + route("eni-9", "10.0.9.0/24"))
+    assert any("leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())) == is_told
 
 
 def test_a_firewall_before_the_pair_is_no_cut() -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 import struct
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from recorded import seen
@@ -39,7 +40,8 @@ def test_links_of_other_drivers_have_none() -> None:
 def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) -> None:
     clock, packets = [5000.0], [0]
     monkeypatch.setattr(throttling.time, "monotonic", lambda: clock[0])
-    monkeypatch.setattr(allowances, "read", lambda: {2: link(0, bw_out=packets[0])})
+    read = Mock(side_effect=lambda: {2: link(0, bw_out=packets[0])})
+    monkeypatch.setattr(allowances, "read", read)
     for _unused in range(5):
         throttling.look()
         throttling.look()  # another service's watcher
@@ -48,6 +50,7 @@ def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) 
     state = throttled.recall()
     assert state is not None
     assert (state.totals["bw_out"], state.lately(clock[0])) == (400, ["bw_out"])
+    assert read.call_count == 5
     Path(throttled.FILE).write_text('{"at": 1}')
     assert throttled.recall() is None
 
