@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 
+import pytest
 from broken import broken, outcome
 from hypothesis import given
 from hypothesis import strategies as st
@@ -52,3 +53,8 @@ def test_sound_answers_are_taken() -> None:
     metadata = Metadata(Service("/latest/meta-data/instance-type", b"t3.small\n", 200))  # type: ignore[arg-type]
     assert (metadata.instance_id(3.0), metadata.item("instance-type", 3.0)) == ("i-0aaaaaaaaaaaaaaaa", "t3.small")
     assert list(vars(metadata.credentials(3.0)).values()) == list(KEYS.values())
+
+
+def test_the_instances_own_service_is_the_default(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("aws.metadata.METADATA_URL", "http://metadata.test")
+    assert Metadata().server.name == "metadata.test"
