@@ -178,6 +178,9 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
         "ErrorPortAllocation": 12,
         "PacketsDropCount": 303,
     }
+    monkeypatch.setattr(throttled, "recall", lambda: None)  # nobody counts them
+    monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: None)  # it has just left
+    assert cloudwatch.Host(Mock()).counters()["PacketsDropCount"] == 0
 
 
 def test_it_sends_each_minute_until_another_release_is_installed(

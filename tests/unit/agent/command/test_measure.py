@@ -11,7 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from command import measure
+from command import measure, measure_eip
 from command.measure import Refused, choose, summary, table
 from command.measure_eip import STEPS, Subject
 from eip.association import Association
@@ -184,6 +184,9 @@ def test_the_table_has_the_median_the_p95_and_the_worst() -> None:
 def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: pytest.MonkeyPatch) -> None:
     connect = Mock(side_effect=[Mock(), TimeoutError])
     monkeypatch.setattr(socket, "create_connection", connect)
-    made = Subject("nat-a", Mock(**OURS, endpoint="https://ec2.example"), Mock())
+    monkeypatch.setattr(measure_eip, "connect", lambda region, endpoint, allocation_id: endpoint)
+    monkeypatch.setattr(measure_eip, "Metadata", lambda: Mock(**{"item.return_value": "t3.small"}))
+    made = Subject("nat-a", Mock(**OURS, endpoint="https://ec2.example"))
+    assert (made.client, made.instance_type) == ("https://ec2.example", "t3.small")
     assert (made._flows(), made._flows()) == (True, False)
     assert connect.call_args.args[::2] == (("ec2.example", 443), ("10.0.1.20", 0))

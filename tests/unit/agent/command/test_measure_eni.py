@@ -35,13 +35,14 @@ class Host:
         self.prepared: list[Any] = []
         self.troubles: list[Any] = []
         found, client = seen(), self.model.client(self.clock)
-        found.settings = but(found.settings, interface_id=ENI, instance_id=OWN)
+        found.settings = but(found.settings, interface_id=ENI, instance_id="")
+        patch.setattr(measure_eni, "find_instance_id", lambda metadata, seconds: OWN)
         client.may_detach = lambda *asked: self.steps.append("may detach")
         client.may_attach = lambda *asked: self.steps.append("may attach")
         patch.setattr(measure.os, "geteuid", lambda: 0)
         patch.setattr(survey, "take", lambda is_root: [found] if is_root else [])
         patch.setattr(troubles, "find_all", lambda surveys: self.troubles)
-        patch.setattr(connection, "to_ec2", lambda *place, **more: client)
+        patch.setattr(connection, "to_ec2", lambda *place, private_ip: client)
         patch.setattr(measure_eni, "Metadata", lambda: SimpleNamespace(item=lambda name, seconds: "t3.small"))
         patch.setattr(measure, "run", self.run)
         patch.setattr(host, "prepare", self.prepared.append)

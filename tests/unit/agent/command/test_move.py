@@ -277,6 +277,7 @@ def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) 
     group = os.getpgid(request._child.pid)
     request.end()
     assert group != os.getpgrp()
+    assert request._child.stdin  # it waits for this program's end, not for that of the terminal's input
 
 
 def test_it_ends_in_time(pacemaker: Path) -> None:

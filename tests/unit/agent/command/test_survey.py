@@ -284,3 +284,8 @@ def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch:
 def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
     here.said[" ".join(commands.OWN_NAME)] = (102, "Connection refused")
     assert here.seen("name") == ("",)
+
+
+def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(survey, "_read", lambda path: "")
+    assert here.seen("uptime") == (float("inf"),)

@@ -178,6 +178,7 @@ def test_it_shows_what_was_carried_between_two_readings(
     (client,) = told["clients"]
     assert (client["address"], client["sent"], client["received"], told["whole"]) == (CLIENT, 520, 730, not is_lost)
     assert 0 < ends.hear.call_args_list[1].args[0] <= 7
+    assert ends.hear.call_count == 3  # what ends during the second reading is heard, too
 
 
 def test_the_screen_has_rates_under_their_names(

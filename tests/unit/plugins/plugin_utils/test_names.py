@@ -132,6 +132,7 @@ def test_no_slip_is_seen_of_what_has_its_value() -> None:
         ("cluster_node", [{"name": "a"}, {"name": "b"}], True),
         ("cluster_node", "name=a", True),
         ("cluster_node", 7, False),
+        ("cluster_node", "node-7", False),
         ("provison_other", "x", False),
     ],
 )
