@@ -84,14 +84,14 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert host.ran[3:] == [handover.OWN_NAME, move]
     assert len(host.events) == len(log.lines) == 1
     assert "AWS takes nat-a back at" in host.events[0]["MESSAGE"]
-    assert [host.events[0][name] for name in ("SYSLOG_IDENTIFIER", "EVERNAT_EVENT")] == ["evernat", "taken-back"]
+    assert {*host.events[0].values()} >= {"evernat", "taken-back", "nat-a", "5"}
     assert host.sent == [("topic", "taken-back", "nat-a")]
 
 
 def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
     host: Any = Host(monkeypatch, NOTICE, moves=1)
     spot.look(host, log, "")
-    assert log.lines[0][0] == "warning"
+    assert (log.lines[0][0], "ended with 1" in log.last()["reason"]) == ("warning", True)
 
 
 @pytest.mark.parametrize(

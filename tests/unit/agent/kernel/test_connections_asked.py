@@ -59,3 +59,4 @@ def test_connections_that_end_are_heard_and_a_loss_of_some_is_told(wire: Mock) -
 def test_some_clients_are_taken_from_the_beginning_of_the_table(wire: Mock, most: int, found: list[str]) -> None:
     wire.recv.side_effect = [message("10.0.1.4") + message("10.0.2.1") * 2, message("10.0.3.1") + DONE]
     assert (clients.some(["10.0.2.0/24", "10.0.3.0/24"], most), wire.recv.call_count) == (found, len(found))
+    wire.send.assert_called_once()

@@ -63,6 +63,8 @@ def test_a_host_in_service_has_no_faults(wanted: LinkConfig) -> None:
         ({"addresses": [Address(3, "10.0.1.101", 32)]}, "address 10.0.1.100 is not on ens6"),
         ({"routes": []}, "table 100 has no default route by 10.0.1.1 on ens6"),
         ({"routes": [Route(100, "0.0.0.0", 0, index=2, gateway="10.0.1.1")]}, "has no default route"),
+        ({"routes": [Route(100, "0.0.0.0", 0, index=3, gateway="10.0.1.9")]}, "has no default route"),
+        ({"link": None}, f"no link has the MAC {MAC}"),
         ({"routes": [Route(100, "192.0.2.0", 24, index=3, gateway="10.0.1.1")]}, "has no default route"),
         ({"rules": [Rule(100, 100, source="10.0.1.100")]}, "routing rule iif ens6 lookup 100 is missing"),
         ({"rules": [Rule(100, 100, link="ens6")]}, "routing rule from 10.0.1.100 lookup 100 is missing"),
@@ -97,7 +99,7 @@ def test_stopped_means_no_link_or_down_without_address(
     assert host.is_stopped(view(**changes), wanted) is stopped
 
 
-@pytest.mark.parametrize("routes", [[], [Route(100, "192.0.2.0", 24, netlink.RTN_BLACKHOLE)]])
+@pytest.mark.parametrize("routes", [view().routes[:1], [Route(100, "192.0.2.0", 24, netlink.RTN_BLACKHOLE)]])
 def test_a_missing_blackhole_is_a_warning(wanted: LinkConfig, routes: list[Route]) -> None:
     assert "no blackhole default" in host.warnings(view(routes=routes), wanted)[0]
 
@@ -216,7 +218,7 @@ class Renaming:
     def __init__(self, before_call: int) -> None:
         self.before_call = before_call
         self.calls = 0
-        self.link = Link(3, "eth0", MAC, up=False, carrier=False, switches={"forwarding": 0, "rp_filter": 1})
+        self.link = Link(3, "eth0", MAC, up=False, carrier=False, switches={"forwarding": 0, "rp_filter": 2})
         self.primary = Link(2, "ens5", "02:00:00:00:00:05", True, True)
         self.held: dict[str, list[Any]] = {"addresses": [], "routes": [], "rules": []}
 
@@ -354,7 +356,7 @@ def test_the_link_takes_the_packets_of_the_vpc(
     host.configure(wanted)
     assert kernel.link.mtu == after
     assert kernel.link.switches == {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}
-    assert [route.source for route in kernel.routes(100)[1:]] == ["10.0.1.100"] * 2
+    assert [(route.index, route.source) for route in kernel.routes(100)[1:]] == [(3, "10.0.1.100")] * 2
     assert [(route.prefix, route.mtu or None) for route in kernel.routes(100)[1:]] == [(24, None), (0, 1500)]
 
 
@@ -362,10 +364,11 @@ def test_rules_of_others_stay(wanted: LinkConfig, renaming: Callable[[int], Rena
     """By another priority, into another table, or by a link that is here."""
     kernel = renaming(0)
     others = [Rule(100, 99, link="wg0"), Rule(200, 100, link="wg0"), Rule(100, 100, link="ens5")]
+    others.append(Rule(100, 100, link="wg1", plain=False))
     kernel.held["rules"] = [*others, Rule(100, 100, link="ens7")]
     host.configure(wanted)
-    assert kernel.rules()[:3] == others
-    assert [rule.link for rule in kernel.rules()[3:]] == [None, "eth0"]
+    assert kernel.rules()[:4] == others
+    assert [rule.link for rule in kernel.rules()[4:]] == [None, "eth0"]
 
 
 def test_a_link_that_cannot_be_taken_down_is_a_failed_stop(wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -410,6 +413,8 @@ def test_a_monitor_judges_the_links_own_address_and_switches(wanted: LinkConfig,
     kernel.addresses.return_value = [Address(2, "10.0.1.100", 32)]
     found = host.faults(host.look(wanted), wanted)
     assert {"address 10.0.1.100 is not on ens6", "net.ipv4.conf/ens6/forwarding is 0"} <= {*found}
+    assert host.look(wanted).sysctls["ip_forward"] == "1"
+    assert wanted.is_up(kernel)
 
 
 def test_a_link_that_goes_meanwhile_is_told_as_gone(wanted: LinkConfig, kernel: Mock) -> None:

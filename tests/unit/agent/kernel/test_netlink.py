@@ -104,6 +104,7 @@ def test_this_kernel_is_read_without_privileges() -> None:
         loopback = next(link for link in kernel.links() if link.name == "lo")
         assert loopback.mac == "00:00:00:00:00:00"
         assert kernel.routes(987654) == []
+        assert kernel._socket.gettimeout() == netlink.ANSWER_TIMEOUT
         assert any(rule.table == netlink.MAIN_TABLE and rule.plain for rule in kernel.rules())
         assert all(address.prefix <= 32 for address in kernel.addresses())
 
@@ -192,6 +193,8 @@ def test_a_rule_is_read_as_it_was_written(chosen: dict[str, Any]) -> None:
     "body",
     [
         *(HEAD[:place] + b"\x10" + HEAD[place + 1 :] for place in (1, 2, 3)),  # to a network, from one, by its tos
+        HEAD[:8] + struct.pack("=I", 2),  # not
+        HEAD + number(netlink.FRA_TABLE, 100) + attribute(17, b"ens5\0"),  # by the outgoing link
         HEAD + number(netlink.FRA_FWMARK, 7) + number(netlink.FRA_FWMASK, 0xFFFF),
     ],
 )

@@ -632,11 +632,11 @@ def test_a_commit_that_hangs_is_left_at_the_deadline() -> None:
 @pytest.mark.parametrize(
     ("argv", "reason"),
     [
-        (["evernat-no-such-command"], "evernat-no-such-command: .*No such file"),
+        (["/nowhere/evernat-no-such-command"], "evernat-no-such-command: .*No such file"),
         (["sh", "-c", "echo is conntrackd running >&2; exit 1"], "ended with 1: is conntrackd running"),
         (["sleep", "20"], "did not end within 0.2 s"),
     ],
 )
 def test_a_command_that_fails_is_told(argv: list[str], reason: str) -> None:
     with pytest.raises(conntrackd.ReplicaError, match=reason):
-        conntrackd.run_command(argv, 0.2)
+        conntrackd.run_command(argv, 0.2 if argv[0] == "sleep" else 60.0)
