@@ -171,7 +171,7 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     assert delivery.ask_for_reason("failed", "nat-a") == delivery.ask_for_reason("degraded", "nat-gone") == ""
     explained = delivery.explain(spooled, lambda: 1001.0)
     assert explained == {**spooled, "text": "eni on nat-a serves, but needs attention: the check is on"}
-    assert delivery.explain(spooled, lambda: 2000.0) == spooled  # what Pacemaker says by now may be another one's
+    assert delivery.explain(spooled, lambda: 1061.0) == spooled  # what Pacemaker says by now may be another one's
 
 
 def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, log: Recorder) -> None:

@@ -178,6 +178,7 @@ def test_a_host_that_is_back_during_a_takeover_bars_nobody_until_that_is_decided
 def test_a_service_that_starts_again_is_no_sign_of_lost_probes() -> None:
     serves, silent = (False, True, True), (False, False, True)
     assert verdicts_of([serves, *[silent] * 6, serves, *[silent] * 3, serves]) == [1, *[0] * 4, 1, 0, 1]
+    assert verdicts_of([(True, False, True), serves, *[silent] * 3]) == [0, 1, 0], "nor is a planned move"
 
 
 def test_a_host_that_returns_without_the_interface_has_lost_it() -> None:

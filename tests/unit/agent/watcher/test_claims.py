@@ -636,3 +636,27 @@ def test_who_has_stopped_in_a_silence_gives_the_other_host_time_to_claim(world: 
     world.rounds(3, here=True)
     world.rounds(ASK_AFTER - 0.1, here=False)
     assert "others" not in world.asked
+
+
+def test_a_claim_that_is_about_to_end_is_asked_for_again_within_half_a_second(world: World) -> None:
+    world.others = 0.1
+    world.rounds(ASK_AFTER + 0.3, here=False)
+    world.others = 0
+    assert 0 < seconds_until_free(world) <= 0.5
+
+
+def test_where_both_serve_a_question_that_failed_is_asked_again_at_once(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.answers = False
+    world.rounds(0.5, here=True, answers=True, host_answers=True)
+    assert len(world.asked) >= 2
+
+
+def test_an_own_claim_hides_nothing_once_the_hosts_have_heard_each_other(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(3, here=True)
+    world.lost = True
+    assert world.rounds(SOONEST, here=True)
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    world.rounds(ASK_AFTER + 0.3, here=False)
+    assert not world.claims.is_claimed()

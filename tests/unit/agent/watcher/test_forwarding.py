@@ -367,6 +367,10 @@ def test_an_obstacle_to_half_of_the_clients_is_told_until_all_are_answered(world
     assert world.traces <= 1 + 630 / forwarding.AGAIN_SECONDS
     world.works = True
     assert world.run(30, asks=10) == []
+    world.run(600, asks=10)
+    assert run_half(30) == run_half(300) == FOUND
+    world.obstacle = []
+    assert run_half(60) == [], "or until a trace passes"
 
 
 def test_clients_that_always_got_few_answers_are_no_reason_for_a_trace(world: World) -> None:

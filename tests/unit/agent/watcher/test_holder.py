@@ -12,7 +12,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from deadline import Deadline
 from pacemaker import commands
-from watcher.holder import AGAIN_SECONDS, ALONE_SECONDS, Holder
+from watcher.holder import AGAIN_SECONDS, Holder
 from watcher.holder import write as write_holder
 
 
@@ -83,8 +83,8 @@ def test_a_watcher_that_starts_where_the_service_is_writes_only_what_is_missing(
 def test_a_planned_move_that_fails_leaves_the_old_host_written_down(log: Recorder) -> None:
     written = Written(log)
     assert written.after(5, here=True) == written.after(5, here=True, answers=True) == 0
-    assert written.after(ALONE_SECONDS - 0.5, here=True) == 0  # some probes were lost
-    assert written.after(60, here=True) == 1
+    assert written.after(2.5, here=True) == 0  # some probes were lost
+    assert [written.after(1, here=True), written.after(60, here=True)] == [1, 0]
 
 
 def test_a_name_that_pacemaker_does_not_take_is_written_again_and_told_once(log: Recorder) -> None:

@@ -78,7 +78,7 @@ def test_it_is_given_up_once_and_for_a_while() -> None:
     made.give_up(700.0)
     assert made.is_giving_up(700.0)
     assert not made.may_give_up(710.0)
-    end = 700.0 + internet.GIVING_UP_SECONDS
+    end = 730.0
     assert not made.is_giving_up(end)
     assert not made.may_give_up(end + HOLDDOWN - 1)  # nobody took it: it serves on, and the hold-down begins anew
     assert made.may_give_up(end + HOLDDOWN)

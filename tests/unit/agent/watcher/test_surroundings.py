@@ -112,6 +112,7 @@ def told(**answers: Any) -> list[str]:
 
 def test_a_sound_pair_has_none() -> None:
     assert told() == []
+    assert account_of().look().lacking == ""
 
 
 CUTS: dict[str, tuple[dict[str, Any], str]] = {
@@ -203,6 +204,13 @@ def test_what_the_hosts_need_of_each_other(rules: list[str], words: str) -> None
     assert [words in reason and not drift.cuts_off(reason) for reason in reasons] == [True] * bool(words), reasons
 
 
+def test_what_the_hosts_group_lets_in_does_not_count_for_the_interface() -> None:
+    shown = of_hosts(permission("-1", EVERYONE)).replace(LET_IN + UNTRACKED, "")
+    account = account_of(DescribeSecurityGroups=shown)
+    account._surroundings.host = lambda: HostsOwn(["sg-9"], ["10.0.1.11"])
+    assert any("sg-1 lets nothing of the clients" in reason for reason in drift.reasons(account.find()))
+
+
 def test_a_group_of_the_hosts_that_cannot_be_read_is_no_finding() -> None:
     account = account_of(DescribeSecurityGroups=ApiError("UnauthorizedOperation"))
     account._surroundings.host = lambda: HostsOwn(["sg-9"], ["10.0.1.11"])
@@ -247,12 +255,13 @@ def test_clients_that_are_answered_make_some_questions_needless() -> None:
 
 
 def test_clients_in_an_office_need_a_route_back() -> None:
-    local, office = route("local", "10.0.0.0/16"), route("vgw-1", "10.8.0.0/16")
+    local, office = route("local", "10.0.0.0/16") + route("local", "10.1.0.0/16"), route("vgw-1", "10.8.0.0/16")
     for public, is_told in ((local + route("igw-1") + office, False), (local + route("igw-1"), True)):
         account = account_of(DescribeRouteTables=tables(public=public), DescribeSecurityGroups="<R/>")
         account._surroundings.clients = lambda: [*CLIENTS, "10.8.0.0/16"]
         reasons = [reason for reason in drift.reasons(account.find()) if "has no route back to them" in reason]
         assert [drift.cuts_off(reason) for reason in reasons] == [True] * is_told
+        assert len(account.find()) == is_told
 
 
 @pytest.mark.parametrize(("pair", "is_told"), [("nat", True), ("other", False)])
@@ -260,7 +269,8 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     """Whoever is root there could listen. A firewall of the user's own may have such routes."""
 
     def interface(name: str, pair: str) -> str:
-        tag = f"<tagSet><item><key>evernat:pair</key><value>{pair}</value></item></tagSet>"
+        team = "<item><key>team</key><value>ops</value></item>"
+        tag = f"<tagSet><item><key>evernat:pair</key><value>{pair}</value></item>{team}</tagSet>"
         return f"<item><networkInterfaceId>{name}</networkInterfaceId>{tag}</item>"
 
     class Vpc(FakeEc2):

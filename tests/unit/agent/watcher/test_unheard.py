@@ -128,6 +128,7 @@ def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
 @pytest.mark.parametrize("sees", [OSError("no way"), ValueError("garbage"), OURS])
 def test_what_says_nothing_ends_nothing(sees: Any) -> None:
     assert Rig(sees).rounds(60)
+    assert Rig(sees, age=8.0).rounds(5)
 
 
 def test_a_stop_is_no_loss() -> None:
