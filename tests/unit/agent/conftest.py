@@ -48,11 +48,12 @@ class Recorder:
 
 
 @pytest.fixture(autouse=True)
-def _keep_sigterm() -> Iterator[None]:
-    """An agent's main() takes SIGTERM over."""
-    before = signal.getsignal(signal.SIGTERM)
+def _keep_signals() -> Iterator[None]:
+    """The main() of an agent or a command takes them over."""
+    before = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)}
     yield
-    signal.signal(signal.SIGTERM, before)
+    for number, handler in before.items():
+        signal.signal(number, handler)
 
 
 @pytest.fixture(autouse=True)

@@ -102,7 +102,26 @@ def test_after_ctrl_c_the_interface_is_back(here: Host, capsys: Any, seconds: fl
     assert here.writes() == [DETACH, ATTACH]
     assert here.steps[-2:] == ["configure", "maintenance-mode --delete"]
     assert here.prepared
-    assert signal.getsignal(signal.SIGTERM) is signal.default_int_handler  # as by Ctrl-C
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
+def test_after_a_signal_pacemaker_looks_again(here: Host, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
+    """Also if it comes while Pacemaker is told, and once more while all is put back."""
+    told: list[str] = []
+
+    def tell(*change: str) -> None:
+        signal.raise_signal(number)
+        told.append(change[0])
+
+    signal.signal(number, lambda *given: pytest.fail("the signal would have ended the command"))
+    monkeypatch.setattr(measure, "_tell_pacemaker", tell)
+    assert (measure.main(["--interrupt"]), told) == (1, ["--delete"])
+
+
+def test_under_nohup_it_goes_on_after_a_hangup(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    monkeypatch.setattr(measure, "_tell_pacemaker", lambda *change: signal.raise_signal(signal.SIGHUP))
+    assert measure.main(["--interrupt", "--runs", "1"]) == 0
 
 
 def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: Host, capsys: Any) -> None:

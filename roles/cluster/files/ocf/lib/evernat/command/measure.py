@@ -44,6 +44,7 @@ RUNS, RUNS_MAX = 10, 100
 CALL_SECONDS = 10.0
 LOOK_AGAIN = 0.05
 PAUSE = 2.0  # with NAT, between two runs
+ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # the last one comes when the ssh connection is lost
 MAINTENANCE = ["crm_attribute", "--type", "crm_config", "--name", "maintenance-mode"]
 
 
@@ -135,10 +136,10 @@ def _subject(seen: Survey) -> Subject:
 
 def _measure(found: Sequence[Subject], runs: int) -> list[list[dict[str, float]]]:
     """The runs of each. Pacemaker looks away meanwhile. Its end puts all back, also after an error or a signal."""
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    _tell_pacemaker("--update", "true")
     measured: list[list[dict[str, float]]] = [[] for _unused in found]
+    _on_endings(_interrupt)
     try:
+        _tell_pacemaker("--update", "true")
         for number in range(1, runs + 1):
             for each, done in zip(found, measured):
                 done.append(each.move_off_and_on())
@@ -149,12 +150,26 @@ def _measure(found: Sequence[Subject], runs: int) -> list[list[dict[str, float]]
     except KeyboardInterrupt:
         raise Refused(f"interrupted after {len(measured[-1])} runs; all is back as it was") from None
     finally:
+        _on_endings(signal.SIG_IGN)
         try:
             for each in found:
                 each.bring_back()
         finally:
             _tell_pacemaker("--delete")
     return measured
+
+
+def _on_endings(handler: Any) -> None:
+    """What is ignored stays so, as under nohup."""
+    for number in ENDINGS:
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, handler)
+
+
+def _interrupt(number: int, frame: Any) -> None:
+    """Only once: a hangup comes twice, from the shell and from the kernel."""
+    _on_endings(signal.SIG_IGN)
+    raise KeyboardInterrupt
 
 
 def _tell_pacemaker(*change: str) -> None:
