@@ -7,6 +7,7 @@ Calls that are made side by side come one after the other here, so the text is t
 
 from __future__ import annotations
 
+import functools
 import importlib
 import itertools
 import json
@@ -25,8 +26,10 @@ import pytest
 import yaml
 from ansible.playbook.task import Task
 from ansible.template import Templar
+from ansible_collections.evernat.aws.plugins.action import role_settings
 from ansible_collections.evernat.aws.plugins.module_utils import _ec2, _steps
 from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, MonotonicClock
+from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair import lost_hosts
 from flows import as_yaml
 
@@ -91,6 +94,8 @@ class Account:
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
         patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: "" if "silent" in url else CONTROLLER)
+        for module, name in ((role_settings, "_options"), (_regions, "judge")):  # the same each time, and slow
+            patch.setattr(module, name, functools.cache(getattr(module, name)))
         # What is sorted by its id then stands in the order in which it was made.
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import re
+
 from broken import broken, outcome
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -46,3 +48,10 @@ def test_a_refusal_has_a_code_of_one_line(status: int, text: bytes) -> None:
     error = outcome(ApiError, lambda: answers.parse(Answer(status, text, None)))
     assert error.code
     assert "\n" not in error.code
+
+
+def test_an_instance_of_another_account_has_no_id() -> None:
+    text, found = re.subn(rb"<instanceId>[^<]*</instanceId>", b"", DESCRIBED)
+    client, _server, _fetches = client_of((200, text))
+    assert found
+    assert client.describe("eni-0123456789abcdef0", 3.0).attachment.instance_id == "unknown"
