@@ -74,3 +74,7 @@ def test_what_is_nearly_right_is_refused(parse: Callable[[str], object], text: s
 
 def test_an_endpoint_may_do_without_tls() -> None:
     assert parsers.http_url("http://10.0.0.1:8080/") == "http://10.0.0.1:8080"
+
+
+def test_only_an_options_first_equals_sign_parts_it_from_its_value() -> None:
+    assert parsers.words(["--url=https://example.com/?a=b", "c=d"]) == ["--url", "https://example.com/?a=b", "c=d"]

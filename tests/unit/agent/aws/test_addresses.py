@@ -156,3 +156,10 @@ def test_the_watcher_knows_the_way_after_a_boot_too(monkeypatch: pytest.MonkeyPa
     way = Server(NAME, port)
     way.refresh()
     assert way.is_reachable()
+
+
+def test_a_servers_next_address_is_tried_if_one_refuses(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
+    found = [(socket.AF_INET, socket.SOCK_STREAM, 6, "", (each, port)) for each in ("127.0.0.2", "127.0.0.1")]
+    monkeypatch.setattr(socket, "getaddrinfo", for_the_name(lambda *arguments, **more: found))
+    with addresses.connect(NAME, port, 60.0) as connection:
+        assert connection.getpeername()[0] == "127.0.0.1"

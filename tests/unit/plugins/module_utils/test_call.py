@@ -1,0 +1,30 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What an error of AWS means, and which calls are made again."""
+
+from __future__ import annotations
+
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, ask_again
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+KINDS = {
+    "lost": "Timeout ConnectionError BadAnswer RequestTimeout InternalError InternalFailure",
+    "busy": "RequestLimitExceeded EC2ThrottledException Throttling ThrottlingException Unavailable ServiceUnavailable",
+    "stale": "InvalidNetworkInterface.InUse InvalidAttachmentID.NotFound IncorrectState IncorrectInstanceState"
+    " Resource.AlreadyAssociated InvalidAssociationID.NotFound",
+    "": "UnauthorizedOperation InvalidParameterValue",
+}
+
+
+@pytest.mark.parametrize(("kind", "code"), [(kind, code) for kind, codes in KINDS.items() for code in codes.split()])
+def test_an_error_is_of_one_kind_at_most(kind: str, code: str) -> None:
+    assert "".join(each for each in ("lost", "busy", "stale") if getattr(ApiError(code), each)) == kind
+
+
+def test_only_a_call_that_is_lost_or_throttled_is_made_again() -> None:
+    call = Mock(side_effect=[ApiError("Timeout"), ApiError("RequestLimitExceeded"), ApiError("IncorrectState"), "done"])
+    with pytest.raises(ApiError, match="IncorrectState"):
+        ask_again(call, VirtualClock(), float("inf"), lambda times: 1.0)
