@@ -20,7 +20,7 @@ ON_A_HOST = "tests/expected/test_expected.py::test_what_is_written_on_a_host"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
 CALLERS = [
     *(f"plugins/action/nat_{name}.py" for name in ("pair", "pair_removal", "pair_verify", "replacement")),
-    *(f"plugins/module_utils/_{name}.py" for name in ("host", "look", "pairs", "steps")),
+    *(f"plugins/module_utils/_{name}.py" for name in ("host", "look", "network", "pairs", "steps")),
     "plugins/plugin_utils/_pair/",
 ]
 SHIPPED = ("playbooks/", "plugins/", "roles/", "terraform/")
@@ -141,7 +141,7 @@ ALSO = {
         *(f"roles/{role}/templates/" for role in ("cluster", "router")),
         *(
             f"roles/{role}/{part}/"
-            for role in ("cluster", "provision", "router", "trial")
+            for role in ("cluster", "monitoring", "provision", "router", "trial")
             for part in ("defaults", "tasks", "vars")
         ),
     ],

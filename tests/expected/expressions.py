@@ -7,7 +7,7 @@ zones  true: of that with a host per zone
 with   further variables. Of a command's result, `stdout` is enough
 peer   those that nat-b has otherwise
 shows  a variable; a template, whose lines are shown as far as the case changes them; or `FILE: NAME` of a task or play,
-       whose conditions are shown, and its arguments that have a branch
+       whose conditions, loop and true or false variables are shown, and its arguments that have a branch
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ def variables(role: str, has_zones: bool, more: Raw, peer: Raw) -> dict[str, Any
         "ansible_facts": {name.removeprefix("ansible_"): value for name, value in FACTS.items()},
         "ansible_search_path": [str(ROOT / "roles" / role)],
     }
-    told = _of_host(has_zones) if role in ("router", "cluster") else PAIR
+    told = _of_host(has_zones) if role in ("router", "cluster", "monitoring") else PAIR
     found = inside(role, {**told, **magic, **_with_lines(more)}, "nat-a")
     settings = module().judged(found, role, (), is_inside=True)
     assert not settings.problems, settings.problems
@@ -116,11 +116,13 @@ def _task(role: str, file: str, name: str) -> Raw:
 
 def _of_task(task: Raw, around: Raw) -> Iterator[str]:
     known = {**task.get("vars", {}), **around}
+    switches = {name: value_of(value, known) for name, value in task.get("vars", {}).items() if isinstance(value, str)}
+    yield from (f"{name}: {json.dumps(value)}" for name, value in switches.items() if isinstance(value, bool))
     arguments = next((value for key, value in task.items() if "." in key and isinstance(value, dict)), {})
     for key, value in {**task, **arguments}.items():
         if key in CONDITIONS and isinstance(value, str):
             yield f"{key}: {json.dumps(value_of(trust_as_template(f'{{{{ {value} }}}}'), known))}"
-        elif "." not in key and key not in ("vars", "tasks", "block") and BRANCH.search(str(value)):
+        elif key == "loop" or ("." not in key and isinstance(value, str) and BRANCH.search(value)):
             yield f"{key}: {json.dumps(value_of(value, known))}"
 
 

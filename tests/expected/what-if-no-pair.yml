@@ -101,6 +101,8 @@ the VPC of a host per zone is another account's:
   differs: {vpc-lab: {OwnerId: "210987654321"}}
 the VPC blocks public access:
   differs: {subnet-public: {BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
+the VPC blocks what comes in:
+  differs: {subnet-public: {BlockPublicAccessStates.InternetGatewayBlockMode: block-ingress}}
 the VPC blocks public access, and EC2 does not tell of exclusions or access lists:
   differs: {subnet-public: {BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
   answers: {describe_vpc_block_public_access_exclusions: UnauthorizedOperation, describe_network_acls: UnauthorizedOperation}

@@ -190,7 +190,25 @@ only the standby has something to upgrade:
   with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_upgrades: [nat-a], evernat_standbys: [nat-a]}}
   shows: *plays
 
+# --- monitoring
+a topic alone:
+  role: monitoring
+  with: {monitoring_topic_arn: "arn:aws:sns:eu-west-1:123456789012:nat"}
+  shows: &watched [setup.yml: Set up metrics and events]
+the node exporter alone:
+  role: monitoring
+  with: {monitoring_exporters: [node]}
+  shows: *watched
+the cluster's exporter and CloudWatch alone:
+  role: monitoring
+  with: {monitoring_exporters: [hacluster], monitoring_cloudwatch_namespace: NAT}
+  shows: *watched
+
 # --- provision
+two hosts leave:
+  role: provision
+  with: {__provision_shown: {leaving: [nat-c, nat-d]}}
+  shows: [leave.yml: Have the other hosts serve the clients of those that leave]
 the hosts' settings need rights:
   role: provision
   with:
