@@ -119,11 +119,20 @@ def _of_task(task: Raw, around: Raw) -> Iterator[str]:
     switches = {name: value_of(value, known) for name, value in task.get("vars", {}).items() if isinstance(value, str)}
     yield from (f"{name}: {json.dumps(value)}" for name, value in switches.items() if isinstance(value, bool))
     arguments = next((value for key, value in task.items() if "." in key and isinstance(value, dict)), {})
+    yield from _of_host_state(arguments, known)
     for key, value in {**task, **arguments}.items():
         if key in CONDITIONS and isinstance(value, str):
             yield f"{key}: {json.dumps(value_of(trust_as_template(f'{{{{ {value} }}}}'), known))}"
         elif key == "loop" or ("." not in key and isinstance(value, str) and BRANCH.search(value)):
             yield f"{key}: {json.dumps(value_of(value, known))}"
+
+
+def _of_host_state(arguments: Raw, known: Raw) -> Iterator[str]:
+    """Whether each file and service is to be there, where that depends on something."""
+    for each in (each for kind in ("files", "services") for each in arguments.get(kind, ())):
+        chosen = {key: each[key] for key in ("state", "started", "when", "if_exists") if "{{" in str(each.get(key))}
+        if chosen:
+            yield f"{value_of(each.get('path') or each['name'], known)}: {json.dumps(value_of(chosen, known))}"
 
 
 if __name__ == "__main__":

@@ -69,6 +69,11 @@ two zones:
   role: cluster
   zones: true
   shows: &quorum [__cluster_needs_no_quorum, __cluster_may_serve_alone, __cluster_attaches, __cluster_hands_over, __cluster_packages]
+two zones that run, and whose hosts nobody replaces:
+  role: cluster
+  zones: true
+  with: {__cluster_ours: {stdout: "cluster_name: nat\nkey 1234\nstarted"}}
+  shows: [configure/corosync.yml: Configure and start Corosync and Pacemaker]
 two zones with fencing, on Debian 12:
   role: cluster
   zones: true
