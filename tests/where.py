@@ -150,6 +150,7 @@ ALSO = {
     "tests/lab/test_modules.py": ["plugins/module_utils/_addresses.py", "plugins/module_utils/_look.py"],
     "tests/lab/test_removal.py": ["plugins/action/nat_pair_removal.py"],
     "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],
+    "tests/roles/test_host_steps.py": ["plugins/action/nat_host_ready.py"],
     "tests/roles/test_verify.py": ["plugins/action/nat_host_verify.py"],
 }
 
