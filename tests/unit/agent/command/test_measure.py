@@ -170,6 +170,10 @@ def test_the_service_is_an_option() -> None:
     assert measure._options([])["service"] == ""
 
 
+def test_an_option_and_its_value_may_be_one_word() -> None:
+    assert measure._options(["--runs=3", "--out=a.json"]) == measure._options(["--runs", "3", "--out", "a.json"])
+
+
 @pytest.mark.parametrize("typed", ["--runs 0", "--runs 101", "--runs x", "--runs", "--out", "--rnus 3", "--interupt"])
 def test_a_mistyped_option_is_refused(typed: str) -> None:
     with pytest.raises(Refused):

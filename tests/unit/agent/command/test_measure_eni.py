@@ -145,6 +145,19 @@ def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, 
     assert here.clock.now() - here.began < 10
 
 
+@pytest.mark.parametrize("out", ["missing/out.json", "."])
+def test_no_client_loses_nat_for_a_file_that_has_no_place(here: Host, capsys: Any, tmp_path: Path, out: str) -> None:
+    assert (measure.main(["--interrupt", "--out", str(tmp_path / out)]), here.steps) == (1, [])
+    assert "name a file in a folder that exists" in capsys.readouterr().err
+
+
+def test_with_a_full_disk_the_times_are_on_the_screen(here: Host, capsys: Any) -> None:
+    assert measure.main(["--interrupt", "--runs", "1", "--out", "/dev/full"]) == 1
+    told = capsys.readouterr()
+    assert told.out.startswith("t3.small in ")
+    assert told.err.endswith("/dev/full could not be written: No space left on device\n")
+
+
 def test_without_out_the_times_are_on_the_screen_alone(here: Host, capsys: Any) -> None:
     assert measure.main(["--interrupt", "--runs", "1"]) == 0
     assert capsys.readouterr().out.startswith("t3.small in ")

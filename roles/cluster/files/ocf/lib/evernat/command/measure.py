@@ -78,15 +78,24 @@ def main(arguments: Sequence[str]) -> int:
         result = summary(
             [run for each in runs for run in each], first.instance_type, first.settings.region, first.steps
         )
-        with open(str(options["out"]), "w", encoding="utf-8") as file:
-            json.dump(result, file, indent=2)
-            file.write("\n")
+        return _save(result, options["out"])
+    return 0
+
+
+def _save(result: Mapping[str, Any], path: str) -> int:
+    """Returns the command's exit code."""
+    try:
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(f"{json.dumps(result, indent=2)}\n")
+    except OSError as error:
+        sys.stderr.write(f"evernat measure: {path} could not be written: {error.strerror}\n")
+        return 1
     return 0
 
 
 def _options(arguments: Sequence[str]) -> dict[str, Any]:
     options: dict[str, Any] = {"runs": RUNS, "interrupt": False, "out": "", "service": ""}
-    left = list(arguments)
+    left = parsers.words(arguments)
     while left:
         name = left.pop(0)
         if name == "--interrupt":
@@ -100,6 +109,9 @@ def _options(arguments: Sequence[str]) -> dict[str, Any]:
             options["runs"] = runs
         else:
             raise Refused(f"unknown option {name!r}\n{USAGE}")
+    out = options["out"]
+    if out and (os.path.isdir(out) or not os.path.isdir(os.path.dirname(out) or ".")):
+        raise Refused(f"--out is {out}: name a file in a folder that exists")
     return options
 
 
