@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -210,7 +211,8 @@ def _defaults(options: Mapping[str, Any]) -> dict[str, Any]:
     return {name: option["default"] for name, option in options.items() if "default" in option}
 
 
-def _options(role: str) -> dict[str, Any]:
+@functools.cache
+def _options(role: str) -> Mapping[str, Any]:
     """The variables of a role, of all its entry points."""
     specs = yaml_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
     return {name: option for entry in specs["argument_specs"].values() for name, option in entry["options"].items()}

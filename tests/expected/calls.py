@@ -26,7 +26,6 @@ import pytest
 import yaml
 from ansible.playbook.task import Task
 from ansible.template import Templar
-from ansible_collections.evernat.aws.plugins.action import role_settings
 from ansible_collections.evernat.aws.plugins.module_utils import _ec2, _steps
 from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, MonotonicClock
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
@@ -94,8 +93,7 @@ class Account:
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
         patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: "" if "silent" in url else CONTROLLER)
-        for module, name in ((role_settings, "_options"), (_regions, "judge")):  # the same each time, and slow
-            patch.setattr(module, name, functools.cache(getattr(module, name)))
+        patch.setattr(_regions, "judge", functools.cache(_regions.judge))  # the same each time, and slow
         # What is sorted by its id then stands in the order in which it was made.
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
