@@ -41,6 +41,7 @@ from settings_of_a_user import LOADER, inside
 ACTIONS = "ansible_collections.evernat.aws.plugins.action"
 CONTROLLER = "192.0.2.50"  # as the internet sees it
 PAUSE = 0.02  # seconds, however long an action wants to wait for AWS
+MOST_PAUSES = 250  # of one action. Its own deadlines would have a test ask the emulator for minutes
 READS = ("describe_", "get_", "list_")
 # What AWS chooses at random gets a number, by when it is seen first.
 CHOSEN = re.compile(
@@ -64,6 +65,7 @@ class Account:
         self._patience: set[str] = set()  # of steps: what only a slow or busy AWS would show
         self._numbers: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
+        self._pauses = 0
         self._watch(patch)
 
     def client(self, service: str, config: Any = None, **more: Any) -> Any:
@@ -88,7 +90,7 @@ class Account:
 
         patch.setattr(_ec2.Api, "once", noted)
         patch.setattr(_steps, "_take", taken)
-        patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: time.sleep(min(seconds, PAUSE)))
+        patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: self._pause(seconds))
         for module in (_ec2, _steps, lost_hosts):
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
@@ -98,6 +100,11 @@ class Account:
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
         patch.delenv("SSH_AUTH_SOCK", raising=False)
+
+    def _pause(self, seconds: float) -> None:
+        self._pauses += 1
+        assert self._pauses < MOST_PAUSES, f"an action waits in vain, after: {self._lines[-3:]}"
+        time.sleep(min(seconds, PAUSE))
 
     def _answer(self, api: _ec2.Api, operation: str, timeout: float, parameters: Mapping[str, Any]) -> Any:
         return self._once(api, operation, timeout, **parameters)
@@ -124,6 +131,7 @@ class Account:
     def run(self, name: str, is_check: bool = False, hostvars: Any = None, /, **options: Any) -> dict[str, Any]:
         """Returns the action's result. options: of its task."""
         self._lines.append(f"{name}{' in check mode' * is_check}")
+        self._pauses = 0
         task = Task()
         task.action, task.args, task.check_mode, task.async_val = name, options, is_check, 0
         play = {"ansible_play_hosts": ["localhost"], "hostvars": hostvars or {}}
@@ -157,14 +165,15 @@ class Account:
 
     def _note(self, operation: str, parameters: Mapping[str, Any], outcome: str) -> None:
         """A read stands once in the text. A call that is repeated does, too."""
-        plain = self._plain({name: value for name, value in parameters.items() if name != "ClientToken"})
+        plain = self._plain(parameters)
         call = {f"{operation}{outcome}": plain}
         is_read = operation.startswith(READS)
         told = f"    {operation}{outcome}: {in_one_line(plain)}" if is_read else "\n".join(as_yaml(call, "    "))
         if self._is_new(told) or not (is_read or told == self._lines[-1]):
             self._lines.append(told)
 
-    def _plain(self, told: Any) -> Any:
+    def _plain(self, parameters: Mapping[str, Any]) -> Any:
+        told = {name: "(random)" if name == "ClientToken" else value for name, value in parameters.items()}
         return json.loads(self._numbered(json.dumps(told, default=bytes.decode)), object_hook=_readable)
 
     def _is_new(self, text: str) -> bool:

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair of each kind, from the first `site` to `teardown`: what its user does, and what others do behind its back."""
+"""A pair of each kind, from the first `site` to `teardown`: what its user does, and what others do behind its back.
+
+A list has two items wherever it may, and not in EC2's order. One item would hide a call that forgets the others.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +20,7 @@ KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGqq1Wv5lZ1mQ8a9m0w0X0m3o8bJ0Zr0n3mV8
 OF_SITE = {"egress_url": "https://checkip.example.com", "public_key": KEY}
 REVISION = "3f0c9a1be27d"  # of the hosts' disks
 STATE_SECONDS = 30.0
+TAGS = {"team": "network", "cost-center": 7}
 
 
 def site(account: Account, heading: str, is_check: bool = False, revision: str = REVISION, **more: Any) -> None:
@@ -67,6 +71,20 @@ def lead_to_home(account: Account, name: str) -> str:
     return account.ec2.associate_address(AllocationId=address, NetworkInterfaceId=interface)["AssociationId"]
 
 
+def further_clients(account: Account, vpc_id: str, cidr: str) -> str:
+    """A private subnet with a route table of its own. Returns the table."""
+    ec2, zone = account.ec2, account.aws.settings.zone
+    subnet = ec2.create_subnet(VpcId=vpc_id, CidrBlock=cidr, AvailabilityZone=zone)["Subnet"]["SubnetId"]
+    table = ec2.create_route_table(VpcId=vpc_id)["RouteTable"]["RouteTableId"]
+    ec2.associate_route_table(SubnetId=subnet, RouteTableId=table)
+    return table
+
+
+def users_elastic_ips(account: Account) -> list[str]:
+    """Two, the later one first."""
+    return [account.ec2.allocate_address(Domain="vpc")["AllocationId"] for _unused in range(2)][::-1]
+
+
 def wait_for(account: Account, instance_id: str, state: str) -> None:
     def now() -> str:
         return account.aws.snapshot().instances[instance_id].state
@@ -84,10 +102,17 @@ def shared_interface(account: Account) -> None:
     verify(account, "verify, while nat-a serves")
     site(account, "site again")
 
-    users = ec2.allocate_address(Domain="vpc")["AllocationId"]
-    more = {"eni_ip_count": 2, "elastic_ips": [users], "tags": {"team": "network"}, "monitoring_cidrs": ["10.0.9.0/24"]}
-    more["open_ports"] = [{"port": 8125, "protocol": "udp", "sources": ["10.0.8.0/24"]}]
-    site(account, "site with other wishes, and an Elastic IP of the user's", revision="0a1b2c3d4e5f", **more)
+    users = users_elastic_ips(account)
+    more = {
+        "eni_ip_count": 3,
+        "elastic_ips": users,
+        "tags": TAGS,
+        "monitoring_cidrs": ["10.0.9.0/24", "10.0.7.0/24"],
+        "open_ports": [{"port": 8125, "protocol": "udp", "sources": ["10.0.8.0/24"]}],
+        "route_table_ids": [further_clients(account, vpc.vpc_id, "10.0.3.0/24"), vpc.private_route_table_id],
+        "repair_drift": ["route", "elastic_ip"],
+    }
+    site(account, "site with other wishes, and Elastic IPs of the user's", revision="0a1b2c3d4e5f", **more)
 
     ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, SourceDestCheck={"Value": True})
     ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Description={"Value": "another one"})
@@ -115,8 +140,8 @@ def shared_interface(account: Account) -> None:
     others = ec2.create_network_interface(SubnetId=vpc.public_subnet_id)["NetworkInterface"]["NetworkInterfaceId"]
     table = ec2.create_route_table(VpcId=vpc.vpc_id)["RouteTable"]["RouteTableId"]
     ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=others)  # it is to stay
-    kept = own(account, "describe_addresses", "Addresses", "nat-10.0.1.101")["AllocationId"]
-    account.variables["provision_elastic_ips"] = [users, kept]
+    kept = own(account, "describe_addresses", "Addresses", "nat-10.0.1.102")["AllocationId"]
+    account.variables["provision_elastic_ips"] = [*users, kept]
     teardown(account, "teardown, while the user keeps an Elastic IP that site has made")
     teardown(account, "teardown again")
     verify(account, "verify without a pair")
@@ -128,12 +153,20 @@ def host_per_zone(account: Account) -> None:
         {"name": name, "subnet_id": zone.public_subnet_id, "route_table_ids": [zone.private_route_table_id]}
         for name, zone in zip("abc", vpc.zones)
     ]
-    site(account, "site in two zones, with a spot instance", name="nat", hosts=hosts[:2], spot=True)
+    hosts[0]["route_table_ids"].insert(0, further_clients(account, vpc.vpc_id, "10.0.3.0/24"))
+    hosts.append({**hosts[0], "name": "d", "route_table_ids": [further_clients(account, vpc.vpc_id, "10.0.4.0/24")]})
+    more = {"key_name": "mine", "public_key": KEY, "tags": TAGS, "repair_drift": ["source_dest_check"], "spot": True}
+    site(account, "site in two zones, with a spot instance", name="nat", hosts=hosts[:2], **more)
     verify(account, "verify")
-    site(account, "site with a third zone", hosts=hosts)
-    account.variables["provision_hosts"] = [*hosts[:2], {**hosts[2], "state": "absent"}]
+    lead_to_home(account, "nat-a")
+    site(account, "site with a third zone and a fourth host, while nat-a serves", hosts=hosts)
+    absent = [{**host, "state": "absent"} for host in hosts]
+    refused(account, "site without the last two hosts", hosts=[*hosts[:2], *absent[2:]])
+    with account.untold():
+        site(account, "site without the fourth host", hosts=[*hosts[:3], absent[3]])
+    account.variables["provision_hosts"] = [*hosts[:2], *absent[2:]]
     serving = lead_to_home(account, "nat-c")
-    account.heading("site without the third zone, whose host still serves")
+    account.heading("site without the third zone too, whose host still serves")
     account.run("nat_pair", routes="without", **OF_SITE)
     account.ec2.disassociate_address(AssociationId=serving)
     site(account, "site without the third zone")
@@ -143,7 +176,7 @@ def host_per_zone(account: Account) -> None:
 def own_network(account: Account) -> None:
     cidrs = {"cidr": "10.9.0.0/16", "public_cidr": "10.9.1.0/24", "private_cidrs": ["10.9.2.0/24", "10.9.3.0/24"]}
     policy = '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}]}'
-    arns = [account.iam.create_policy(PolicyName=name, PolicyDocument=policy)["Policy"]["Arn"] for name in ("a", "b")]
+    arns = [account.iam.create_policy(PolicyName=name, PolicyDocument=policy)["Policy"]["Arn"] for name in "dcba"]
     of_company = {"managed_policies": arns, "permissions_boundary": arns[0], "role_path": "/network/"}
     of_company["replace_hosts"] = False
     site(account, "site with a VPC of its own", name="nat", network={"zone": "eu-west-1a", **cidrs}, **of_company)
@@ -153,9 +186,10 @@ def own_network(account: Account) -> None:
     (used,) = own(account, "describe_route_tables", "RouteTables", "nat-public")["Associations"]
     others = account.ec2.create_route_table(VpcId=vpc)["RouteTable"]["RouteTableId"]
     account.ec2.replace_route_table_association(AssociationId=used["RouteTableAssociationId"], RouteTableId=others)
-    less = {"managed_policies": arns[:1], "permissions_boundary": arns[1]}
+    less = {"managed_policies": arns[:2], "permissions_boundary": arns[1]}
     site(account, "site with another boundary, after somebody has changed a subnet and its table", **less)
     account.ec2.delete_route_table(RouteTableId=others)
+    account.iam.put_role_policy(RoleName="nat-eu-west-1", PolicyName="of-others", PolicyDocument=policy)
     teardown(account, "teardown")
 
 
@@ -175,7 +209,7 @@ def mistakes(account: Account) -> None:
     elsewhere = {"vpc_id": vpc.vpc_id, "subnet_id": foreign, "route_table_ids": ["rtb-0123456789abcdef0"]}
     refused(account, "a subnet of another VPC, and a table that is not there", **elsewhere)
     unnamed = {"subnet_id": "", "route_table_ids": []}
-    tagged = {f"{kind}_tags": {"tier": "none"} for kind in ("vpc", "subnet", "route_table")}
+    tagged = {f"{kind}_tags": {"tier": "none", "team": "nobody"} for kind in ("vpc", "subnet", "route_table")}
     refused(account, "tags that nothing has", **unnamed, **tagged)
 
     taker = ec2.create_network_interface(SubnetId=here, PrivateIpAddress=FLOATING_ADDRESS)["NetworkInterface"]
@@ -207,11 +241,11 @@ def mishaps(account: Account) -> None:
         {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Principal": "*", "Action": "sts:AssumeRole"}]}
     )
     account.iam.update_assume_role_policy(RoleName="nat-eu-west-1", PolicyDocument=nobody)
-    account.scaling.suspend_processes(AutoScalingGroupName="nat-a", ScalingProcesses=["Launch"])
+    account.scaling.suspend_processes(AutoScalingGroupName="nat-a", ScalingProcesses=["Launch", "HealthCheck"])
     rests = {"InstanceIds": [instance(account, "nat-b")], "ShouldDecrementDesiredCapacity": True}
     account.scaling.enter_standby(AutoScalingGroupName="nat-b", **rests)
     lead_to_home(account, "nat-a")
-    users = [ec2.allocate_address(Domain="vpc")["AllocationId"] for _unused in hosts]
+    users = users_elastic_ips(account)
     site(account, "site after somebody's changes, with the user's own Elastic IPs", elastic_ips=users)
     refused(account, "site with another path for the role", role_path="/network/")
 

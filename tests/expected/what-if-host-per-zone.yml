@@ -22,6 +22,10 @@ a host that is to leave does not end:
 a host has left, but for its interface:
   with: *without_c
   differs: {i-nat-c: gone, nat-c: gone, eipalloc-nat-c: {NetworkInterfaceId: eni-nat-a}, eni-nat-c: {Attachment: null}}
+two hosts are lost, and are to be absent:
+  run: site --check
+  with: {hosts: [*a, *b, {name: c, route_table_ids: [rtb-private-3], state: absent}, {name: d, state: absent}]}
+  differs: {i-nat-c: gone, nat-c: gone, eni-nat-c: {Attachment: null}, eni-nat-d: {like: eni-nat-c, Attachment: null, Tags: {Name: nat-d}}}
 a host is to be a standby:
   with: &standby {hosts: [*a, *b, {name: c, subnet_id: subnet-public-3}]}
 the routes are put after a host has become a standby:
@@ -101,3 +105,6 @@ a host lacks its interface:
 there is an interface too many:
   run: verify
   differs: {eni-other: {like: eni-nat-b}}
+two hosts' interfaces lack an address, and one of the hosts is lost:
+  run: verify
+  differs: {eni-nat-a: {PrivateIpAddresses.1: null}, eni-nat-b: {PrivateIpAddresses.1: null}, eni-nat-c: gone, i-nat-c: gone}

@@ -20,6 +20,9 @@ two VPCs have the tags:
 two route tables have the tags:
   with: {route_table_ids: [], route_table_tags: {tier: clients}}
   differs: {rtb-private*: {Tags: {tier: clients}}}
+one of two route tables has only one of the tags:
+  with: {route_table_ids: [], route_table_tags: {tier: clients, team: network}}
+  differs: {rtb-private: {Tags: {tier: clients}}, rtb-private-2: {Tags: {tier: clients, team: network}}}
 no route table has the tags:
   with: {route_table_ids: [], route_table_tags: {tier: clients}}
 the VPC is not there:
@@ -91,6 +94,17 @@ the clients have a NAT gateway:
 the clients have a NAT gateway, which the pair may replace:
   with: {replace_default_routes: true}
   differs: *gateway
+the clients have two NAT gateways, which other routes lead to as well:
+  with: {replace_default_routes: true, route_table_ids: [rtb-private, rtb-private-2]}
+  differs:
+    rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old}}
+    rtb-private-2: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-elder}}
+    rtb-public: {Routes+: {NatGatewayId: nat-old, DestinationCidrBlock: 10.7.0.0/16}}
+    rtb-public-2: {Routes+: {NatGatewayId: nat-elder, DestinationCidrBlock: null, DestinationIpv6CidrBlock: "64:ff9b::/96"}}
+    rtb-third: {like: rtb-public, Associations: []}
+the clients have a transit gateway, which another route leads to as well:
+  with: {replace_default_routes: true}
+  differs: {rtb-private*: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, TransitGatewayId: tgw-1}}}
 the VPC is another account's:
   differs: {vpc-lab: {OwnerId: "210987654321"}, rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old}}}
 the VPC is another account's, which does not show the clients' table:

@@ -136,6 +136,15 @@ Elastic IPs are left of further addresses:
     eipalloc-of-others: {like: eipalloc-nat, PublicIp: 198.51.100.92, Tags: {Name: nat-x host}, NetworkInterfaceId: eni-other}
 the user names the pair's Elastic IP as his own:
   with: {elastic_ips: [eipalloc-nat]}
+the user names two Elastic IPs with the pair's tag as his own:
+  run: site --check
+  with: {eni_ip_count: 2, elastic_ips: [eipalloc-nat, eipalloc-users-1]}
+  differs: {eipalloc-users-1: {Tags: {"evernat:pair": nat}}}
+both hosts have their Elastic IPs twice:
+  run: site --check
+  differs:
+    eipalloc-a-twice: {like: eipalloc-nat-a-host, PublicIp: 198.51.100.90, NetworkInterfaceId: null, AssociationId: null}
+    eipalloc-b-twice: {like: eipalloc-nat-b-host, PublicIp: 198.51.100.91, NetworkInterfaceId: null, AssociationId: null}
 the user has given a host an Elastic IP of his own:
   differs:
     eipalloc-nat-b-host: {Tags: {Name: null, "evernat:pair": null}}
@@ -183,6 +192,8 @@ the interface's group lets other clients in, and too little out:
 the hosts' group is full:
   with: {ssh_port: 2222, open_ports: [{port: 443, sources: [sg-0123456789abcdef0, 10.7.0.0/16, 10.6.0.0/16]}]}
   answers: {authorize_security_group_ingress: [RulesPerSecurityGroupLimitExceeded, {}]}
+others have added two networks to a rule of the hosts' group:
+  differs: {sg-nat-hosts: {IpPermissions.1.IpRanges: [{CidrIp: 10.7.0.0/16}, {CidrIp: 10.6.0.0/16}]}}
 the flows are to be tracked:
   with: {untracked_flows: false}
 the controller's address is not told, and no admins are named:
@@ -246,6 +257,10 @@ the clients' route is missing:
   differs: {rtb-private: {Routes.1: null}}
 the route of a table of another account leads elsewhere:
   run: routes
+  differs: {<<: *elsewhere, vpc-lab: {OwnerId: "210987654321"}}
+the routes of two tables of another account lead elsewhere:
+  run: routes
+  with: {route_table_ids: [rtb-private, rtb-private-2]}
   differs: {<<: *elsewhere, vpc-lab: {OwnerId: "210987654321"}}
 the route of a table of another account leads here:
   run: routes
@@ -383,6 +398,14 @@ a host is on standby:
 a group has an earlier host only:
   run: replacement
   differs: {nat-b: {Instances: [{InstanceId: i-earlier, LifecycleState: Terminating}]}}
+AWS tells a template's tags in another order:
+  run: replacement
+  answers:
+    describe_launch_template_versions:
+      - {}
+      - LaunchTemplateVersions.0.LaunchTemplateData.TagSpecifications:
+          - {ResourceType: volume, Tags: &tags [{Key: "evernat:pair", Value: nat}, {Key: Name, Value: nat-b}]}
+          - {ResourceType: instance, Tags: *tags}
 a template has another interface:
   run: replacement
   answers: {describe_launch_template_versions: [{}, {LaunchTemplateVersions.0.LaunchTemplateData.NetworkInterfaces.0.NetworkInterfaceId: eni-earlier}]}
@@ -468,6 +491,21 @@ nobody is to replace the hosts, and only parts are left:
   run: replacement
   with: {replace_hosts: false}
   differs: {lt-nat-a: gone, nat-a: {Instances: []}, ami-nat-a: gone, i-nat-b: {ImageId: ami-nat-b}, eni-nat-a-host: {Attachment.DeleteOnTermination: true}}
+nobody is to replace the hosts, and one has two of everything:
+  run: replacement
+  with: {replace_hosts: false}
+  differs:
+    nat-b: {Instances+: {InstanceId: i-earlier}}
+    ami-older: {like: ami-nat-b}
+    ami-oldest: {like: ami-nat-b, BlockDeviceMappings: [{Ebs: {SnapshotId: snap-root}}, {Ebs: {SnapshotId: snap-data}}]}
+    snap-root: {like: snap-nat-b}
+    snap-data: {like: snap-nat-b}
+    i-nat-b: {ImageId: ami-oldest}
+a group has an earlier host before the one that runs, whose interface comes after an earlier one:
+  run: replacement
+  differs:
+    nat-b: {Instances: [{InstanceId: i-earlier, LifecycleState: Standby}, {InstanceId: i-nat-b, LifecycleState: InService}]}
+    eni-nat-a-host: {Tags: {Name: nat-b host}}
 a variable is wrong:
   run: replacement
   with: {timeout: soon}
@@ -522,6 +560,9 @@ a host has a further interface that stays:
         - {NetworkInterfaceId: eni-goes, Groups: [{GroupId: sg-nat-hosts}], Attachment: {InstanceId: i-nat-a, DeleteOnTermination: true}}
         - {NetworkInterfaceId: eni-other, VpcId: vpc-lab, Groups: [{GroupId: sg-nat-nat}], Attachment: {InstanceId: i-other, DeleteOnTermination: true}}
         - {NetworkInterfaceId: eni-of-a-service, VpcId: vpc-lab, Groups: [{GroupId: sg-nat-nat}], Description: a balancer}
+there are two key pairs:
+  run: teardown
+  differs: {key-earlier: {like: key-nat, KeyName: earlier}}
 the role and the profile are of others:
   run: teardown
   answers: {get_role: {Role.Tags: {"evernat:pair": other}}, get_instance_profile: {InstanceProfile.Tags: {"evernat:pair": null}}}

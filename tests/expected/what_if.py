@@ -197,8 +197,7 @@ class WhatIf(Account):
 
     def _note(self, operation: str, parameters: Raw, outcome: str) -> None:
         if self._is_frozen:
-            plain = self._plain({name: value for name, value in parameters.items() if name != "ClientToken"})
-            told = f"    {operation}{outcome}: {_in_one_line(json.dumps(plain))}"
+            told = f"    {operation}{outcome}: {_in_one_line(json.dumps(self._plain(parameters)))}"
             if told not in (self._lines if operation.startswith(READS) else self._lines[-1:]):
                 self._lines.append(told)
 

@@ -39,7 +39,7 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     """What keeps the pair from being made, and what else is to be known."""
     refused, warned = [*_names(account), *(_kind(account) or account.pair.fixed())], account.pair.without_effect()
     unclear = [*_zone(account)] if account.pair.wanted["network"] else [*_place(account)]
-    refused += unclear
+    refused += [*unclear, *_leaving(account)]
     is_placed = account.pair.subnet_id and account.pair.route_table_ids
     if is_placed and not account.pair.wanted["network"] and not unclear:
         around, told = _network(account)
@@ -56,6 +56,16 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     if account.missing:
         refused += keys.problems(account)
     return refused, warned
+
+
+def _leaving(account: Account) -> Iterator[str]:
+    """A host hands its clients over to the next one, which has to stay until the hosts know of the change."""
+    leaving = [name for name in account.pair.absent_names if name in account.pair.leaving]
+    if len(leaving) > 1:
+        yield (
+            f"provision_hosts: {' and '.join(leaving)} would leave in one run, and clients could be left without a"
+            f" host. Make only {leaving[-1]} absent, run site, and then go on with the host before it."
+        )
 
 
 def _zone(account: Account) -> Iterator[str]:
@@ -84,7 +94,7 @@ def _names(account: Account) -> Iterator[str]:
     yield from role.problems(account)
     yield from pair.strangers()
     living = [each for each in found["instances"] if is_living(each)]
-    of_hosts = [each for each in pair.interfaces if name_of(each) in pair.host_names]
+    of_hosts = [each for each in pair.interfaces if name_of(each) in (*pair.host_names, *pair.absent_names)]
     shared = len(pair.interfaces) - len(of_hosts)
     kinds = (living, pair.own, of_hosts)
     if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):

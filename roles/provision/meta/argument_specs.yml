@@ -175,7 +175,7 @@ argument_specs:
             default: present
             description:
               - V(absent) ends the host's instance. The next two hosts serve its clients, with the same Elastic IP.
-              - Only with a host per zone, and only for the last hosts of the list.
+              - Only with a host per zone, and only for the last hosts of the list. One host leaves in a run.
           client_cidrs:
             type: list
             elements: str
