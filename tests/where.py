@@ -116,7 +116,10 @@ ELSEWHERE = {
 }
 # Tests that see files or folders at work with others. The quicker ones come first.
 ALSO = {
-    "tests/expected/test_expected.py::test_what_modules_do": ["plugins/modules/"],
+    "tests/expected/test_expected.py::test_what_modules_do": [
+        "plugins/modules/",
+        *(f"plugins/module_utils/_{name}.py" for name in ("ec2", "host", "moving", "sourcedest")),
+    ],
     "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/"],
     "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/interfaces.py"],
     "tests/unit/plugins/module_utils/test_ec2.py": ["plugins/module_utils/_call.py"],
@@ -147,7 +150,9 @@ ALSO = {
     ],
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
-    "tests/lab/test_modules.py": ["plugins/module_utils/_addresses.py", "plugins/module_utils/_look.py"],
+    "tests/lab/test_modules.py": [
+        f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "look", "moving", "pairs", "sourcedest")
+    ],
     "tests/lab/test_removal.py": ["plugins/action/nat_pair_removal.py"],
     "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],
     "tests/roles/test_host_steps.py": ["plugins/action/nat_host_ready.py"],

@@ -5,11 +5,12 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import importlib
 import json
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import SimpleNamespace
@@ -38,13 +39,17 @@ class Ended(Exception):
 
 @dataclass
 class Case:
-    """A module's call. said: what commands say, by their first words: answer by answer, and the last one for ever."""
+    """A module's call. said: what commands say, by their first words: answer by answer, and the last one for ever.
+
+    returns: functions that have tests of their own, each with its result. Their plain arguments are shown.
+    """
 
     title: str
     module: str
     given: Mapping[str, Any]
     said: Mapping[str, Sequence[tuple[int, str]]] = field(default_factory=dict)
     check_mode: bool = False
+    returns: Mapping[str, Any] = field(default_factory=dict)
 
 
 CLUSTER = {"members": ["nat-a", "nat-b"], "forget": ["nat-c"], "patch": "compare", "status": "/usr/local/bin/evernat"}
@@ -64,6 +69,7 @@ SERVICES = {
         {"name": "old.service", "started": False},
     ],
 }
+HOST = {"name": "a", "image_id": "ami-1", "instance_type": "t3.small", "subnet_id": "subnet-1"}
 SYSTEMD = {"systemctl show": [(0, UNIT.format("active"))]}
 CASES = [
     Case("a cluster is brought into service", "nat_cluster", {**CLUSTER, "reread": "HERE/read"}, READY),
@@ -86,10 +92,29 @@ CASES = [
     Case("an interface moves to another instance", "eni_move", {"eni_id": ENI, "instance_id": "i-b"}),
     Case("an interface is taken from an instance", "eni_move", {"eni_id": ENI, "state": "detached"}),
     Case("an instance forwards packets", "nat_sourcedest", {"instance_ids": ["i-a"]}),
+    Case("an instance would forward packets", "nat_sourcedest", {"instance_ids": ["i-a"]}, check_mode=True),
+    Case("an instance is started", "nat_host", HOST),
+    Case("an instance would be started", "nat_host", HOST, check_mode=True),
+    Case("instances with its tags are there", "nat_host", {**HOST, "filters": {"instance-id": ["i-a", "i-b"]}}),
     Case(
-        "an instance is started",
-        "nat_host",
-        {"name": "a", "image_id": "ami-1", "instance_type": "t3.small", "subnet_id": "subnet-1"},
+        "a host tells its revision",
+        "nat_host_revision",
+        {},
+        {"dpkg-query": [(0, "installed a 1\nconfig-files b 2\ninstalled c 3")], "cibadmin": [(0, "<cib/>")]},
+        returns={"files": ["a.conf"], "revision": "3f0c9a1be27d"},
+    ),
+    Case("a host is asked", "nat_host_verify", {"questions": {"host": "a"}}, returns={"ask": {"status": "sound"}}),
+    Case(
+        "a trial asks EC2",
+        "trial_questions",
+        {"subnet_id": "subnet-1", "tags": {"evernat:trial": "nat"}},
+        returns={"run": {"answers": []}},
+    ),
+    Case(
+        "a trial asks its client",
+        "trial_traffic",
+        {"url": "http://127.0.0.1:9/record.jsonl", "since": 5.0},
+        returns={"run": {"settled": True}},
     ),
 ]
 
@@ -165,18 +190,31 @@ def _asked(case: Case, here: Path) -> list[Any]:
     made = Module(case, asked, here)
     stand_ins = {
         "AnsibleModule": made,
+        "AnsibleAWSModule": made,
         "make_module": made,
         "connect_by": lambda module, service="ec2": lambda seconds: boto,
         "MonotonicClock": lambda: clock,
         "time": SimpleNamespace(monotonic=clock.now, sleep=clock.sleep),
         "give": lambda path, access: None,  # only root may
+        **{name: functools.partial(_noted, asked, name, result) for name, result in case.returns.items()},
     }
     known = {name: stand_in for name, stand_in in stand_ins.items() if hasattr(module, name)}
     connected = {name: stand_ins[name] for name in ("connect_by", "MonotonicClock")}
-    with mock.patch.multiple(module, **known), mock.patch.multiple(_ec2, **connected), contextlib.suppress(Ended):
+    with (
+        mock.patch.multiple(module, **known),
+        mock.patch.multiple(_ec2, **connected),
+        mock.patch("os.sync", lambda: asked.append("sync")),
+        contextlib.suppress(Ended),
+    ):
         module.main()
     calls = [{name: parameters} for name, parameters in boto.calls]
     return [*asked[:1], *calls, *asked[1:]]
+
+
+def _noted(asked: list[Any], name: str, result: Any, *arguments: Any) -> Any:
+    given = [[*each] if isinstance(each, Iterator) else each for each in arguments]
+    asked.append({name: [each for each in given if isinstance(each, (str, float, list, dict))]})
+    return result
 
 
 def _as_text(asked: list[Any], work: Path) -> str:

@@ -272,11 +272,12 @@ def test_an_interface_is_given_the_addresses_that_it_lacks(aws: Account, play: P
     aws.aws.settings.large_account = True
     try:
         task = {"nat_addresses": {"eni_id": eni, "count": 2}}
-        given, same = play(task, task)
+        predicted, given, same = play({**task, "check_mode": True}, task, task)
     finally:
         aws.aws.settings.large_account = False
     assert given.get("msg") is None
     assert (given["changed"], len(given["private_ips"])) == (True, 2)
+    assert (predicted["changed"], predicted["private_ips"]) == (True, given["private_ips"][:1])
     assert (same["changed"], same["private_ips"]) == (False, given["private_ips"])
 
 
@@ -444,3 +445,14 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     assert pair["policies"] == {}  # these hosts have no role; tests/roles has one
     assert none["failed"] is True
     assert "there is no pair 'nobody'" in none["msg"]
+
+    nowhere = dict.fromkeys(("Vpcs", "Subnets", "InstanceTypes", "Images", "KeyPairs", "private_ips"), ())
+    judged, whole, place = play(
+        info(name="nat", expected={"hosts": ["nat-a", "nat-b", "nat-c"]}),
+        info(name="nat", objects=True),
+        info(name="nobody", place=nowhere),
+    )
+    assert any("nat-c" in each["text"] for each in judged["pairs"][0]["troubles"])
+    assert "objects" not in judged
+    assert [each["AllocationId"] for each in whole["objects"]["addresses"]] == [address["AllocationId"]]
+    assert (place["pairs"], place["objects"]["interfaces"], len(place["objects"]["all_interfaces"])) == ([], [], 2)

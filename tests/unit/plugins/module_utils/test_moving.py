@@ -10,7 +10,8 @@ from typing import Any, Optional
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, Failure
-from ansible_collections.evernat.aws.plugins.module_utils._moving import run
+from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import Wanted
+from ansible_collections.evernat.aws.plugins.module_utils._moving import run, to_wanted
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
     ENI,
     A,
@@ -279,3 +280,8 @@ def test_a_failed_move_is_a_change_if_ec2_may_have_acted(earlier: list[Exception
     with pytest.raises(Failure, match="DetachNetworkInterface was refused") as caught:
         task(boto)
     assert caught.value.details["changed"] is changed
+
+
+def test_each_option_reaches_the_move() -> None:
+    given = {"device_index": 3, "from_instance_id": A, "force": "never", "wait": False}
+    assert to_wanted(Module(False, detach_timeout=7.0, **given).params) == Wanted(ENI, B, detach_grace=7.0, **given)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.module_utils import _trial_question
 from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-TAGS = {"evernat:trial": "nat"}
+TAGS = {"evernat:trial": "nat", "team": "network"}
 
 
 class Ec2:
@@ -76,7 +76,8 @@ def test_all_that_it_makes_has_the_tags_by_which_it_is_removed() -> None:
     ec2 = Ec2()
     asked_of(ec2)
     kinds = ["elastic-ip", "network-interface", "network-interface", "route-table"]
-    assert ec2.made == [{"ResourceType": kind, "Tags": [{"Key": "evernat:trial", "Value": "nat"}]} for kind in kinds]
+    tags = [{"Key": "evernat:trial", "Value": "nat"}, {"Key": "team", "Value": "network"}]
+    assert ec2.made == [{"ResourceType": kind, "Tags": tags} for kind in kinds]
     assert ec2.routes[0]["DestinationCidrBlock"] == "192.0.2.0/24"
 
 

@@ -50,6 +50,12 @@ def test_the_tasks_options_come_before_its_environment() -> None:
     assert made.reach()["sts"]._client(1.0).meta.region_name == "eu-west-1"
 
 
+def test_the_pairs_region_comes_before_the_tasks() -> None:
+    made = action({"region": "us-east-1"}, KEYS)
+    made.options({})
+    assert made.reach("eu-west-1")["ec2"]._client(1.0).meta.region_name == "eu-west-1"
+
+
 def test_without_a_region_the_credentials_are_judged_all_the_same() -> None:
     made = action({}, KEYS)
     made.options({})
