@@ -7,6 +7,9 @@
     command: [/usr/local/bin/evernat, move, --json, "--from={{ item }}"]
   loop: "{{ __provision_shown.leaving }}"
   delegate_to: "{{ __provision_shown.hosts[0].name }}"
+  become: true
+  become_user: root
+  become_method: ansible.builtin.sudo
   # The play's own variables are for the controller.
   vars:
     ansible_connection: ssh

@@ -5,6 +5,9 @@
 - name: Try the pair
   # A host that cannot be reached would end the play at once, and leave them behind.
   ignore_unreachable: true
+  become: true
+  become_user: root
+  become_method: ansible.builtin.sudo
   vars:
     ansible_connection: "{{ hostvars[groups.evernat_hosts[0]].ansible_connection | default('ssh') }}"
     ansible_become: true
