@@ -17,6 +17,7 @@ CALLS = "tests/expected/test_calls.py"
 ACTIONS_IF = "tests/expected/test_what_if.py::test_what_the_actions_do_if"
 ROLES_IF = "tests/expected/test_what_if.py::test_what_the_roles_do_if"
 ON_A_HOST = "tests/expected/test_expected.py::test_what_is_written_on_a_host"
+TRIAL = "tests/expected/test_expected.py::test_what_a_trial_does"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
 CALLERS = [
     *(f"plugins/action/nat_{name}.py" for name in ("pair", "pair_removal", "pair_verify", "replacement")),
@@ -34,6 +35,7 @@ ELSEWHERE = {
     "playbooks/inventory/existing.tf": "tests/unit/plugins/plugin_utils/test_terraform_example.py",
     "playbooks/inventory/existing.yml": "tests/unit/plugins/action/test_nat_pair_parts.py",
     "playbooks/operator-policy.json": "tests/collection/test_policies.py",
+    "playbooks/trial.yml": TRIAL,
     "playbooks/vars/": "tests/unit/plugins/action/test_role_settings.py",
     "plugins/action/host_state.py": "tests/unit/plugins/action/test_host_state_action.py",
     "plugins/action/nat_pair_removal.py": ACTIONS_IF,
@@ -84,6 +86,7 @@ ELSEWHERE = {
     "roles/monitoring/templates/": ON_A_HOST,
     "roles/router/files/ports.py": "tests/agent/test_router_ports.py",
     "roles/router/templates/": ON_A_HOST,
+    "roles/trial/": TRIAL,
     "terraform/": "tests/terraform",
     LIBRARY: "tests/unit/agent/test_ocf.py",
     f"{LIBRARY}__main__.py": "tests/unit/agent/test_main.py",
@@ -139,6 +142,7 @@ ALSO = {
     "tests/unit/agent/watcher/test_slow_check.py": [f"{LIBRARY}watcher/account.py", f"{LIBRARY}eni/watched.py"],
     "tests/unit/agent/watcher/test_surroundings.py": [f"{LIBRARY}watcher/before.py", f"{LIBRARY}watcher/talkers.py"],
     ROLES_IF: [
+        "playbooks/site.yml",
         "playbooks/trial.yml",
         "playbooks/upgrade.yml",
         *(f"roles/{role}/templates/" for role in ("cluster", "router")),

@@ -7,7 +7,7 @@ zones  true: of that with a host per zone
 with   further variables. Of a command's result, `stdout` is enough
 peer   those that nat-b has otherwise
 shows  a variable; a template, whose lines are shown as far as the case changes them; or `FILE: NAME` of a task or play,
-       whose conditions, loop and true or false variables are shown, and its arguments that have a branch
+       whose conditions, loop, mappings and true or false variables are shown, and its arguments that have a branch
 """
 
 from __future__ import annotations
@@ -30,8 +30,9 @@ init_plugin_loader()  # before anybody imports the collection
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing  # noqa: E402
-from scenes import FACTS, PAIR, ROOT  # noqa: E402
+from inventories import PAIR, ROOT  # noqa: E402
 from settings_of_a_user import LOADER, inside, loaded, module  # noqa: E402
+from world import FACTS  # noqa: E402
 
 Raw = Mapping[str, Any]
 CONDITIONS = ("when", "until", "failed_when", "changed_when", "that")
@@ -118,6 +119,8 @@ def _of_task(task: Raw, around: Raw) -> Iterator[str]:
     known = {**task.get("vars", {}), **around}
     switches = {name: value_of(value, known) for name, value in task.get("vars", {}).items() if isinstance(value, str)}
     yield from (f"{name}: {json.dumps(value)}" for name, value in switches.items() if isinstance(value, bool))
+    mappings = {name: value for name, value in task.get("vars", {}).items() if isinstance(value, dict)}
+    yield from (f"{name}: {json.dumps(value_of(value, known))}" for name, value in mappings.items())
     arguments = next((value for key, value in task.items() if "." in key and isinstance(value, dict)), {})
     yield from _of_host_state(arguments, known)
     for key, value in {**task, **arguments}.items():

@@ -24,8 +24,21 @@ from lab.hosts.wait import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 SECONDS = 1500.0  # a minute of CPU time, of which a busy machine leaves little to the suites without hosts
-# Arguments that host-*.txt shows, and the report that a test of its own has.
-LEFT_OUT = {"host_state": ("files", "services", "packages"), "nat_cluster": ("patch",), "copy": ("content",)}
+# Arguments that host-*.txt shows, and parts of a trial's report that have a test of their own or change each day.
+LEFT_OUT = {
+    "host_state": ("files", "services", "packages"),
+    "nat_cluster": ("patch",),
+    "copy": ("faults", "harm", "traffic", "measured"),
+}
+# What a user may have set. Each play has to say what it needs.
+OF_ANSIBLE_CFG = {
+    "STRATEGY": "free",
+    "TASK_TIMEOUT": "3600",
+    "TRANSPORT": "local",
+    "BECOME": "True",
+    "BECOME_USER": "deploy",
+    "BECOME_METHOD": "su",
+}
 PROGRAMS = {
     path.read_text().rstrip("\n"): f"({path.relative_to(ROOT)})" for path in (ROOT / "roles/cluster/files").glob("*.py")
 }
@@ -77,6 +90,7 @@ def _environment(work: Path) -> dict[str, str]:
         "ANSIBLE_HOME": str(work / "home"),
         "ANSIBLE_COLLECTIONS_PATH": str(work),
         "ANSIBLE_NOCOLOR": "True",
+        **{f"ANSIBLE_{name}": value for name, value in OF_ANSIBLE_CFG.items()},
         "PYTHONPATH": os.pathsep.join(map(str, places)),
         "PYTHONWARNINGS": "ignore",
     }
@@ -115,7 +129,7 @@ def _plays(notes: Iterable[Mapping[str, Any]]) -> Iterator[str]:
 def _how(note: Mapping[str, Any]) -> str:
     how = [name.replace("_", " ") if value is True else f"{name} {value}" for name, value in note["how"].items()]
     on = [f"on {note['on']}"] if note["on"] != note["host"] else []
-    return "; ".join([*on, note["by"], *(["check mode"] if note["is_check"] else []), *how])
+    return "; ".join(filter(None, [*on, note["by"], "check mode" * note["is_check"], *how]))
 
 
 def _told(note: Mapping[str, Any]) -> str:
@@ -126,10 +140,12 @@ def _told(note: Mapping[str, Any]) -> str:
         lines += as_yaml({name: _shown(name, arguments)} if name else _shown(name, arguments), "    ")
     lines += as_yaml({"says": note["said"]}, "    ") if note["said"] else []
     text = LIBRARY.sub("lib/evernat-HASH", ARCHIVE.sub("(packed)", "\n".join(lines)))
-    return text if note["host"] == "localhost" else text.replace(note["host"], "HOST")
+    return text.replace(note["host"], "HOST") if "-" in note["host"] else text  # the others stand for a pair
 
 
 def _shown(name: str, arguments: Any) -> Any:
+    if name == "copy" and isinstance(arguments, str) and arguments.startswith(("{", "<svg")):
+        return _shown(name, json.loads(arguments)) if arguments[0] == "{" else "(a picture)"
     if isinstance(arguments, str):
         for text, path in PROGRAMS.items():
             arguments = arguments.replace(text, path).replace(shlex.quote(text)[1:-1], path)

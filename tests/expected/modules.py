@@ -203,7 +203,7 @@ def _asked(case: Case, here: Path) -> list[Any]:
     with (
         mock.patch.multiple(module, **known),
         mock.patch.multiple(_ec2, **connected),
-        mock.patch("os.sync", lambda: asked.append("sync")),
+        mock.patch("os.sync", side_effect=lambda: asked.append("sync")),
         contextlib.suppress(Ended),
     ):
         module.main()

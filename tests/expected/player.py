@@ -26,10 +26,13 @@ from ansible.executor import task_executor
 from ansible.executor.process.worker import WorkerProcess
 from ansible.executor.task_result import _RawTaskResult
 from ansible.plugins.loader import init_plugin_loader, lookup_loader
+from ansible.plugins.strategy import StrategyBase
+from ansible.template import trust_as_template
 
 init_plugin_loader()  # before anybody imports the collection
 
-from scenes import SCENES, Scene  # noqa: E402
+from scenes import SCENES  # noqa: E402
+from world import Scene  # noqa: E402
 
 # What these do themselves is a part of the play. All others are told what came of them.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")
@@ -47,7 +50,10 @@ HOW = (
     "ignore_unreachable",
     "any_errors_fatal",
     "no_log",
+    "timeout",
+    "register",
 )
+UNUSED = {"inventory_hostname_short": "(a name may have dots)"}
 
 
 class Notes:
@@ -76,37 +82,36 @@ class Notes:
         result = self._run(task_vars=task_vars, **more)
         said = "" if self._name in SILENT and not result.get("failed") else result.get("msg", "")
         self._asked += [{"warns": text} for text in result.get("warnings", ())]
-        how = {name: getattr(self._task, name) for name in HOW if getattr(self._task, name)}
-        how.update({name: _in_words(how[name]) for name in CONDITIONS if name in how})
         if self._name == "assert":
-            self._asked.append({"demands": _in_words(self._task.args["that"])})
+            self._asked += [{"demands": _in_words(self._task.args["that"])}, {"or says": self._task.args["fail_msg"]}]
         elif self._name == "group_by":
             self._asked.append({"joins": self._task.args["key"]})
         elif self._name == "add_host":  # without the roles' variables, which the host's files show
             added = result["add_host"]
             told = {name: value for name, value in added["host_vars"].items() if REACH.match(name)}
             self._asked.append({f"adds {added['host_name']}": {"groups": added["groups"], **told}})
-        if not self._task.retries:
-            how.pop("delay", None)  # Ansible's own
-        note = {
-            "play": self._task.play.get_name(),
-            "task": self._task.get_name().rpartition(" : ")[2],
-            "host": self._executor._host.name,
-            "on": self._on,
-            "by": f"{self._executor._connection.transport}{', root' if self._executor._play_context.become else ''}",
-            "how": how,
-            "is_check": self._checks,
-            "asked": self._asked,
-            "said": said if self._name in ON_CONTROLLER or result.get("failed") else "",
-        }
-        if note["asked"] or note["said"]:
-            with self._file.open("a") as file:
-                file.write(json.dumps(note, default=str) + "\n")
+        said = said if self._name in ON_CONTROLLER or result.get("failed") else ""
+        if self._asked or said:
+            told = {"on": self._on, "by": self._way(), "is_check": self._checks, "asked": self._asked, "said": said}
+            _note(self._file, self._task, self._executor._host, told)
         return result
+
+    def _way(self) -> str:
+        """To the host: with the user and the Python that its modules get there."""
+        context, transport = self._executor._play_context, self._executor._connection.transport
+        variables = self._executor._job_vars
+        variables = variables.get("ansible_delegated_vars", {}).get(self._on, variables)
+        is_own = self._handler._templar.template(variables.get("ansible_python_interpreter")) == sys.executable
+        python = "" if is_own == (transport == "local") else "Ansible's Python" if is_own else "another Python"
+        user = f"{context.become_user} by {context.become_method.rpartition('.')[2]}" if context.become else ""
+        return ", ".join(filter(None, [transport, user.removesuffix(" by sudo"), python]))
 
     def execute(self, module_name: str | None = None, module_args: Any = None, **more: Any) -> dict[str, Any]:
         arguments = {**(self._task.args if module_args is None else module_args)}
         name = (module_name or self._task.action).rpartition(".")[2]
+        if name == "template":
+            rendered = trust_as_template(f"{{{{ lookup('template', '{arguments['src']}') }}}}")
+            arguments["text"] = self._handler._templar.template(rendered)
         is_question = self._task.check_mode and not self._checks
         self._asked.append({f"{name} in check mode" if is_question else name: arguments})
         return self._answer(name, arguments)
@@ -121,17 +126,36 @@ class Notes:
         return {"changed": False, **self._scene.answer(name, arguments, [*past, now])}
 
 
+def _note(file: Path, task: Any, host: Any, told: Mapping[str, Any] = {}) -> None:
+    """told: of a task that reaches its host."""
+    how = {name: getattr(task, name) for name in HOW if getattr(task, name)}
+    how.update({name: _in_words(how[name]) for name in CONDITIONS if name in how})
+    if not task.retries:
+        how.pop("delay", None)  # Ansible's own
+    if task._ds.get("check_mode") is False:
+        how["also_in_check_mode"] = True
+    play = task.play
+    turns = [] if play.strategy.endswith("linear") and not play.serial else [f"{play.strategy} {play.serial}"]
+    place = {"play": ", ".join([play.get_name(), *turns]), "host": host.name, "on": host.name}
+    nothing = {"by": "", "is_check": False, "asked": [], "said": ""}
+    note = {**place, "task": task.get_name().rpartition(" : ")[2], "how": how, **nothing, **told}
+    with file.open("a") as notes:
+        notes.write(json.dumps(note, default=str) + "\n")
+
+
 def _in_words(conditions: Any) -> str:
     return " and ".join(map(str, conditions if isinstance(conditions, list) else [conditions]))
 
 
-def work_here(worker: Any) -> None:
+def work_here(worker: Any, file: Path) -> None:
     """In place of a process for each task of each host, which costs more than most tasks."""
     task = worker._task.copy(exclude_parent=True)  # what is filled in is this host's
     task._parent = worker._task._parent
     given = (worker._task_vars, worker._play_context.copy(), worker._loader, worker._shared_loader_obj, worker._final_q)
     with TaskContext(task):
         result = task_executor.TaskExecutor(worker._host, task, *given, worker._variable_manager).run()
+    if "include_" in task.action and task.when and not result.get("skipped"):  # its tasks don't have its condition
+        _note(file, task, worker._host)
     told = _RawTaskResult(host=worker._host, task=task, return_data=result, task_fields=task.dump_attrs())
     worker._final_q.send_task_result(told)
 
@@ -152,7 +176,7 @@ def template_quickly() -> None:
 
 def play(folder: Path, name: str) -> int:
     scene, file = SCENES[name], folder / f"{name}.notes"
-    find = task_executor.TaskExecutor._get_action_handler_with_module_context
+    find, meta = task_executor.TaskExecutor._get_action_handler_with_module_context, StrategyBase._execute_meta
 
     def found(executor: Any, *templar: Any, **more: Any) -> Any:
         time.sleep = lambda seconds: None  # this process is the task's own
@@ -160,11 +184,17 @@ def play(folder: Path, name: str) -> int:
         Notes(executor, handler, scene, file)
         return handler, context
 
+    def noted_meta(strategy: Any, task: Any, context: Any, iterator: Any, host: Any) -> Any:
+        if task.name:  # the others are Ansible's own
+            _note(file, task, host, {"asked": [{"meta": task.args["_raw_params"]}]})
+        return meta(strategy, task, context, iterator, host)
+
     task_executor.TaskExecutor._get_action_handler_with_module_context = found
-    WorkerProcess.start = work_here
+    StrategyBase._execute_meta = noted_meta
+    WorkerProcess.start = lambda worker: work_here(worker, file)
     inventory = folder / f"{name}.json"
     inventory.write_text(json.dumps(scene.inventory))
-    arguments = ["-i", str(inventory), "--forks=1", "-e", json.dumps(scene.variables), *scene.options]
+    arguments = ["-i", str(inventory), "--forks=1", "-e", json.dumps({**scene.variables, **UNUSED}), *scene.options]
     playbook = scene.playbook if os.path.isabs(scene.playbook) else f"evernat.aws.{scene.playbook}"
     return PlaybookCLI(["ansible-playbook", *arguments, playbook]).run()
 

@@ -3,7 +3,12 @@
 ---
 - name: Use the entry points of roles that only a user's own playbook has
   hosts: evernat_hosts
+  strategy: ansible.builtin.linear
+  timeout: 0
+  connection: ssh
   become: true
+  become_user: root
+  become_method: ansible.builtin.sudo
   gather_facts: false
   tasks:
     - name: Verify the data path

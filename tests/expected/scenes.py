@@ -1,339 +1,39 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Playbooks, and what the hosts and AWS answer them."""
+"""Each playbook that is played, with what its user has written and with its world."""
 
 from __future__ import annotations
 
-import copy
-import json
-import re
-import sys
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
 from pathlib import Path
-from types import SimpleNamespace
-from typing import Any
 
-import yaml
-from ansible_collections.evernat.aws.plugins.module_utils._steps import walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
-from answers import MADE, Answers
-from pair_in_aws import PLACE
+from inventories import (
+    ALTERNATIVE,
+    CONTROLLER,
+    EXISTING,
+    FENCED,
+    IN_ZONES,
+    NAMELESS,
+    ONE_PAIR,
+    PAIR,
+    SECOND_LINKS,
+    SETTINGS,
+    TRIAL,
+    TRIAL_IN_ZONES,
+    TWO_PAIRS,
+    VERIFIED,
+    ZONES,
+)
+from world import (
+    AT_WORK,
+    DEBIANS_OWN,
+    NO_CLUSTER,
+    SHOWN,
+    Scene,
+)
 
-ROOT = Path(__file__).resolve().parents[2]
-HOSTS = ["nat-a", "nat-b"]
-PAIR = {
-    "provision_name": "nat",
-    "provision_region": "eu-west-1",
-    "provision_subnet_id": "subnet-public",
-    "provision_route_table_ids": ["rtb-clients"],
-    "provision_client_cidrs": ["10.0.2.0/24"],
-    "provision_eni_ip": "10.0.1.100",
-    "provision_admin_cidrs": ["192.0.2.50/32"],
-    "provision_instance_type": "t3.small",
-    "provision_key_name": "me",
-    "verify_egress_url": "https://checkip.example.com",
-}
-FACTS = {
-    "ansible_distribution": "Debian",
-    "ansible_distribution_release": "trixie",
-    "ansible_distribution_major_version": "13",
-    "ansible_os_family": "Debian",
-    "ansible_memtotal_mb": 1910,
-    # All hosts have the links of all.
-    **{
-        f"ansible_ens{at}": {"device": f"ens{at}", "ipv4": {"address": address}}
-        for at, address in enumerate(("10.0.1.10", "10.0.1.11", "10.0.1.12", "10.0.3.11", "10.0.5.11"), 5)
-    },
-    **{f"ansible_zone{at}": {"device": f"zone{at}", "macaddress": f"06:00:00:00:00:0{at}"} for at in (1, 2, 3)},
-}
-MAC = "02:00:00:00:00:64"
-KEY = "0123456789abcdef" * 16
-# What roles/cluster/tasks/configure/look.yml finds on a host that has no cluster, and on one of a pair at work.
-NO_CLUSTER = f"new {KEY}\n"
-# The cluster of one host that Debian's packages start, on a host that the user has set up.
-DEBIANS_OWN = f"new {KEY}\nhas its own policy-rc.d\ninstalled\n"
-AT_WORK = f"""new {KEY}
-cluster_name: nat
-installed
-key 1234
-running
-nodelist.node.0.ring0_addr (str) = 10.0.1.10
-nodelist.node.1.ring0_addr (str) = 10.0.1.11
-members nat-a nat-b
-known nat-a nat-b
-started
-"""
-
-
-MOVE = re.compile(r"--from=(\S*) --service=\S*$")  # the end of a planned move that is not a mere question
-CLIENT = {
-    "settled": True,
-    "moment": 100.0,
-    "outage_ms": 2500,
-    "probes": 1000,
-    "probes_lost": 250,
-    "connections": 21,
-    "connections_alive": 21,
-    "died": [],
-    "longest_pause_ms": 3100,
-    "icmp_errors": True,
-    "addresses": ["198.51.100.7"],
-    "answers": [[0.0, 2.0, True], [2.0, 4.5, False], [4.5, 10.0, True]],
-}
-MACHINE = {
-    "instance_id": "i-trial",
-    "instance_type": "t3.small",
-    "image_id": "ami-debian",
-    "vpc_id": "vpc-1",
-    "subnet_id": "subnet-public",
-    "private_ip_address": "10.0.2.50",
-    "public_ip_address": "198.51.100.50",
-    "placement": {"availability_zone": "eu-west-1a"},
-}
-# What a module tells, whoever asks.
-TOLD: dict[str, dict[str, Any]] = {
-    "setup": {"ansible_facts": FACTS},
-    "nat_host_revision": {"revision": "3f0c9a1be27d"},
-    "trial_traffic": CLIENT,
-    "trial_questions": {"answers": [{"question": "Is it so?", "seen": "yes"}], "ages": []},
-    "pause": {"user_input": "yes"},
-    "ec2_vpc_route_table_info": {
-        "route_tables": [{"id": "rtb-clients", "associations": [{"subnet_id": "subnet-clients", "main": False}]}]
-    },
-    "ec2_vpc_subnet_info": {"subnets": [{"subnet_id": "subnet-public"}, {"subnet_id": "subnet-clients"}]},
-    "ec2_instance_type_info": {"instance_types": [{"processor_info": {"supported_architectures": ["x86_64"]}}]},
-    "ec2_ami_info": {"images": [{"image_id": "ami-debian", "creation_date": "2026-12-01", "tags": {}}]},
-    "ec2_security_group": {"group_id": "sg-trial"},
-}
-
-
-@dataclass
-class Scene:
-    """One playbook, by its name or its path, and its world.
-
-    cluster: what a host has of one. upgrades: what it has to upgrade.
-    """
-
-    playbook: str
-    options: Sequence[str] = ()
-    variables: Mapping[str, Any] = field(default_factory=lambda: PAIR)
-    inventory: Mapping[str, Any] = field(default_factory=dict)
-    is_new: bool = False  # nothing of it is in AWS yet
-    is_made: bool = False  # by now
-    cluster: str = AT_WORK
-    upgrades: str = ""
-    exit_code: int = 0
-    leaving: list[str] = field(default_factory=list)  # hosts that the first look finds at work, and no longer wanted
-
-    def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
-        """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
-        holder, is_first = _holder(past), not past[-1]["asked"]
-        status = _status_in_zones(past) if self.inventory in (ZONES, VERIFIED) else _status(holder)
-        if name == "ec2_ami_info" and arguments.get("image_ids"):
-            return {"images": []}  # the hosts have outlived theirs
-        if name in TOLD:
-            return TOLD[name]
-        if name == "host_state":
-            if self.is_new and is_first and arguments.get("packages"):
-                return {"missing": arguments["packages"]}
-            return {"files": [each["path"] for each in arguments.get("files", ()) if each.get("when", True)]}
-        if name == "nat_pair_info":
-            return {"pairs": [_as_module_tells(holder)]}
-        if name in ("ec2_instance", "ec2_instance_info"):
-            asked = [each["ec2_instance"]["state"] for note in past for each in note["asked"] if "ec2_instance" in each]
-            state = "stopped" if asked[-1:] == ["stopped"] else "running"
-            return {"instances": [{**MACHINE, "state": {"name": state}}]}
-        if name == "nat_host_verify":
-            questions = arguments["questions"]
-            answers = dict.fromkeys(questions["commands"], _said(""))
-            if "status" in questions:
-                answers.update(status=_said(status))
-            if questions.get("egress"):
-                answers.update(egress=_said(questions["egress"]["address"]))
-            return {"answers": answers}
-        text = str(arguments.get("command") or arguments.get("_raw_params") or "")
-        if text.endswith(" write") and self.is_new and is_first:
-            return _said("library.json\n")
-        if "cloud-init status" in text:
-            return {"rc": 2}
-        if "evernat move" in text:
-            moves = [{}] * any(f"--from={old} " in text for old in ("", holder))
-            return _said(json.dumps({"moves": moves, "refused": "", "text": "It is said what moved."}))
-        if "evernat measure" in text:
-            return _said(json.dumps({"runs": [{"call": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5}]}))
-        known = {"corosync/authkey": self.cluster, "apt-get": self.upgrades, "status --json": status}
-        return _said(next((said for part, said in known.items() if part in text), ""))
-
-    def reach(self, handler: Any, note: Callable[[dict[str, Any]], None]) -> None:
-        """AWS, for an action that asks it from this process."""
-        action = type(handler).__module__
-        name = action.rpartition(".")[2]
-        answers = Answers()
-
-        def ask(region: str, question: Callable[[Any], Any], seconds: float = 0.0) -> Any:
-            return question({"region": region or handler._access["region"], "seconds": seconds})
-
-        def carry_out(plan: Any, apis: Any, say: Callable[[str], None] = lambda text: None) -> Any:
-            return walk(plan, lambda steps: [answers.to(step) for step in steps], say)
-
-        def look(wanted: Mapping[str, Any], looks: int, made: Any = None) -> Any:
-            self.is_made = self.is_made or not self.is_new or made is not None
-            return read(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
-
-        def remove(options: Mapping[str, Any], apis: Any, is_check: bool) -> dict[str, Any]:
-            note({name: {**options, **apis, "is_check": is_check}})
-            return {"changed": True, "goes": ["nat-a", "nat-b", "the interface"]}
-
-        def keep(wanted: Any, revisions: Any, apis: Any, is_check: bool, say: Callable[[list[str]], None]) -> Any:
-            note({name: {"revisions": revisions, **apis, "is_check": is_check}})
-            say(["make an image of nat-a"])
-            return {"changed": True, "steps": ["make an image of nat-a"], "warnings": []}
-
-        stand_ins: dict[str, dict[str, Any]] = {
-            "nat_pair": {"carry_out": carry_out, "seen_address": lambda url: "192.0.2.50"},
-            "nat_pair_removal": {"run": remove},
-            "nat_pair_verify": {"pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws()},
-            "nat_replacement": {"lost_hosts": SimpleNamespace(run=keep)},
-        }
-        if name == "nat_pair":
-            make = handler._make
-
-            def noted(*given: Any) -> Any:
-                note({name: {key: handler._task.args.get(key) for key in ("routes", "is_served")}})
-                made = make(*given)
-                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
-
-            handler._make = noted
-        vars(sys.modules[action]).update(stand_ins.get(name, {}))
-        handler.ask, handler._look = ask, look
-        handler._display = SimpleNamespace(display=lambda text: note({"says": text}))
-
-
-def _holder(past: Sequence[Mapping[str, Any]]) -> str:
-    """Who serves, after the planned moves and the faults until now."""
-    holder = "nat-a"
-    for note in past:
-        is_fault = note["task"] in (
-            "Reset the active host",
-            "Reboot the active host",
-            "Stop the instance of the active host",
-        )
-        if is_fault or any(old in ("", holder) for old in _moved_from(note)):
-            holder = next(name for name in HOSTS if name != holder)
-    return holder
-
-
-def _moved_from(note: Mapping[str, Any]) -> list[str]:
-    """The old host of each planned move of a task; empty where it names none."""
-    commands = [each[""] for each in note["asked"] if "" in each]
-    return [found[1] for found in map(MOVE.search, commands) if found]
-
-
-def _status_in_zones(past: Sequence[Mapping[str, Any]]) -> str:
-    """All hosts serve, but for the one that has given its clients up last."""
-    idle = [old for note in past for old in _moved_from(note)][-1:]
-    names = OF_ZONES["hosts"]
-    hosts = [{"name": name, "online": True, "ready": True, "serves": name not in idle} for name in names]
-    services = [{"name": name, "holder": name, "elastic_ip": f"203.0.113.{at}"} for at, name in enumerate(names, 1)]
-    return json.dumps({"holder": None, "served": True, "hosts": hosts, "services": services, "troubles": []})
-
-
-def _status(holder: str) -> str:
-    hosts = [{"name": name, "online": True, "ready": True, "serves": name == holder} for name in HOSTS]
-    moves = [{"phases": {"detach": 2.5, "attach": 2.0}}]
-    told = {"holder": holder, "served": True, "hosts": hosts, "troubles": [], "replicated": 7, "moves": moves}
-    return json.dumps(told)
-
-
-def _as_module_tells(holder: str) -> dict[str, Any]:
-    hosts = [
-        {"name": name, "instance_id": f"i-{name[-1]}", "private_ip": f"10.0.1.{place}", "is_holder": name == holder}
-        for place, name in enumerate(HOSTS, 10)
-    ]
-    return {
-        "name": "nat",
-        "availability_zone": "eu-west-1a",
-        "hosts": hosts,
-        "routes": [{"destination_cidr_block": "0.0.0.0/0", "route_table_id": "rtb-clients"}],
-        "addresses": [{"private_ip": "10.0.1.100", "public_ip": "198.51.100.7"}],
-        "troubles": [],
-    }
-
-
-def in_aws(has_routes: bool = True) -> dict[str, Any]:
-    """The whole pair, with the clients' routes or without."""
-    found = {**copy.deepcopy(PLACE), **copy.deepcopy(MADE)}
-    found["interfaces"][0]["MacAddress"] = MAC
-    found["tables"][1]["Routes"] *= has_routes
-    for host in found["instances"]:
-        host.update(InstanceType="t3.small", Architecture="x86_64", ImageId="ami-debian")
-    found["groups"][0]["IpPermissions"] += [
-        {"IpProtocol": protocol, "FromPort": 0, "ToPort": 65535, "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}
-        for protocol in ("tcp", "udp")
-    ]
-    return found
-
-
-def _said(text: str) -> dict[str, Any]:
-    return {"rc": 0, "stdout": text, "stdout_lines": text.splitlines(), "stderr": "", "msg": ""}
-
-
-UPGRADES = "has packages to upgrade\nneeds a reboot\nrestart corosync.service\n"
+RESTARTS = "restart corosync.service\nrestart conntrackd.service\n"
+UPGRADES = f"has packages to upgrade\nneeds a reboot\n{RESTARTS}"
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # before
-EXISTING, ZONES = (
-    yaml.safe_load((ROOT / "playbooks" / "inventory" / f"{name}.yml").read_text())
-    for name in ("existing", "existing-zones")
-)
-# A third host comes to the two of the example, so each has two neighbours.
-OF_ZONES = ZONES["evernat_hosts"]
-OF_ZONES["hosts"]["nat-c"] = {"ansible_host": "203.0.113.10"}
-OF_ZONES["vars"]["cluster_nodes"].append(
-    {
-        "name": "nat-c",
-        "address": "10.0.5.11",
-        "interface_id": "eni-0123456789abcdef2",
-        "mac_address": "06:00:00:00:00:03",
-        "private_ips": ["10.0.5.100", "10.0.5.101"],
-        "subnet_cidr": "10.0.5.0/24",
-        "public_ip": "203.0.113.5",
-        "allocation_id": "eipalloc-0123456789abcdef2",
-        "route_table_ids": ["rtb-0123456789abcdef2"],
-        "client_cidrs": ["10.0.6.0/24"],
-    }
-)
-# Every setting that makes another file of a host, or other lines in one.
-SETTINGS = {
-    "router_firewall": "nftables",
-    "router_fast_path": False,
-    "router_conntrack": {"nf_conntrack_tcp_timeout_time_wait": 30},
-    "router_table": 300,
-    "cluster_route_table": 300,
-    "cluster_path_targets": ["192.0.2.1:443", "192.0.2.2:443"],
-    "cluster_repair_drift": ["route", "elastic_ip"],
-    "cluster_hosts_replaced": True,
-    "monitoring_exporters": ["node", "hacluster"],
-    "monitoring_webhook": "https://example.com/hook",
-    "monitoring_topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat",
-    "monitoring_cloudwatch_namespace": "NAT",
-}
-# Another value for each setting of the hosts, as molecule has it; several addresses, and events without metrics.
-ALTERNATIVE = {
-    **yaml.safe_load((ROOT / "extensions" / "molecule" / "alternative" / "settings.yml").read_text()),
-    "router_eni_last_ip": "10.0.1.102",
-    "monitoring_webhook": "https://example.com/hook",
-    "monitoring_webhook_token": "a-word",
-    "verify_egress_url": "https://checkip.example.com",
-}
-IN_ZONES = {"cluster_hosts_replaced": True, "router_fast_path": True}
-FENCED = {
-    "cluster_fencing": "aws",
-    "cluster_nodes": [
-        {"name": name, "address": f"10.0.1.{at}", "instance_id": f"i-000000000000000{at}"}
-        for at, name in enumerate(HOSTS, 11)
-    ],
-}
 # The playbook that shows what is written on the first host, by the name of its file.
 WRITTEN = {
     "shared": "site",
@@ -341,34 +41,30 @@ WRITTEN = {
     "alternative": "configure-alternative",
     "zones": "configure-zones",
 }
-TRIAL = {**PAIR, "trial_runs": 1, "trial_folder": "."}
-# The same hosts, each with what `verify` would have told it.
-DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["vars"].items()}
-VERIFIED = {
-    "evernat_hosts": {**OF_ZONES, "hosts": {name: existing.variables(DESCRIBED, name) for name in OF_ZONES["hosts"]}}
-}
-CONTROLLER = {"all": {"hosts": {"localhost": {"ansible_connection": "local"}}}}
 SCENES = {
     "site": Scene("site", is_new=True, cluster=NO_CLUSTER),
     "site-check": Scene("site", ["--check"]),
     "site-without-hosts": Scene("site", ["--limit", "localhost"], inventory=CONTROLLER, is_new=True, exit_code=2),
-    "site-other-host": Scene("site", cluster=OTHER_HOST),
-    "site-leaving-host": Scene("site", leaving=["nat-b"]),
+    "site-other-host": Scene("site", variables=SECOND_LINKS, cluster=OTHER_HOST),
+    "site-leaving-host": Scene("site", variables=NAMELESS, inventory=ONE_PAIR, leaving=["nat-b"]),
     "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
     "configure-alternative": Scene("configure", variables=ALTERNATIVE, inventory=EXISTING, cluster=NO_CLUSTER),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
-    "upgrade": Scene("upgrade", upgrades=UPGRADES),
+    "upgrade": Scene("upgrade", ["-e", "cluster_timeout=244 cluster_boot_timeout=601"], upgrades=UPGRADES),
     "upgrade-check": Scene("upgrade", ["--check"]),
-    "upgrade-zones": Scene(
-        "upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades="restart corosync.service\n"
-    ),
+    "upgrade-zones": Scene("upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades=RESTARTS),
     "teardown": Scene(
         "teardown", variables={**PAIR, "provision_elastic_ips": ["198.51.100.9"], "provision_timeout": 99}
     ),
     "teardown-check": Scene("teardown", ["--check"]),
+    "teardown-pairs": Scene("teardown", variables=NAMELESS, inventory=TWO_PAIRS),
+    "verify-pairs": Scene("verify", variables=NAMELESS, inventory=TWO_PAIRS),
     "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),
     "trial": Scene("trial", variables=TRIAL),
+    "trial-zones": Scene(
+        "trial", variables=TRIAL_IN_ZONES, inventory=ONE_PAIR, shown=SHOWN, fails="trial_questions", exit_code=2
+    ),
 }

@@ -21,6 +21,7 @@ from scenes import SCENES, WRITTEN
 from modules import called
 
 Notes = Callable[[str], list[Any]]
+TRIALS = [name for name, scene in SCENES.items() if scene.playbook == "trial"]
 
 
 @pytest.fixture(scope="module")
@@ -46,8 +47,17 @@ def test_what_is_written_on_a_host(file: str, playbook: str, notes: Notes) -> No
     compare(f"host-{file}", written(notes(playbook)[:-1], "nat-a"))
 
 
-@pytest.mark.parametrize("playbook", SCENES)
+@pytest.mark.parametrize("playbook", [name for name in SCENES if name not in TRIALS])
 def test_what_a_playbook_does(playbook: str, notes: Notes) -> None:
+    _judge(playbook, notes)
+
+
+@pytest.mark.parametrize("playbook", TRIALS)
+def test_what_a_trial_does(playbook: str, notes: Notes) -> None:
+    _judge(playbook, notes)
+
+
+def _judge(playbook: str, notes: Notes) -> None:
     compare(f"playbook-{playbook}", as_text(notes(playbook)))
     # Also while the files are written anew.
     *errors, end = notes(playbook)[-1].splitlines()

@@ -38,6 +38,10 @@ the rules are not as the files say:
   role: router
   with: {__router_check: {rc: 1, stdout: "a rule is missing\nforwarding is off"}}
   shows: [verify.yml: Check the data path]
+the command that checks the rules fails by itself:
+  role: router
+  with: {__router_check: {rc: 2, stdout: "", stderr: nft is missing}}
+  shows: [verify.yml: Check the data path]
 
 # --- the cluster: its settings
 Corosync's and Pacemaker's own values:
@@ -107,6 +111,11 @@ the hosts have different keys, and only the second one's is whole:
   with: {__cluster_authkey_length: 4, __cluster_ours: {stdout: "new none\nkey 1234"}, __cluster_slurped: {content: b2xkMQo=}}
   peer: {__cluster_ours: {stdout: key 5678}, __cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_has_key, __cluster_key]
+the hosts have different keys, and both are whole:
+  role: cluster
+  with: {__cluster_authkey_length: 4, __cluster_ours: {stdout: key 1234}, __cluster_slurped: {content: b2xkMQ==}}
+  peer: {__cluster_slurped: {content: b2xkMg==}}
+  shows: [__cluster_key]
 an earlier run has written key and settings, and ended:
   role: cluster
   with: {__cluster_ours: {stdout: "running\nolder than its key\nolder than its settings"}, __cluster_state: {files: []}}
@@ -161,6 +170,10 @@ the host that is named does not serve:
   role: cluster
   with: {cluster_switchover_from: nat-a, __cluster_status: {stdout: {holder: nat-b}}}
   shows: [__cluster_new_host]
+two of three hosts have failed earlier in the run:
+  role: cluster
+  with: {__cluster_absent: [nat-b, nat-c]}
+  shows: [__cluster_absent_line]
 the host does not answer:
   role: cluster
   with: {__cluster_status: {stdout: ""}}
@@ -210,10 +223,15 @@ the cluster's exporter and CloudWatch alone:
   shows: *watched
 
 # --- provision
-two hosts leave:
+only one host was configured:
   role: provision
-  with: {__provision_shown: {leaving: [nat-c, nat-d]}}
-  shows: [leave.yml: Have the other hosts serve the clients of those that leave]
+  with: {__provision_shown: {hosts: [{name: nat-a}, {name: nat-b}]}}
+  peer: {__site_configured: {}}
+  shows: [playbooks/site.yml: Put the routes]
+the hosts look for drift each second:
+  role: provision
+  with: {cluster_check_interval: 1}
+  shows: [provision_drift_check]
 the hosts' settings need rights:
   role: provision
   with:
@@ -240,6 +258,25 @@ the inventory has arguments for ssh:
   role: provision
   with: {__provision_ssh: "", ansible_ssh_common_args: -F config}
   shows: [__provision_has_own_way]
+the inventory has further arguments for ssh:
+  role: provision
+  with: {__provision_ssh: "", ansible_ssh_extra_args: -F config}
+  shows: [__provision_has_own_way]
+the inventory has all arguments for ssh:
+  role: provision
+  with: {__provision_ssh: "", ansible_ssh_args: -F config}
+  shows: [__provision_has_own_way]
+nothing tells of another way to the hosts:
+  role: provision
+  with: {__provision_ssh: "", groups: {evernat_other: []}}
+  shows: [__provision_has_own_way]
+the owner of the VPC was asked for the routes:
+  role: provision
+  with:
+    item: {name: nat-a, pair: nat-b, ansible_host: 203.0.113.8, variables: {cluster_name: my-nat}}
+    __provision_routed: {asked_route_table_ids: [rtb-a, rtb-b]}
+  peer: {__provision_routed: {owners_part: Ask the owner.}}
+  shows: [verify.yml: Verify the pair in AWS, inventory.yml: Add the hosts to the inventory of the next plays]
 the inventory has a group for this pair:
   role: provision
   with: {__provision_ssh: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
@@ -334,3 +371,33 @@ a trial ends before its first fault:
     __trial_made: {unreachable: true, msg: ssh has no route}
     __trial_measured: {stdout: "", stderr: "EC2 refuses.\n"}
   shows: [try.yml: Show what the client saw, try.yml: Say what ended the trial, __trial_unreached, __trial_ec2]
+a trial's client has sent nothing, and no ICMP error came:
+  role: trial
+  with: {__trial_before: {results: [&silent {settled: false, probes: 0, moment: 0}, *silent]}, item: [*silent, *silent], __trial_causes: []}
+  shows: [__trial_icmp, fault.yml: Check that the client's traffic flows, fault.yml: Ask the client what it saw]
+an ICMP error came to the second client alone:
+  role: trial
+  with: {__trial_before: {results: [{icmp_errors: false}, {icmp_errors: true}]}}
+  shows: [__trial_icmp]
+a host does not answer whether the pair is sound:
+  role: trial
+  with: {__trial_status: {stdout: "", unreachable: true, msg: first}, __cluster_move: {unreachable: true, msg: second}}
+  shows: [__trial_said, __trial_unreached]
+a host does not answer for a planned move:
+  role: trial
+  with: {__trial_status: {unreachable: false}, __cluster_move: &lost {unreachable: true, msg: ssh has no route}}
+  shows: [__trial_unreached]
+a host does not answer for the clients before a fault:
+  role: trial
+  with: {__trial_before: {results: [{}, *lost]}}
+  shows: [__trial_unreached]
+a host does not answer for the clients after a fault:
+  role: trial
+  with: {__trial_after: {results: [{}, *lost]}}
+  shows: [__trial_unreached]
+a pair has two troubles:
+  role: trial
+  with:
+    __trial_found: {troubles: []}
+    __trial_status: {stdout: {troubles: [{kind: drift, text: A route is gone, remedy: run site}, {kind: barred, text: It is barred, remedy: wait}]}}
+  shows: [__trial_causes]

@@ -1,0 +1,128 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the users of the scenes have written: variables and inventories."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import yaml
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing
+
+ROOT = Path(__file__).resolve().parents[2]
+HOSTS = ["nat-a", "nat-b"]
+PAIR = {
+    "provision_name": "nat",
+    "provision_region": "eu-west-1",
+    "provision_subnet_id": "subnet-public",
+    "provision_route_table_ids": ["rtb-clients"],
+    "provision_client_cidrs": ["10.0.2.0/24", "10.0.9.0/24"],
+    "provision_eni_ip": "10.0.1.100",
+    "provision_admin_cidrs": ["192.0.2.50/32"],
+    "provision_instance_type": "t3.small",
+    "provision_key_name": "me",
+    "verify_egress_url": "https://checkip.example.com",
+}
+EXISTING, ZONES = (
+    yaml.safe_load((ROOT / "playbooks" / "inventory" / f"{name}.yml").read_text())
+    for name in ("existing", "existing-zones")
+)
+# A third host comes to the two of the example, so each has two neighbours.
+OF_ZONES = ZONES["evernat_hosts"]
+OF_ZONES["hosts"]["nat-c"] = {"ansible_host": "203.0.113.10"}
+OF_ZONES["vars"]["cluster_nodes"].append(
+    {
+        "name": "nat-c",
+        "address": "10.0.5.11",
+        "interface_id": "eni-0123456789abcdef2",
+        "mac_address": "06:00:00:00:00:03",
+        "private_ips": ["10.0.5.100", "10.0.5.101"],
+        "subnet_cidr": "10.0.5.0/24",
+        "public_ip": "203.0.113.5",
+        "allocation_id": "eipalloc-0123456789abcdef2",
+        "route_table_ids": ["rtb-0123456789abcdef2"],
+        "client_cidrs": ["10.0.6.0/24"],
+    }
+)
+# A list of one item would hide a template that forgets the others.
+EXISTING["evernat_hosts"]["vars"]["router_client_cidrs"].append("172.16.0.0/24")
+for number, node in enumerate(OF_ZONES["vars"]["cluster_nodes"]):
+    node["client_cidrs"].append(f"172.16.{number}.0/24")
+    node["route_table_ids"].append(f"rtb-aaaaaaaaaaaaaaaa{number}")
+# No two are alike, and none is the default. So a file shows which of them it was given.
+NUMBERS = {
+    "router_table": 301,
+    "router_rule_priority": 311,
+    "router_mark": 0x51,
+    "router_sync_port": 3790,
+    "cluster_route_table": 301,
+    "cluster_rule_priority": 311,
+    "cluster_token": 1100,
+    "cluster_consensus": 600,
+    "cluster_detach_grace": 6,
+    "cluster_holddown": 11,
+    "cluster_start_timeout": 181,
+    "cluster_stop_timeout": 61,
+    "cluster_monitor_interval": 7,
+    "cluster_check_interval": 302,
+    "cluster_path_holddown": 601,
+    "cluster_stickiness": 1001,
+    "cluster_migration_threshold": 4,
+    "cluster_failure_timeout": 62,
+    "cluster_timeout": 244,
+    "cluster_home_after": 303,
+    "cluster_fencing_delay": 8,
+    "cluster_fencing_timeout": 304,
+    "monitoring_interval": 16,
+}
+# Every setting that makes another file of a host, or other lines in one.
+SETTINGS = {
+    **NUMBERS,
+    "router_firewall": "nftables",
+    "router_fast_path": False,
+    "router_conntrack": {"nf_conntrack_tcp_timeout_time_wait": 30},
+    "cluster_path_targets": ["192.0.2.1:443", "192.0.2.2:443"],
+    "cluster_repair_drift": ["route", "elastic_ip"],
+    "cluster_hosts_replaced": True,
+    "monitoring_exporters": ["node", "hacluster"],
+    "monitoring_webhook": "https://example.com/hook",
+    "monitoring_topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat",
+    "monitoring_cloudwatch_namespace": "NAT",
+}
+# Another value for each setting of the hosts, as molecule has it; several addresses, and events without metrics.
+ALTERNATIVE = {
+    **yaml.safe_load((ROOT / "extensions" / "molecule" / "alternative" / "settings.yml").read_text()),
+    "router_eni_last_ip": "10.0.1.102",
+    "monitoring_webhook": "https://example.com/hook",
+    "monitoring_webhook_token": "a-word",
+    "verify_egress_url": "https://checkip.example.com",
+}
+IN_ZONES = {**NUMBERS, "cluster_hosts_replaced": True, "router_fast_path": True}
+FENCED = {
+    "cluster_fencing": "aws",
+    "cluster_nodes": [
+        {"name": name, "address": f"10.0.1.{at}", "instance_id": f"i-000000000000000{at}"}
+        for at, name in enumerate(HOSTS, 11)
+    ],
+}
+TRIAL = {**PAIR, "trial_runs": 1, "trial_folder": ".", "trial_timeout": 290}
+# The same hosts, each with what `verify` would have told it.
+DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["vars"].items()}
+VERIFIED = {
+    "evernat_hosts": {**OF_ZONES, "hosts": {name: existing.variables(DESCRIBED, name) for name in OF_ZONES["hosts"]}}
+}
+# Pairs that are hosts of an inventory, and so have their names.
+NAMELESS = {name: value for name, value in PAIR.items() if name != "provision_name"}
+ONE_PAIR, TWO_PAIRS = ({"evernat_pairs": {"hosts": dict.fromkeys(names)}} for names in (["nat"], ["east", "west"]))
+TRIAL_IN_ZONES = {
+    **NAMELESS,
+    "trial_faults": ["planned_move"],
+    "trial_runs": 2,
+    "trial_folder": ".",
+    "trial_despite_troubles": True,
+}
+SECOND_LINKS = {
+    **PAIR,
+    "provision_hosts": [{"name": name, "second_address": f"10.0.7.{at}"} for at, name in enumerate("ab", 11)],
+}
+CONTROLLER = {"all": {"hosts": {"localhost": {"ansible_connection": "local"}}}}

@@ -1,0 +1,324 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the hosts and AWS answer the playbook of a scene."""
+
+from __future__ import annotations
+
+import copy
+import json
+import re
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from types import SimpleNamespace
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._steps import walk
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import Pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
+from answers import MADE, Answers
+from inventories import (
+    DESCRIBED,
+    HOSTS,
+    OF_ZONES,
+    PAIR,
+    VERIFIED,
+    ZONES,
+)
+from pair_in_aws import PLACE
+
+FACTS = {
+    "ansible_distribution": "Debian",
+    "ansible_distribution_release": "trixie",
+    "ansible_distribution_major_version": "13",
+    "ansible_os_family": "Debian",
+    "ansible_memtotal_mb": 1910,
+    # All hosts have the links of all.
+    **{
+        f"ansible_ens{at}": {"device": f"ens{at}", "ipv4": {"address": address}}
+        for at, address in enumerate(("10.0.1.10", "10.0.1.11", "10.0.1.12", "10.0.3.11", "10.0.5.11"), 5)
+    },
+    **{f"ansible_link{at}": {"device": f"link{at}", "ipv4": {"address": f"10.0.7.{at}"}} for at in (11, 12)},
+    **{f"ansible_zone{at}": {"device": f"zone{at}", "macaddress": f"06:00:00:00:00:0{at}"} for at in (1, 2, 3)},
+}
+MAC = "02:00:00:00:00:64"
+KEY = "0123456789abcdef" * 16
+# What roles/cluster/tasks/configure/look.yml finds on a host that has no cluster, and on one of a pair at work.
+NO_CLUSTER = f"new {KEY}\n"
+# The cluster of one host that Debian's packages start, on a host that the user has set up.
+DEBIANS_OWN = f"new {KEY}\nhas its own policy-rc.d\ninstalled\n"
+AT_WORK = f"""new {KEY}
+cluster_name: nat
+installed
+key 1234
+running
+nodelist.node.0.ring0_addr (str) = 10.0.1.10
+nodelist.node.1.ring0_addr (str) = 10.0.1.11
+members nat-a nat-b
+known nat-a nat-b
+started
+"""
+
+
+MOVE = re.compile(r"--from=(\S*) --service=\S*$")  # the end of a planned move that is not a mere question
+MOVES = [{"phases": {"detach": 9.0, "attach": 9.0}}, {"phases": {"detach": 2.5, "attach": 2.0}}]  # the latest one last
+CLIENT = {
+    "settled": True,
+    "moment": 100.0,
+    "outage_ms": 2500,
+    "probes": 1000,
+    "probes_lost": 250,
+    "connections": 21,
+    "connections_alive": 21,
+    "died": [],
+    "longest_pause_ms": 3100,
+    "icmp_errors": True,
+    "addresses": ["198.51.100.7"],
+    "answers": [[0.0, 2.0, True], [2.0, 4.5, False], [4.5, 10.0, True]],
+}
+TABLES = ["rtb-clients", *(f"rtb-0123456789abcdef{at}" for at in range(3))]  # the last ones are those of ZONES
+AGE = {"what": "a changed route", "n": 5, "not_shown": 0, "longest_until_shown_s": 0.3, "longest_old_after_new_s": 0}
+# What a module tells, whoever asks.
+TOLD: dict[str, dict[str, Any]] = {
+    "setup": {"ansible_facts": FACTS},
+    "nat_host_revision": {"revision": "3f0c9a1be27d"},
+    "trial_traffic": CLIENT,
+    "trial_questions": {"answers": [{"question": "Is it so?", "seen": "yes"}], "ages": [AGE]},
+    "pause": {"user_input": "yes"},
+    "ec2_vpc_route_table_info": {
+        "route_tables": [
+            {"id": each, "associations": [{"subnet_id": each.replace("rtb", "subnet")}]} for each in TABLES
+        ]
+    },
+    "ec2_vpc_subnet_info": {"subnets": [{"subnet_id": "subnet-public"}, {"subnet_id": "subnet-clients"}]},
+    "ec2_instance_type_info": {"instance_types": [{"processor_info": {"supported_architectures": ["x86_64"]}}]},
+    "ec2_ami_info": {
+        "images": [
+            {"image_id": f"ami-of-{month}", "creation_date": f"2026-{number}-01", "tags": {}}
+            for month, number in (("october", 10), ("december", 12), ("november", 11))
+        ]
+    },
+    "ec2_security_group": {"group_id": "sg-trial"},
+}
+# What the role provision and the module nat_pair_info would tell of them.
+SHOWN = [
+    {"name": name, "ansible_host": f"203.0.113.{at}", "ssh_port": 22, "variables": own}
+    for at, (name, own) in enumerate(VERIFIED["evernat_hosts"]["hosts"].items(), 8)
+]
+IN_ZONES_TOLD = {
+    "name": "nat",
+    "availability_zone": None,
+    "hosts": [
+        {"name": node["name"], "instance_id": f"i-{node['name'][-1]}", "private_ip": node["address"]}
+        for node in reversed(DESCRIBED["nodes"])
+    ],
+    "routes": [],
+    "addresses": [{"public_ip": node["public_ip"]} for node in DESCRIBED["nodes"]],
+    "troubles": [{"text": "AWS tracks the flows"}, {"text": "A rule is missing"}],
+}
+
+
+@dataclass
+class Scene:
+    """One playbook, by its name or its path, and its world.
+
+    cluster: what a host has of one. upgrades: what it has to upgrade.
+    """
+
+    playbook: str
+    options: Sequence[str] = ()
+    variables: Mapping[str, Any] = field(default_factory=lambda: PAIR)
+    inventory: Mapping[str, Any] = field(default_factory=dict)
+    is_new: bool = False  # nothing of it is in AWS yet
+    is_made: bool = False  # by now
+    cluster: str = AT_WORK
+    upgrades: str = ""
+    shown: Sequence[Any] = ()  # the hosts that AWS has, with a host per zone
+    fails: str = ""  # a module
+    exit_code: int = 0
+    leaving: list[str] = field(default_factory=list)  # hosts that the first look finds at work, and no longer wanted
+
+    def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
+        """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
+        holder, is_first = _holder(past), not past[-1]["asked"]
+        has_zones = self.inventory in (ZONES, VERIFIED) or bool(self.shown)
+        status = _status_in_zones(past) if has_zones else _status(holder)
+        if name and name == self.fails:
+            return {"failed": True, "msg": "EC2 does not answer."}
+        if name == "ec2_ami_info" and arguments.get("image_ids"):
+            return {"images": []}  # the hosts have outlived theirs
+        if name in TOLD:
+            return TOLD[name]
+        if name == "host_state":
+            if self.is_new and is_first and arguments.get("packages"):
+                return {"missing": arguments["packages"]}
+            return {"files": [each["path"] for each in arguments.get("files", ()) if each.get("when", True)]}
+        if name == "nat_pair_info":
+            return {"pairs": [IN_ZONES_TOLD if has_zones else _as_module_tells(holder)]}
+        if name in ("ec2_instance", "ec2_instance_info"):
+            asked = [each["ec2_instance"]["state"] for note in past for each in note["asked"] if "ec2_instance" in each]
+            state = "stopped" if asked[-1:] == ["stopped"] else "running"
+            return {
+                "instances": [_machine(each, state) for each in arguments.get("instance_ids") or [arguments["name"]]]
+            }
+        if name == "nat_host_verify":
+            questions = arguments["questions"]
+            answers = dict.fromkeys(questions["commands"], _said(""))
+            if "status" in questions:
+                answers.update(status=_said(status))
+            if questions.get("egress"):
+                answers.update(egress=_said(questions["egress"]["address"]))
+            return {"answers": answers}
+        text = str(arguments.get("command") or arguments.get("_raw_params") or "")
+        if text.endswith(" write") and self.is_new and is_first:
+            return _said("library.json\n")
+        if "cloud-init status" in text:
+            return {"rc": 2}
+        if "evernat move" in text:
+            moves = [{}] * any(f"--from={old} " in text for old in ("", holder))
+            return _said(json.dumps({"moves": moves, "refused": "", "text": "It is said what moved."}))
+        if "evernat measure" in text:
+            return _said(json.dumps({"runs": [{"call": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5}]}))
+        known = {"corosync/authkey": self.cluster, "apt-get": self.upgrades, "status --json": status}
+        return _said(next((said for part, said in known.items() if part in text), ""))
+
+    def reach(self, handler: Any, note: Callable[[dict[str, Any]], None]) -> None:
+        """AWS, for an action that asks it from this process."""
+        action = type(handler).__module__
+        name = action.rpartition(".")[2]
+        answers = Answers()
+
+        def ask(region: str, question: Callable[[Any], Any], seconds: float = 0.0) -> Any:
+            return question({"region": region or handler._access["region"], "seconds": seconds})
+
+        def carry_out(plan: Any, apis: Any, say: Callable[[str], None] = lambda text: None) -> Any:
+            return walk(plan, lambda steps: [answers.to(step) for step in steps], say)
+
+        def look(wanted: Mapping[str, Any], looks: int, made: Any = None) -> Any:
+            self.is_made = self.is_made or not self.is_new or made is not None
+            return read(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
+
+        def remove(options: Mapping[str, Any], apis: Any, is_check: bool) -> dict[str, Any]:
+            note({name: {**options, **apis, "is_check": is_check}})
+            return {"changed": True, "goes": ["nat-a", "nat-b", "the interface"]}
+
+        def keep(wanted: Any, revisions: Any, apis: Any, is_check: bool, say: Callable[[list[str]], None]) -> Any:
+            note({name: {"revisions": revisions, **apis, "is_check": is_check}})
+            say(["make an image of nat-a"])
+            return {"changed": True, "steps": ["make an image of nat-a"], "warnings": []}
+
+        stand_ins: dict[str, dict[str, Any]] = {
+            "nat_pair": {"carry_out": carry_out, "seen_address": lambda url: "192.0.2.50"},
+            "nat_pair_removal": {"run": remove},
+            "nat_pair_verify": {"pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws(name=pair)},
+            "nat_replacement": {"lost_hosts": SimpleNamespace(run=keep)},
+        }
+        if self.shown:
+            Pair.hosts = lambda pair: self.shown
+        if name == "nat_pair":
+            make = handler._make
+
+            def noted(*given: Any) -> Any:
+                note({name: {key: handler._task.args.get(key) for key in ("routes", "is_served")}})
+                made = make(*given)
+                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
+
+            handler._make = noted
+        vars(sys.modules[action]).update(stand_ins.get(name, {}))
+        handler.ask, handler._look = ask, look
+        handler._display = SimpleNamespace(display=lambda text: note({"says": text}))
+
+
+def _machine(name: str, state: str) -> dict[str, Any]:
+    """name: or its id. The last letter tells one from the other."""
+    zone, number = name[-1], ord(name[-1])
+    return {
+        "instance_id": name,
+        "instance_type": "t3.small",
+        "image_id": f"ami-of-{name}",
+        "vpc_id": "vpc-1",
+        "subnet_id": f"subnet-of-{name}",
+        "private_ip_address": f"10.0.2.{number}",
+        "public_ip_address": f"198.51.100.{number}",
+        "placement": {"availability_zone": f"eu-west-1{zone}"},
+        "state": {"name": state},
+    }
+
+
+def _holder(past: Sequence[Mapping[str, Any]]) -> str:
+    """Who serves, after the planned moves and the faults until now."""
+    holder = "nat-a"
+    for note in past:
+        is_fault = note["task"] in (
+            "Reset the active host",
+            "Reboot the active host",
+            "Stop the instance of the active host",
+        )
+        if is_fault or any(old in ("", holder) for old in _moved_from(note)):
+            holder = next(name for name in HOSTS if name != holder)
+    return holder
+
+
+def _moved_from(note: Mapping[str, Any]) -> list[str]:
+    """The old host of each planned move of a task; empty where it names none."""
+    commands = [each[""] for each in note["asked"] if "" in each]
+    return [found[1] for found in map(MOVE.search, commands) if found]
+
+
+def _status_in_zones(past: Sequence[Mapping[str, Any]]) -> str:
+    """All hosts serve, but for the one that has given its clients up last."""
+    idle = [old for note in past for old in _moved_from(note)][-1:]
+    names = [*OF_ZONES["hosts"]]
+    hosts = [{"name": name, "online": True, "ready": True, "serves": name not in idle} for name in names]
+    services = [
+        {
+            "name": name,
+            "home": name,
+            "holder": stand_in if name in idle else name,
+            "hosts": [{"name": name}, {"name": stand_in}],
+            "elastic_ip": f"203.0.113.{at}",
+            "moves": MOVES,
+        }
+        for at, (name, stand_in) in enumerate(zip(names, [*names[1:], names[0]]), 1)
+    ]
+    return json.dumps({"holder": None, "served": True, "hosts": hosts, "services": services, "troubles": []})
+
+
+def _status(holder: str) -> str:
+    hosts = [{"name": name, "online": True, "ready": True, "serves": name == holder} for name in HOSTS]
+    told = {"holder": holder, "served": True, "hosts": hosts, "troubles": [], "replicated": 7, "moves": MOVES}
+    return json.dumps(told)
+
+
+def _as_module_tells(holder: str) -> dict[str, Any]:
+    hosts = [
+        {"name": name, "instance_id": f"i-{name[-1]}", "private_ip": f"10.0.1.{place}", "is_holder": name == holder}
+        for place, name in enumerate(HOSTS, 10)
+    ]
+    return {
+        "name": "nat",
+        "availability_zone": "eu-west-1a",
+        "hosts": hosts,
+        "routes": [{"destination_cidr_block": "0.0.0.0/0", "route_table_id": each} for each in ("rtb-idle", TABLES[0])],
+        "addresses": [{"public_ip": each} for each in ("198.51.100.7", None, "198.51.100.8")],
+        "troubles": [],
+    }
+
+
+def in_aws(has_routes: bool = True, name: str = "nat") -> dict[str, Any]:
+    """The whole pair, with the clients' routes or without."""
+    found = json.loads(re.sub(r'(?<=["/])nat\b', name, json.dumps({**PLACE, **MADE})))
+    found["interfaces"][0]["MacAddress"] = MAC
+    found["tables"][1]["Routes"] *= has_routes
+    for host in found["instances"]:
+        host.update(InstanceType="t3.small", Architecture="x86_64", ImageId="ami-debian")
+    found["groups"][0]["IpPermissions"][0]["IpRanges"] = [{"CidrIp": each} for each in PAIR["provision_client_cidrs"]]
+    found["groups"][0]["IpPermissions"] += [
+        {"IpProtocol": protocol, "FromPort": 0, "ToPort": 65535, "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}
+        for protocol in ("tcp", "udp")
+    ]
+    return found
+
+
+def _said(text: str) -> dict[str, Any]:
+    return {"rc": 0, "stdout": text, "stdout_lines": text.splitlines(), "stderr": "", "msg": ""}
