@@ -68,7 +68,7 @@ def judge_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str)
     """A sentence for each group that came as a variable, and for each that is a slip of the pairs' own."""
     pairs = GROUPS[0]
     given = [name for name in GROUPS if name in variables]
-    slips = [name for name in groups if name != f"evernat_{pair}" and misspelled(name, [pairs])]
+    slips = [name for name in groups if name not in (pairs, f"evernat_{pair}") and misspelled(name, [pairs])]
     return [
         *(f"{name} is a group, not a variable. Describe it in an inventory, and give that with -i." for name in given),
         *(f"The inventory has a group {name}. Did you mean {pairs}?" for name in slips if not groups.get(pairs)),

@@ -99,6 +99,7 @@ def test_a_variable_is_complained_of_once() -> None:
     [
         ([], {"evernat_pairs": ["nat-1a"], "evernat_pair": ["pair-a"]}, ""),
         ([], {"evernat_nat": ["nat-a"], "web": []}, ""),
+        ([], {"evernat_pairs": []}, ""),
         ([], {"evernat_pair": ["pair-a"]}, ""),  # the hosts of the pair that is called so
         (
             [],
