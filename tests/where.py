@@ -19,11 +19,14 @@ ROLES_IF = "tests/expected/test_what_if.py::test_what_the_roles_do_if"
 ON_A_HOST = "tests/expected/test_expected.py::test_what_is_written_on_a_host"
 TRIAL = "tests/expected/test_expected.py::test_what_a_trial_does"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
+CALLED = ("addresses", "ec2", "firewalls", "host", "look", "network", "pair_troubles", "pairs", "routes", "steps")
 CALLERS = [
     *(f"plugins/action/nat_{name}.py" for name in ("pair", "pair_removal", "pair_verify", "replacement")),
-    *(f"plugins/module_utils/_{name}.py" for name in ("host", "look", "network", "pairs", "steps")),
+    *(f"plugins/module_utils/_{name}.py" for name in CALLED),
+    "plugins/plugin_utils/_aws.py",
     "plugins/plugin_utils/_pair/",
 ]
+ROLES = ("cluster", "monitoring", "provision", "router", "trial")
 SHIPPED = ("playbooks/", "plugins/", "roles/", "terraform/")
 # A file, or a folder for all that is not listed by itself.
 ELSEWHERE = {
@@ -141,17 +144,16 @@ ALSO = {
     "tests/unit/agent/test_takeover_with_old_answers.py": [f"{LIBRARY}eip/watched.py"],
     "tests/unit/agent/watcher/test_slow_check.py": [f"{LIBRARY}watcher/account.py", f"{LIBRARY}eni/watched.py"],
     "tests/unit/agent/watcher/test_surroundings.py": [f"{LIBRARY}watcher/before.py", f"{LIBRARY}watcher/talkers.py"],
+    "tests/collection/test_specs.py": [f"roles/{role}/{part}/" for role in ROLES for part in ("defaults", "meta")],
     ROLES_IF: [
         "playbooks/site.yml",
         "playbooks/trial.yml",
         "playbooks/upgrade.yml",
         *(f"roles/{role}/templates/" for role in ("cluster", "router")),
-        *(
-            f"roles/{role}/{part}/"
-            for role in ("cluster", "monitoring", "provision", "router", "trial")
-            for part in ("defaults", "tasks", "vars")
-        ),
+        *(f"roles/{role}/{part}/" for role in ROLES for part in ("defaults", "tasks", "vars")),
     ],
+    ON_A_HOST: [f"plugins/plugin_utils/_{name}.py" for name in ("cluster_plan", "pair/existing", "router_plan")],
+    TRIAL: ["plugins/plugin_utils/_trial_", "plugins/filter/trial_"],
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
     "tests/lab/test_modules.py": [

@@ -39,6 +39,12 @@ OF_ANSIBLE_CFG = {
     "BECOME_USER": "deploy",
     "BECOME_METHOD": "su",
 }
+# The user has two keys, and an ssh that tells of a bastion.
+HOME = {
+    ".ssh/id_ed25519.pub": "ssh-ed25519 AAAAC3 user\n",
+    ".ssh/id_rsa.pub": "ssh-rsa AAAAB3 user\n",
+    "bin/ssh": "#!/bin/sh\n[ $1 = -G ] && echo proxyjump bastion\n",
+}
 PROGRAMS = {
     path.read_text().rstrip("\n"): f"({path.relative_to(ROOT)})" for path in (ROOT / "roles/cluster/files").glob("*.py")
 }
@@ -82,9 +88,13 @@ def _environment(work: Path) -> dict[str, str]:
     (collections / "evernat").mkdir(parents=True)
     (collections / "evernat" / "aws").symlink_to(ROOT)
     (collections / "amazon").symlink_to(Path(sys.prefix) / "collections" / "ansible_collections" / "amazon")
+    for name, text in HOME.items():
+        (work / name).parent.mkdir(exist_ok=True)
+        (work / name).write_text(text)
+    (work / "bin" / "ssh").chmod(0o755)
     places = (work, ROOT / "tests/unit/plugins/plugin_utils")
     return {
-        "PATH": os.environ["PATH"],
+        "PATH": f"{work}/bin{os.pathsep}{os.environ['PATH']}",
         "HOME": str(work),
         "LC_ALL": "C.UTF-8",
         "ANSIBLE_HOME": str(work / "home"),

@@ -97,7 +97,7 @@ ALTERNATIVE = {
     "monitoring_webhook_token": "a-word",
     "verify_egress_url": "https://checkip.example.com",
 }
-IN_ZONES = {**NUMBERS, "cluster_hosts_replaced": True, "router_fast_path": True}
+IN_ZONES = {**NUMBERS, "verify_egress_url": "", "cluster_hosts_replaced": True, "router_fast_path": True}
 FENCED = {
     "cluster_fencing": "aws",
     "cluster_nodes": [
@@ -112,8 +112,10 @@ VERIFIED = {
     "evernat_hosts": {**OF_ZONES, "hosts": {name: existing.variables(DESCRIBED, name) for name in OF_ZONES["hosts"]}}
 }
 # Pairs that are hosts of an inventory, and so have their names.
-NAMELESS = {name: value for name, value in PAIR.items() if name != "provision_name"}
-ONE_PAIR, TWO_PAIRS = ({"evernat_pairs": {"hosts": dict.fromkeys(names)}} for names in (["nat"], ["east", "west"]))
+NAMELESS = {name: value for name, value in PAIR.items() if name not in ("provision_name", "verify_egress_url")}
+NO_PAIR, ONE_PAIR, TWO_PAIRS = (
+    {"evernat_pairs": {"hosts": dict.fromkeys(names)}} for names in ([], ["nat"], ["east", "west"])
+)
 TRIAL_IN_ZONES = {
     **NAMELESS,
     "trial_faults": ["planned_move"],
@@ -123,6 +125,7 @@ TRIAL_IN_ZONES = {
 }
 SECOND_LINKS = {
     **PAIR,
+    "verify_egress_url": "",
     "provision_hosts": [{"name": name, "second_address": f"10.0.7.{at}"} for at, name in enumerate("ab", 11)],
 }
 CONTROLLER = {"all": {"hosts": {"localhost": {"ansible_connection": "local"}}}}

@@ -36,6 +36,7 @@ from world import Scene  # noqa: E402
 
 # What these do themselves is a part of the play. All others are told what came of them.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")
+SHOW_OPTIONS = ("nat_pair", "nat_pair_verify", "role_settings")  # they hand none of them to a module
 SILENT = ("add_host", "assert", "role_settings", "set_fact")  # what they say is seen by what comes next
 REACH = re.compile("ansible_|evernat_owners_part$")
 # The scenes go well, so these conditions are shown. Nothing else would tell of one that is wrong in another scene.
@@ -78,7 +79,7 @@ class Notes:
             self._run = lambda task_vars: self.execute(None, self._task.args)
 
     def run(self, task_vars: Any = None, **more: Any) -> Any:
-        self._asked.clear()
+        self._asked[:] = [{"options": self._task.args}] if self._name in SHOW_OPTIONS else []
         result = self._run(task_vars=task_vars, **more)
         said = "" if self._name in SILENT and not result.get("failed") else result.get("msg", "")
         self._asked += [{"warns": text} for text in result.get("warnings", ())]

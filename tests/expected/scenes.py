@@ -13,6 +13,7 @@ from inventories import (
     FENCED,
     IN_ZONES,
     NAMELESS,
+    NO_PAIR,
     ONE_PAIR,
     PAIR,
     SECOND_LINKS,
@@ -42,7 +43,7 @@ WRITTEN = {
     "zones": "configure-zones",
 }
 SCENES = {
-    "site": Scene("site", is_new=True, cluster=NO_CLUSTER),
+    "site": Scene("site", inventory=NO_PAIR, is_new=True, cluster=NO_CLUSTER),
     "site-check": Scene("site", ["--check"]),
     "site-without-hosts": Scene("site", ["--limit", "localhost"], inventory=CONTROLLER, is_new=True, exit_code=2),
     "site-other-host": Scene("site", variables=SECOND_LINKS, cluster=OTHER_HOST),
@@ -59,11 +60,11 @@ SCENES = {
     "teardown": Scene(
         "teardown", variables={**PAIR, "provision_elastic_ips": ["198.51.100.9"], "provision_timeout": 99}
     ),
-    "teardown-check": Scene("teardown", ["--check"]),
+    "teardown-check": Scene("teardown", ["--check"], inventory=NO_PAIR),
     "teardown-pairs": Scene("teardown", variables=NAMELESS, inventory=TWO_PAIRS),
     "verify-pairs": Scene("verify", variables=NAMELESS, inventory=TWO_PAIRS),
     "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),
-    "trial": Scene("trial", variables=TRIAL),
+    "trial": Scene("trial", variables=TRIAL, inventory=NO_PAIR),
     "trial-zones": Scene(
         "trial", variables=TRIAL_IN_ZONES, inventory=ONE_PAIR, shown=SHOWN, fails="trial_questions", exit_code=2
     ),

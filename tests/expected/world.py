@@ -218,12 +218,11 @@ class Scene:
         if name == "nat_pair":
             make = handler._make
 
-            def noted(*given: Any) -> Any:
-                note({name: {key: handler._task.args.get(key) for key in ("routes", "is_served")}})
+            def with_leaving(*given: Any) -> Any:
                 made = make(*given)
                 return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
 
-            handler._make = noted
+            handler._make = with_leaving
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
         handler.ask, handler._look = ask, look
         handler._display = SimpleNamespace(display=lambda text: note({"says": text}))

@@ -125,6 +125,6 @@ def test_it_is_read_back_until_it_shows() -> None:
 
 def test_what_does_not_show_in_time_is_a_failure() -> None:
     boto = FakeBoto()
-    boto.prepared[MODIFY] = [{}]  # accepted, without effect
+    boto.prepared[MODIFY] = [{}]  # the first one is accepted, without effect
     with pytest.raises(Failure, match="accepted source/dest check False for eni-1, but does not show it in time"):
-        task(boto, eni_ids=[ENI])
+        task(boto, instance_ids=[A])

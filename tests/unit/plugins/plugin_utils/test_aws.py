@@ -50,6 +50,13 @@ def test_the_tasks_options_come_before_its_environment() -> None:
     assert made.reach()["sts"]._client(1.0).meta.region_name == "eu-west-1"
 
 
+def test_the_tasks_environment_comes_before_the_controllers() -> None:
+    os.environ.update(AWS_ACCESS_KEY_ID="AKIAEVERNATSOMEBODY0", AWS_REGION="eu-west-1")
+    made = action({}, KEYS)
+    made.options({})
+    assert made.reach()["ec2"]._client(1.0)._request_signer._credentials.access_key == KEYS["AWS_ACCESS_KEY_ID"]
+
+
 def test_the_pairs_region_comes_before_the_tasks() -> None:
     made = action({"region": "us-east-1"}, KEYS)
     made.options({})
