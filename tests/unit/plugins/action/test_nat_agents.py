@@ -17,8 +17,8 @@ def test_a_host_that_has_them_is_not_changed() -> None:
 
 
 def test_what_a_host_lacks_is_sent_as_a_secret_and_then_installed() -> None:
-    sending = action(ActionModule, [said("library.json\n"), {}, said("/bin/evernat\n")], **OPTIONS)
-    assert sending.run() == {"changed": True, "files": ["/lib/library.json", "/bin/evernat"]}
+    sending = action(ActionModule, [said("library.json\n"), {}, said("/bin/evernat\n/bin/eni\n")], **OPTIONS)
+    assert sending.run() == {"changed": True, "files": ["/lib/library.json", "/bin/evernat", "/bin/eni"]}
     assert sending.host.call_args_list[1].args[1] == {"files": [{"path": "/lib/library.json", "secret": "{}"}]}
 
 

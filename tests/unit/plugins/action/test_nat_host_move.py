@@ -13,7 +13,9 @@ from on_a_host import action, said
 
 
 def report(moves: int, refused: str = "") -> str:
-    return "sudo: a lecture\n" + json.dumps({"moves": [{}] * moves, "refused": refused, "text": "It is told."})
+    return "sudo: a lecture\n{a banner}\n" + json.dumps(
+        {"moves": [{}] * moves, "refused": refused, "text": "It is told."}
+    )
 
 
 @pytest.mark.parametrize(

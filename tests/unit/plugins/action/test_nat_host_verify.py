@@ -13,7 +13,7 @@ QUESTIONS = {"host": "nat-a", "commands": {}, "closing": "The routes are as they
 VARIABLES = {
     "inventory_hostname": "nat-a",
     "ansible_play_hosts": ["nat-a", "nat-b"],
-    "hostvars": {},
+    "hostvars": {"nat-a": {}},
     "asked": QUESTIONS,
 }
 
@@ -27,6 +27,17 @@ def verified(answer: dict[str, Any], **settings: Any) -> dict[str, Any]:
 def test_a_finding_fails_the_task() -> None:
     result = verified({"answers": {"data_path": said("a rule is missing", rc=1)}})
     assert result == {"failed": True, "msg": "nat-a: the data path: a rule is missing The routes are as they were."}
+
+
+def test_each_finding_has_a_line() -> None:
+    result = verified({"answers": {"data_path": said(rc=1), "fencing": said(rc=1)}})
+    assert [line[:7] for line in result["msg"].splitlines()] == ["nat-a: "] * 2
+
+
+def test_a_pair_with_a_host_outside_of_the_inventory_has_no_summary() -> None:
+    answers = {"status": said('{"holder": "nat-a", "hosts": [{}, {}]}')}
+    result = verified({"answers": answers}, nodes=[{"name": "nat-a"}, {"name": "nat-b"}])
+    assert (result["changed"], result.get("summary")) == (False, None)
 
 
 def test_what_was_not_verified_is_a_warning() -> None:

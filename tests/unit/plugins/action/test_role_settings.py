@@ -7,7 +7,13 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import HOST_JUDGES, ROLES, trust_as_template
+from ansible_collections.evernat.aws.plugins.action.role_settings import (
+    HOST_JUDGES,
+    ROLES,
+    ActionModule,
+    trust_as_template,
+)
+from on_a_host import action
 from settings_of_a_user import inside, judged, loaded, module
 
 SUBNET, TABLE = "subnet-0123456789abcdef0", "rtb-0123456789abcdef0"
@@ -109,6 +115,19 @@ def test_no_secret_is_in_a_message(name: str, secret: Any) -> None:
     assert "SECRET" not in " ".join([*found.problems, *found.warnings])
 
 
+def test_a_secret_that_is_a_template_with_a_mistake_is_in_no_message() -> None:
+    given = inside("monitoring", {"monitoring_webhook_token": trust_as_template("{{ SECRET }}")})
+    problems = module().judged(given, "monitoring", (), is_inside=True).problems
+    assert problems == ["monitoring_webhook_token cannot be read: it is a template with a mistake"]
+
+
+def test_a_task_for_several_roles_fails_with_all_mistakes_of_each() -> None:
+    wrong = {"router_mark": "x", "router_table": "x", "monitoring_interval": 1}
+    given = {**inside("router", {}), **inside("monitoring", {}), **wrong}
+    result = action(ActionModule, [], roles=["router", "monitoring"]).run(task_vars=given)
+    assert (result["failed"], [name for name in wrong if f"{name} is" not in result["msg"]]) == (True, [])
+
+
 def test_the_first_task_of_teardown_judges_the_same_values() -> None:
     """It is outside of the role provision, whose defaults it doesn't know."""
     given = {"inventory_hostname": "localhost", "groups": {}, "provision_name": "My NAT", "provision_timout": 5}
@@ -146,6 +165,5 @@ def test_a_routing_table_that_is_none_is_told_once() -> None:
 
 def test_the_settings_of_a_host_are_compared_before_it_is_changed() -> None:
     """By configure, and by site, where a host may have variables of its own."""
-    action = module()
     given = {**inside("router", {}), **inside("cluster", {"router_table": 150}), "router_table": 150}
-    assert "cluster_route_table is 100" in " ".join(action.of_host(given))
+    assert "cluster_route_table is 100" in " ".join(module().of_host(given))

@@ -193,6 +193,17 @@ def test_a_profiles_policies_include_its_roles_own() -> None:
     assert Iam(lambda cap: boto, VirtualClock(), 2000).policies("nat") == {"own": {"Statement": []}}
 
 
+def test_a_profiles_policies_include_each_managed_one() -> None:
+    boto = mock.Mock()
+    boto.get_instance_profile.return_value = {"InstanceProfile": {"Roles": [{"RoleName": "nat"}]}}
+    boto.list_role_policies.return_value = {"PolicyNames": []}
+    attached = [{"PolicyName": name, "PolicyArn": name} for name in "ab"]
+    boto.list_attached_role_policies.return_value = {"AttachedPolicies": attached}
+    boto.get_policy.return_value = {"Policy": {"DefaultVersionId": "v1"}}
+    boto.get_policy_version.side_effect = lambda **asked: {"PolicyVersion": {"Document": asked["PolicyArn"]}}
+    assert Iam(lambda cap: boto, VirtualClock(), 2000).policies("nat") == {"a": "a", "b": "b"}
+
+
 def test_a_role_that_may_not_be_read_is_not_taken_for_a_missing_one() -> None:
     boto = mock.Mock()
     iam = Iam(lambda cap: boto, VirtualClock(), 2000)
@@ -207,3 +218,9 @@ def test_who_asks_for_the_latest_records_gets_no_further_pages() -> None:
     boto = mock.Mock()
     boto.describe_scaling_activities.side_effect = [{"Activities": ["latest"], "NextToken": "more"}]
     assert make(boto)[0].ask("describe_scaling_activities", MaxRecords=1)["Activities"] == ["latest"]
+
+
+def test_pages_are_put_together() -> None:
+    boto = mock.Mock()
+    boto.describe_subnets.side_effect = [{"Subnets": ["a", "b"], "NextToken": "more"}, {"Subnets": ["c", "d"]}]
+    assert make(boto)[0].ask("describe_subnets")["Subnets"] == ["a", "b", "c", "d"]

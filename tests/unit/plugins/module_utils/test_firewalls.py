@@ -94,6 +94,13 @@ def test_an_acl_that_lets_all_pass_that_the_pair_needs(entries: list[Entry]) -> 
             ["no TCP answers in from the internet"],
         ),
         ([entry("in"), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
+        (
+            [OUT, LOCAL, entry("in", TCP, ports=LINUX)],
+            [
+                "no TCP answers in to the ports 1024-32767: the pair sends from 1024-65535",
+                "no UDP answers in from the internet: let them in, or let no UDP out",
+            ],
+        ),
         ([entry("in"), entry("out", UDP), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
         (
             [OUT, entry("in", cidr="10.0.2.0/24", RuleAction="deny"), entry("in")],
@@ -144,7 +151,7 @@ def rule(protocol: str, *cidrs: str, **more: Any) -> dict[str, Any]:
 
 
 OPEN = [rule("tcp", ANY), rule("udp", ANY)]
-OF_SITE = {"Tags": [{"Key": "evernat:pair", "Value": "nat"}]}
+OF_SITE = {"Tags": [{"Key": "Name", "Value": "nat"}, {"Key": "evernat:pair", "Value": "nat"}]}
 ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [{"GroupId": "sg-hosts"}]}
 
 
@@ -177,10 +184,20 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
         ([{**group(*OPEN), **OF_SITE}, group()], []),
         ([group(ECHO, rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
         ([group(rule("-1", *CLIENTS), out=())], [("the security group sg-1 lets nothing out", True)]),
+        ([group({**ECHO, "IpProtocol": "-1"}, out=())], [("the security group sg-1 lets nothing out", True)]),
     ],
 )  # fmt: skip
 def test_what_the_security_groups_keep_back_is_named(groups: list[Any], told: list[tuple[str, bool]]) -> None:
     assert [tuple(gap) for gap in firewalls.groups_of_interface(groups, CLIENTS)] == told
+
+
+def test_all_that_the_security_groups_keep_back_is_named() -> None:
+    clients = [*CLIENTS, "10.0.3.0/24", "10.0.4.0/24"]
+    (gap,) = firewalls.groups_of_interface([group(rule("-1", *CLIENTS))], clients)
+    assert gap.text.endswith("nothing of the clients 10.0.3.0/24, 10.0.4.0/24 in")
+    assert firewalls.strangers([group(rule("-1", *clients))], CLIENTS) == clients[1:]
+    (gap,) = firewalls.groups_of_hosts([group()], ["10.0.1.5"])
+    assert "no Corosync (UDP 5405) and no echo requests (ICMP) in" in gap.text
 
 
 @pytest.mark.parametrize(
@@ -199,7 +216,8 @@ def test_ports_are_written_as_people_write_them(spans: list[tuple[int, int]], te
 @pytest.mark.parametrize("whom", [{"IpRanges": [{"CidrIp": VPC}]}, {"UserIdGroupPairs": [{"GroupId": "sg-hosts"}]}])
 @pytest.mark.parametrize(("protocol", "port", "gaps"), [("udp", 5405, 0), ("udp", 5404, 1), ("tcp", 5405, 1)])
 def test_corosync_needs_its_protocol_and_its_port(whom: dict[str, Any], protocol: str, port: int, gaps: int) -> None:
-    groups = [group(ECHO, rule(protocol, FromPort=port, ToPort=port, **whom))]
+    another = rule("udp", "10.0.9.0/24")
+    groups = [group(ECHO, another, rule(protocol, FromPort=port, ToPort=port, **whom))]
     told = "the security group sg-1 lets no Corosync (UDP 5405) in from the other host"
     assert [gap.text for gap in firewalls.groups_of_hosts(groups, ["10.0.1.5"])] == [told] * gaps
 
@@ -211,6 +229,10 @@ def test_corosync_needs_its_protocol_and_its_port(whom: dict[str, Any], protocol
         ([{**group(rule("tcp", ANY, FromPort=22, ToPort=22)), **OF_SITE}], ""),
         ([{**group(OPEN[0]), **OF_SITE}], "AWS leaves TCP untracked, and should leave TCP and UDP"),
         ([{**group(), **OF_SITE}, group(OPEN[0])], ""),
+        (
+            [{**group(rule("tcp", ANY, FromPort=22, ToPort=22), rule("icmp", ANY)), **OF_SITE}],
+            "AWS leaves nothing untracked, and should leave TCP and UDP",
+        ),
     ],
 )
 def test_groups_that_site_has_made_leave_all_flows_untracked_or_none(groups: list[Any], told: str) -> None:
@@ -226,4 +248,5 @@ def test_groups_that_site_has_made_leave_all_flows_untracked_or_none(groups: lis
 def test_whom_vpc_block_public_access_stops(leads_to: str, state: str, is_stopped: bool) -> None:
     subnet = {"SubnetId": "subnet-1", "BlockPublicAccessStates": {"InternetGatewayBlockMode": "block-ingress"}}
     made = {"ResourceArn": "arn:subnet/subnet-1", "InternetGatewayExclusionMode": "allow-bidirectional", "State": state}
-    assert bool(firewalls.block_public_access(subnet, leads_to, [made])) is is_stopped
+    another = {**made, "ResourceArn": "arn:subnet/subnet-2"}
+    assert bool(firewalls.block_public_access(subnet, leads_to, [another, made])) is is_stopped

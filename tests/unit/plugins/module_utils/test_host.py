@@ -76,6 +76,10 @@ def test_a_lost_answer_starts_no_second_host() -> None:
     assert first["ClientToken"] == second["ClientToken"]
 
 
+def test_a_host_that_is_not_there_is_started() -> None:
+    assert started(Boto(), filters={"instance-id": "i-gone"}) == {"changed": True, "instance_ids": ["i-new"]}
+
+
 def test_a_host_that_is_there_is_left() -> None:
     boto = Boto()
     assert started(boto, filters={"instance-id": "i-a"}) == {"changed": False, "instance_ids": ["i-a"]}

@@ -108,6 +108,12 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
         ),
         "drift", "10.0.9.0/24 of rtb-1 leads to eni-1 of the pair",
     ),
+    "two further routes to the pair": (
+        lambda pair, seen, wanted: seen["tables"][0]["Routes"].extend(
+            {"DestinationCidrBlock": cidr, "NetworkInterfaceId": ENI} for cidr in ("10.0.8.0/24", "10.0.9.0/24")
+        ),
+        "drift", "10.0.9.0/24 of rtb-1 leads to eni-1 of the pair",
+    ),
     "no Elastic IP": (
         lambda pair, seen, wanted: pair["addresses"][0].update(public_ip=None, allocation_id=None),
         "cut-off", "the interface has no Elastic IP on 10.0.1.100, and should have 198.51.100.7",
@@ -121,6 +127,10 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
     ),
     "clients that nobody lets in": (
         lambda pair, seen, wanted: seen["groups"][0].update(IpPermissions=[]),
+        "cut-off", "sg-1 lets nothing of the clients 10.0.2.0/24 in",
+    ),
+    "a group without any rule": (
+        lambda pair, seen, wanted: seen["groups"][0].update(IpPermissions=[], IpPermissionsEgress=[]),
         "cut-off", "sg-1 lets nothing of the clients 10.0.2.0/24 in",
     ),
     "strangers that are let in": (
@@ -160,6 +170,15 @@ def test_in_two_zones_a_route_to_a_lost_hosts_interface_cuts_its_clients_off(sta
     assert [each["kind"] for each in troubles.find(pair, seen, EXPECTED)] == kinds
 
 
+def test_in_two_zones_each_subnet_needs_its_way_out() -> None:
+    services = [{"public_ip": "", "allocation_id": "", "eni_id": each} for each in ("eni-a", ENI)]
+    seen = copy.deepcopy(SEEN)
+    seen["interfaces"][0]["SubnetId"] = "subnet-2"
+    seen["tables"][1].update(Associations=[{"Main": True}], Routes=[])
+    first, second = troubles.find({**PAIR, "eni_id": None, "services": services, "routes": []}, seen, {})
+    assert ("subnet-1," in first["text"], "subnet-2," in second["text"]) == (True, True)
+
+
 def test_the_groups_are_read_only_if_something_is_expected_of_them() -> None:
     expected = [{}, {"client_cidrs": ["10.0.2.0/24"]}, {"untracked_flows": False}]
     assert [troubles.judges_groups(each) for each in expected] == [False, True, True]
@@ -169,6 +188,12 @@ def test_a_host_that_finds_no_elastic_ip_knows_that_its_clients_are_cut_off() ->
     shown = _drift.Seen(False, "eni-attach-1", "i-a", False, "", (), {})
     (finding,) = _drift.compare(_drift.Expected(ENI, "10.0.1.100", "eipalloc-1"), shown, "i-a")
     assert finding.cuts_off
+
+
+def test_an_attachment_that_is_not_the_hosts_own_hides_no_other_finding() -> None:
+    shown = _drift.Seen(True, "", "i-b", False, "", (), {})
+    found = _drift.compare(_drift.Expected(ENI, "10.0.1.100", ""), shown, "i-a")
+    assert [each.kind for each in found] == [_drift.ATTACHMENT, _drift.SOURCE_DEST_CHECK]
 
 
 def instance(name: str, state: str = "running", pair: str = "nat") -> dict[str, Any]:
@@ -195,11 +220,17 @@ def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool =
 def test_a_pair_is_told_with_its_own_hosts_and_routes(others: list[Any], kinds: list[str]) -> None:
     """The clients of rtb-2 are led to a NAT gateway."""
     interfaces = next(iter(_pairs.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()))
-    instances = [instance("i-a"), instance("i-b"), instance("i-old", "terminated"), instance("i-c", pair="other")]
+    instances = [instance("i-b"), instance("i-a"), instance("i-old", "terminated"), instance("i-c", pair="other")]
     elsewhere = {"RouteTableId": "rtb-2", "Routes": [{"DestinationCidrBlock": "0.0.0.0/0", "NatGatewayId": "nat-1"}]}
     of_ipv6 = {"RouteTableId": "rtb-3", "Routes": [{"DestinationIpv6CidrBlock": "::/0", "NetworkInterfaceId": ENI}]}
     tables = [{**table, "VpcId": "vpc-1"} for table in (SEEN["tables"][0], elsewhere, of_ipv6)]
     pair = _pairs.judged(interfaces, instances, tables, [], {"route_table_ids": ["rtb-1", "rtb-2"]})
     assert {host["name"]: host["is_holder"] for host in pair["hosts"]} == {"i-a": True, "i-b": False}
+    assert [host["name"] for host in pair["hosts"]] == ["i-a", "i-b"]
     assert [route["route_table_id"] for route in pair["routes"]] == ["rtb-1"]
     assert [each["kind"] for each in pair["troubles"]] == kinds
+
+
+def test_a_hosts_first_interface_is_known_by_its_index_and_not_by_its_place() -> None:
+    listed = [{"Attachment": {"DeviceIndex": index}} for index in (1, 0)]
+    assert _pairs.primary_interface({"NetworkInterfaces": listed}) == listed[1]

@@ -128,3 +128,10 @@ def test_what_does_not_show_in_time_is_a_failure() -> None:
     boto.prepared[MODIFY] = [{}]  # the first one is accepted, without effect
     with pytest.raises(Failure, match="accepted source/dest check False for eni-1, but does not show it in time"):
         task(boto, instance_ids=[A])
+
+
+def test_all_that_do_not_show_in_time_are_named() -> None:
+    boto = FakeBoto()
+    boto.prepared[MODIFY] = [{}, {}]
+    with pytest.raises(Failure, match="False for eni-1, eni-i-a, but"):
+        task(boto, instance_ids=[A])

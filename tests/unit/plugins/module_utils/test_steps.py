@@ -10,6 +10,7 @@ import threading
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._addresses import complete
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Api
 from ansible_collections.evernat.aws.plugins.module_utils._steps import (
     ANY,
@@ -176,3 +177,12 @@ def test_clients_are_made_before_calls_go_side_by_side() -> None:
     other = api()
     other.side_by_side({"address": lambda: other.ask("allocate_address")})
     assert makers == [threading.current_thread()] * 2
+
+
+def test_an_interfaces_primary_address_comes_first_and_a_missing_interface_is_refused() -> None:
+    boto, listed = Boto(), [{"PrivateIpAddress": f"10.0.1.{last}", "Primary": last == 9} for last in (5, 9)]
+    answers = [[{"PrivateIpAddresses": listed}], []]
+    boto.prepared["describe_network_interfaces"] = [{"NetworkInterfaces": each} for each in answers]
+    assert taken(boto, complete("eni-1", 2, False))[1]["private_ips"] == ["10.0.1.9", "10.0.1.5"]
+    with pytest.raises(Refused, match="there is no network interface eni-1"):
+        taken(boto, complete("eni-1", 2, False))

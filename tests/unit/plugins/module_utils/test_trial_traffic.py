@@ -28,10 +28,10 @@ class Clock:
 
 
 class Client:
-    """A client that has sent a packet every 10 ms since 0.0; those sent while `dark` were lost."""
+    """A client that has sent a packet every 10 ms since 0.0; those sent while `dark` (from, to, ...) were lost."""
 
     def __init__(
-        self, clock: Clock, dark: tuple[float, float] = (0.0, 0.0), dies: bool = False, age: float = 10.0
+        self, clock: Clock, dark: tuple[float, ...] = (0.0, 0.0), dies: bool = False, age: float = 10.0
     ) -> None:
         self.clock, self.dark, self.dies, self.age = clock, dark, dies, age
 
@@ -45,7 +45,7 @@ class Client:
         yield {**flow, "t": 0.0, "event": "open"}
         for number in range(round(now * 100)):
             sent = number / 100
-            if self.dark[0] <= sent < self.dark[1]:
+            if any(start <= sent < end for start, end in zip(self.dark[::2], self.dark[1::2])):
                 yield {"t": sent + 2, "kind": "lost", "n": number, "sent": sent}
             else:
                 yield {"t": sent + 0.001, "kind": "udp", "n": number, "sent": sent, "seen": SEEN}
@@ -91,6 +91,11 @@ def test_a_dead_connection_is_named() -> None:
 def test_an_outage_without_an_end_has_no_length() -> None:
     result, took = told(10.0, timeout=20.0, dark=(11.0, 1e6))
     assert (result["settled"], result["outage_ms"], took) == (False, None, 20.0)
+
+
+@pytest.mark.parametrize(("end", "length"), [(15.0, pytest.approx(3000, abs=20)), (1e6, None)])
+def test_two_outages_are_told_together(end: float, length: Any) -> None:
+    assert told(10.0, timeout=20.0, dark=(11.0, 12.0, 13.0, end))[0]["outage_ms"] == length
 
 
 def test_a_client_that_is_not_there_yet_is_waited_for() -> None:

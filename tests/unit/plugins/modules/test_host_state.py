@@ -194,3 +194,24 @@ def test_one_outdated_unit_has_systemd_read_again() -> None:
     module = Module({"systemctl show": (0, shown() + shown(outdated="yes"), "")})
     module.run(host_state, services=[{"name": "a"}, {"name": "b"}])
     assert "systemctl daemon-reload" in module.commands
+
+
+def test_each_missing_package_is_named() -> None:
+    assert Module({"dpkg-query": (1, "b installed\n", "")}).run(host_state, packages=[*"abc"])["missing"] == ["a", "c"]
+
+
+def test_each_command_after_a_change_runs_once(item: dict[str, Any]) -> None:
+    module = Module({})
+    module.run(host_state, files=[{**item, "path": f"{item['path']}{at}", "then": it} for at, it in enumerate("aab")])
+    assert module.commands == ["a", "b"]
+
+
+def test_each_service_that_is_not_wanted_is_stopped() -> None:
+    module = Module({"systemctl show": (0, shown() * 2, "")})
+    assert module.run(host_state, services=[{"name": name, "started": False} for name in "ab"])["services"] == [*"ab"]
+
+
+def test_systemd_is_asked_about_each_unit_of_the_files() -> None:
+    module = Module({"systemctl show": (0, shown() * 2, "")}, check_mode=True)
+    module.run(host_state, files=[{"path": f"/etc/systemd/system/{name}.timer", "state": "absent"} for name in "ab"])
+    assert module.commands[0].endswith(" a.timer b.timer")

@@ -15,7 +15,7 @@ DIFFERS = {"sh -c": (1, "<diff/>", ""), "cibadmin --query": (0, '<cib dc-uuid="1
 BROKEN, PATCH = (2, "", "broken"), {"patch": "compare"}
 
 
-@pytest.mark.parametrize("said", [(0, "", ""), BROKEN, (2, "broken", "")])
+@pytest.mark.parametrize("said", [(0, "", ""), BROKEN, (2, "broken", ""), (2, "Reloading", "broken")])
 def test_the_next_run_knows_whether_corosync_has_read_its_settings(said: tuple[int, str, str], tmp_path: Path) -> None:
     result = Module({"corosync-cfgtool": said}).run(nat_cluster, reread=str(tmp_path / "read"), timeout=0)
     assert (tmp_path / "read").exists() == result.get("changed", False) == (said[0] == 0)
@@ -27,6 +27,8 @@ def test_the_next_run_knows_whether_corosync_has_read_its_settings(said: tuple[i
     [
         ({"forget": ["nat-c"]}, {"crm_node": BROKEN}, "did not forget nat-c within 0 s: broken"),
         (PATCH, {"sh -c": BROKEN}, "could not be compared within 0 s: broken"),
+        ({"forget": ["nat-c", "nat-d"]}, {"crm_node --force --remove nat-d": BROKEN}, "did not forget nat-d"),
+        ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "a"}, {"text": "b"}]}', "")}, "says: a; b"),
         (PATCH, {"cibadmin --query": (0, "<cib>", "")}, "did not elect one of them"),
         (PATCH, {"cibadmin --patch": BROKEN}, "broken"),
         ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "no route"}]}', "")}, "says: no route"),
@@ -39,6 +41,11 @@ def test_a_step_that_is_not_done_fails_and_says_why(given: dict[str, Any], said:
 @pytest.mark.parametrize("given", [{"forget": ["nat-c"]}, PATCH])
 def test_check_mode_tells_of_each_change(given: dict[str, Any]) -> None:
     assert Module(DIFFERS, check_mode=True).run(nat_cluster, **given)["changed"] is True
+
+
+def test_members_may_be_named_in_any_order() -> None:
+    module = Module({"crm_node": (0, "nat-b nat-c nat-a", "")})
+    assert "failed" not in module.run(nat_cluster, members=["nat-c", "nat-a", "nat-b"], timeout=0)
 
 
 def test_an_older_schema_is_only_a_warning() -> None:

@@ -60,6 +60,12 @@ def test_each_service_is_a_matter_of_two_hosts() -> None:
     ]
 
 
+def test_all_other_hosts_are_strangers_to_a_service() -> None:
+    given = settings(in_a_ring)
+    given["nodes"].append({"name": "nat-d", "address": "10.0.1.13"})
+    assert plan(given, "nat-a")["kept"][0]["strangers"] == ["nat-c", "nat-d"]
+
+
 def test_a_service_returns_to_its_home_only() -> None:
     first = plan(settings(in_a_ring), "nat-a")["kept"][0]
     assert {host: own["home_after"] for host, own in first["watcher_by_host"].items()} == {"nat-a": "300", "nat-b": "0"}

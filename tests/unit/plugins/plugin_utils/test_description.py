@@ -134,6 +134,15 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
         {**OF_SERVICES, "hosts": [HOMES[0], {"name": "b", "route_table_ids": ["rtb-b"]}]},
         "provision_hosts: b has no subnet_id",
     ),
+    "hosts without a subnet": (
+        {**OF_SERVICES, "hosts": [{**host, "subnet_id": ""} for host in HOMES]},
+        "provision_hosts: a and b have no subnet_id",
+    ),
+    "a host's second client": (
+        {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "client_cidrs": ["10.0.2.0/24", "10.0.3.0"]}]},
+        "provision_hosts, client_cidrs: 10.0.3.0 is no CIDR",
+    ),
+    "tags that AWS refuses": ({"tags": {"a!": "", "b!": ""}}, "provision_tags: a!, b!: AWS takes letters"),
     "one home for two": (
         {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "route_table_ids": ["rtb-a"]}]},
         "provision_hosts: a route table is named twice in rtb-a, rtb-a. Its clients can have one home only.",
@@ -149,6 +158,12 @@ def test_is_told_in_one_sentence(case: str) -> None:
     assert sentence in problem
 
 
+def test_one_mistake_hides_no_other() -> None:
+    wrong = {**own_network(cidr="10.7.0.0"), "admin_cidrs": ["192.0.2.0"], "eni_ip": "soon", "eni_ip_count": 0}
+    named = [each.split()[0].strip(":") for each in description.problems({**WANTED, **wrong})]
+    assert named == [f"provision_{name}" for name in ("admin_cidrs", "network", "eni_ip", "eni_ip_count")]
+
+
 def test_what_pairs_share_is_named() -> None:
     one, other = {"name": "nat", "route_table_ids": ["rtb-1"]}, {"name": "nat", "route_table_ids": ["rtb-1", "rtb-2"]}
     assert description.shared({"a": one, "b": other}) == [
@@ -156,6 +171,7 @@ def test_what_pairs_share_is_named() -> None:
         "provision_route_table_ids is the same for several of a, b: rtb-1. Each pair needs its own.",
     ]
     assert description.shared({"a": one, "b": {"name": "other", "route_table_ids": ["rtb-2"]}}) == []
+    assert ": rtb-1, rtb-2. " in description.shared({"a": other, "b": other})[1]
 
 
 @pytest.mark.parametrize(

@@ -125,6 +125,19 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
             " Leave that out."
         ],
     ),
+    "two things of the other kind": (
+        ZONES,
+        lambda settings, nodes: settings.update(eni_ip="10.0.1.100", egress_ip="203.0.113.6"),
+        [
+            "cluster_nodes: the hosts have interfaces of their own, and cluster_eni_ip and cluster_egress_ip are for"
+            " one that they share. Leave that out."
+        ],
+    ),
+    "names in place of ids": (
+        ZONES,
+        lambda settings, nodes: nodes[0].update(route_table_ids=["a", "b"]),
+        [f"cluster_nodes: nat-a's route_table_ids is {it}, and must be like rtb-0123456789abcdef0." for it in "ab"],
+    ),
     "hosts that lack something": (
         ZONES,
         lambda settings, nodes: (nodes[0].pop("mac_address"), nodes[1].update(allocation_id="", client_cidrs=[])),

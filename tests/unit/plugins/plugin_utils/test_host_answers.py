@@ -80,11 +80,23 @@ def test_a_sound_host_has_no_findings() -> None:
             ["may not, or cannot, fence the other host, so a failover from it would never end: denied"],
         ),
         ({"data_path": answer("rule 1\nrule 2", rc=1)}, ["the data path: rule 1; rule 2"]),
+        ({"data_path": answer("rule 1", rc=1, stderr="a warning")}, ["the data path: rule 1"]),
         (
             {"data_path": answer(rc=127, stderr="evernat-router: Permission denied")},
             ["the data path: evernat-router: Permission denied. Run the playbook site to have it again."],
         ),
         ({"clients": answer([BLOCKED], rc=2)}, ["a chain drops them. To end that: remove it."]),
+        (
+            {"clients": answer([{**BLOCKED, "passes": True}, BLOCKED, {**BLOCKED, "text": "no route"}], rc=2)},
+            ["a chain drops them; no route. To end that: remove it."],
+        ),
+        (
+            {
+                "clients": answer([BLOCKED], rc=2),
+                "status": status(trouble("failed", "nat-a"), trouble("not-forwarding", "nat-a")),
+            },
+            [f"nat-a is {kind}. To end that: mend {kind}." for kind in ("failed", "not-forwarding")],
+        ),
         (
             {"clients": answer([BLOCKED], rc=2), "status": status(trouble("not-forwarding", "nat-a"))},
             ["nat-a is not-forwarding. To end that: mend not-forwarding."],

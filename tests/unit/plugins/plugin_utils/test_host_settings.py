@@ -147,6 +147,7 @@ CLUSTER = {"nodes": NODES, "services": [{}], "fencing": "none", "subnet_cidr": "
     [
         ({}, ""),
         ({"eni_ip": "10.0.2.5"}, "10.0.2.5"),
+        ({"subnet_cidr": "10.0.1.0"}, "10.0.1.0 is no CIDR"),
         ({"services": []}, "must name exactly two hosts (more only with cluster_services)"),
         ({"fencing": "aws"}, "there are 3 hosts: only two can fence each other. Set it to none."),
         ({"nodes": [{**NODES[0], "second_address": "10.0.9.4"}, *NODES[1:]]}, "all hosts need a second_address"),
@@ -192,6 +193,20 @@ def test_a_clusters_setting_at_its_limits(name: str, good: list[Any], bad: list[
         assert problem.startswith(f"cluster_{name}")
 
 
+def test_one_mistake_hides_no_other() -> None:
+    timers = {"consensus": 1, "knet_ping": {"interval": 100, "timeout": 100}, "check_interval": 1}
+    fencing = {"endpoint": "x", "wait_for_all": False, "fencing_delay": 1, "fencing_timeout": 1}
+    given = {**CLUSTER_ALONE, **FENCED, **timers, **fencing, "path_targets": ["a", "b"], "name": "$"}
+    said = judge_cluster(given, "nat-a", {})
+    assert len(said) == 10
+    assert "cluster_path_targets: each must be NAME:PORT, and a, b is not." in said
+    wrong = {"webhook": "x", "topic_arn": "x", "cloudwatch_namespace": "AWS/x", "region": "", "interval": 1}
+    assert len(judge_monitoring(wrong, "nat-a", FACTS)) == 5
+    assert len(judge_router({**ROUTER, "eni_mac": "06:00", "client_cidrs": []}, "nat-a", FACTS)) == 2
+    nodes = [{**NODES[0], "second_address": "10.0.9.4"}, NODES[1]]
+    assert len([*filter(None, _nodes({**CLUSTER, **FENCED, "nodes": nodes}, "nat-a", ["10.0.1.4"]))]) == 3
+
+
 @pytest.mark.parametrize(
     ("first", "second", "said"),
     [
@@ -200,6 +215,7 @@ def test_a_clusters_setting_at_its_limits(name: str, good: list[Any], bad: list[
         ({}, None, "must name exactly two hosts"),
         ({"address": "10.0.1"}, {}, "10.0.1 is no IPv4 address"),
         ({}, {"instance_id": "i-00000001"}, "need an instance_id (i-...) of their own"),
+        ({}, {"instance_id": ""}, "they have i-00000001 and none."),
         ({}, {"address": "10.0.1.4"}, "all addresses must be different"),
         ({"second_address": "10.0.9.4"}, {"second_address": "10.0.9.5"}, ""),
         ({"second_address": "10.0.9.5"}, {"second_address": "10.0.9.4"}, "nat-a has no interface with"),

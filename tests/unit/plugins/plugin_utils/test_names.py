@@ -117,6 +117,12 @@ def test_pairs_in_no_group_that_the_playbooks_know_are_named(
     assert [problem[: len(said)] for problem in problems] == [said] * bool(said)
 
 
+def test_each_group_that_is_amiss_is_named_unless_the_pairs_have_theirs() -> None:
+    groups = {"evernat_pars": ["a"], "evernat_pears": ["b"]}
+    assert len(judge_groups(["evernat_hosts", "evernat_pairs"], groups, "nat")) == 4
+    assert judge_groups([], {**groups, "evernat_pairs": ["c"]}, "nat") == []
+
+
 def test_no_slip_is_seen_of_what_has_its_value() -> None:
     slips, strangers = judge_names({"provision_tag": {}}, KNOWN, ["provision_tags"])
     assert (slips, strangers) == ({}, ["provision_tag is no variable of evernat.aws, and has no effect on the pair."])

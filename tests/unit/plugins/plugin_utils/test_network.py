@@ -81,6 +81,12 @@ def test_clients_that_are_more_than_the_vpc_are_not_outside() -> None:
     assert judged(network(), ["10.0.0.0/8"])["refused"] == []
 
 
+def test_clients_in_a_further_cidr_of_the_vpc_are_not_outside() -> None:
+    found = network()
+    found["vpcs"][0]["cidr_block_association_set"].append({"cidr_block": "10.8.0.0/16"})
+    assert judged(found, [*CLIENTS, "10.0.3.0/24", "10.8.1.0/24"])["refused"] == []
+
+
 EXCLUSION = {"internet_gateway_exclusion_mode": "allow-bidirectional", "state": "create-complete"}
 
 

@@ -25,6 +25,7 @@ REGIONS = {
         ("frankfurt", "eu-central-1"),
         ("N. Virginia", "us-east-1"),
         ("moon", ""),
+        ("ir", ""),  # too short for a place
     ],
 )
 def test_a_slip_is_told_with_the_nearest_region(text: str, meant: str) -> None:

@@ -74,6 +74,8 @@ HOSTS = {
         ("{interval:200,timeout:1000}", PING, {"interval": 200, "timeout": 1000}),
         ("{Name:http://x,env:a}", TAGS, {"Name": "http://x", "env": "a"}),
         ("interval=200,timeout=1000", PING, {"interval": 200, "timeout": 1000}),
+        ("interval=200,", PING, {"interval": 200}),
+        ([{"a": 1, "b": 2}, {"c": 3}], TAGS, {"a": 1, "b": 2, "c": 3}),
         *((value, HOSTS, [{"name": "a"}, {"name": "b"}]) for value in ("a,b", ["a", "b"], [{"name": "a"}, "name=b"])),
         ([{"name": 1, "subnet_id": None}], HOSTS, [{"name": "1"}]),
         ("#!/bin/sh\nreboot # at last\n", TEXT, "#!/bin/sh\nreboot # at last\n"),
@@ -115,6 +117,8 @@ def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: A
         (1.5, {"type": "str", "no_log": True}, "x must be one text, in quotes."),
         ([{"subnet_id": "x"}], HOSTS, "x has an entry without name: {subnet_id: x}."),
         ([{"name": ""}], HOSTS, "x has an entry without name"),
+        ([{"name": "", "subnet_id": "x"}], HOSTS, "x has an entry without name: {name: , subnet_id: x}."),
+        ("{a: 1}", TEXTS, "x is a dictionary, and must be a list."),
         ([{"label": "a"}], HOSTS, "x has an unknown key label."),
         ({"a": {}, "b": "x"}, {**HOSTS, "options": {"a": TAGS}}, "x has an unknown key b."),
         ("a=1,b", TAGS, "x is a=1,b: it must be a dictionary"),
@@ -127,6 +131,11 @@ def test_what_means_nothing_is_named_in_one_sentence(value: Any, option: dict[st
     values, (problem,) = read_all({"x": value}, {"x": option, "absent": {"type": "str"}})
     assert values == {}
     assert problem.startswith(said)
+
+
+def test_each_mistake_in_a_value_is_named() -> None:
+    _values, problems = read_all({"x": {"a": 1, "b": 1, "interval": "soon", "timeout": "late"}}, {"x": PING})
+    assert len(problems) == 4
 
 
 def test_what_can_be_read_of_a_value_is_judged_all_the_same() -> None:

@@ -84,6 +84,7 @@ def test_an_outage_without_an_end_and_a_strange_address_are_harm() -> None:
     assert endless["harm"] == ["crash of nat-a: the client's packets were not answered any more."]
     assert report([a_run(addresses=[])], PAIR)["harm"] == endless["harm"]
     assert "no end, 21 of 21" in endless["picture"]
+    assert len(report([a_run(outage=None, connections_alive=1, died=["echo-1: reset"])], PAIR)["harm"]) == 2
     strange = report([a_run(addresses=["198.51.100.7", "203.0.113.9"])], PAIR)
     assert "and should see 198.51.100.7 alone" in strange["harm"][0]
 

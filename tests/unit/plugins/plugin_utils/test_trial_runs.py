@@ -34,6 +34,11 @@ def test_each_home_has_a_client(clients: dict[str, list[str]], named: str, expec
     assert {each["home"]: each["subnet_id"] for each in places(SUBNETS, TABLES, clients, named)} == expected
 
 
+def test_the_main_table_serves_the_subnets_without_one_whatever_else_it_serves() -> None:
+    tables = [table("rtb-1", "c"), table("rtb-2", "d"), table("rtb-main", "x", main=True)]
+    assert places(SUBNETS, tables, {"nat-a": ["rtb-main"]}, "subnet-b") == [{"home": "nat-a", "subnet_id": "subnet-b"}]
+
+
 FAULT = {"fault": "crash", "from": "nat-a", "to": "nat-b", "home": "", "phases": {"attach": 2.0}}
 
 
