@@ -145,6 +145,7 @@ ALSO = {
     "tests/unit/agent/watcher/test_slow_check.py": [f"{LIBRARY}watcher/account.py", f"{LIBRARY}eni/watched.py"],
     "tests/unit/agent/watcher/test_surroundings.py": [f"{LIBRARY}watcher/before.py", f"{LIBRARY}watcher/talkers.py"],
     "tests/collection/test_specs.py": [f"roles/{role}/{part}/" for role in ROLES for part in ("defaults", "meta")],
+    "tests/unit/plugins/action/test_role_settings.py": [f"roles/{role}/defaults/" for role in ROLES],
     ROLES_IF: [
         "playbooks/site.yml",
         "playbooks/trial.yml",

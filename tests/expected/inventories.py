@@ -118,6 +118,7 @@ NO_PAIR, ONE_PAIR, TWO_PAIRS = (
 )
 TRIAL_IN_ZONES = {
     **NAMELESS,
+    "provision_region": "",
     "trial_faults": ["planned_move"],
     "trial_runs": 2,
     "trial_folder": ".",

@@ -45,6 +45,7 @@ WRITTEN = {
 SCENES = {
     "site": Scene("site", inventory=NO_PAIR, is_new=True, cluster=NO_CLUSTER),
     "site-check": Scene("site", ["--check"]),
+    "site-check-new": Scene("site", ["--check"], is_new=True),
     "site-without-hosts": Scene("site", ["--limit", "localhost"], inventory=CONTROLLER, is_new=True, exit_code=2),
     "site-other-host": Scene("site", variables=SECOND_LINKS, cluster=OTHER_HOST),
     "site-leaving-host": Scene("site", variables=NAMELESS, inventory=ONE_PAIR, leaving=["nat-b"]),
@@ -60,7 +61,7 @@ SCENES = {
     "teardown": Scene(
         "teardown", variables={**PAIR, "provision_elastic_ips": ["198.51.100.9"], "provision_timeout": 99}
     ),
-    "teardown-check": Scene("teardown", ["--check"], inventory=NO_PAIR),
+    "teardown-check": Scene("teardown", ["--check"], {**PAIR, "provision_region": ""}, NO_PAIR),
     "teardown-pairs": Scene("teardown", variables=NAMELESS, inventory=TWO_PAIRS),
     "verify-pairs": Scene("verify", variables=NAMELESS, inventory=TWO_PAIRS),
     "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),

@@ -40,6 +40,8 @@ two interfaces have a host's name:
 a host's interface is at another host:
   differs: {eni-nat-b: {Attachment.InstanceId: i-nat-a}}
   until: attach_network_interface
+instances of others have two of the interfaces:
+  differs: {eni-nat-a: {Attachment.InstanceId: i-other}, eni-nat-b: {Attachment.InstanceId: i-other}}
 a host's interface is still at the one before it:
   differs: {eni-nat-b: {Attachment.InstanceId: i-earlier}, i-earlier: {like: i-nat-b, State.Name: shutting-down}}
   answers:
@@ -92,7 +94,7 @@ routes lead elsewhere:
     eipalloc-nat-c: {NetworkInterfaceId: null}
 clients have no Elastic IP:
   run: verify
-  differs: {eipalloc-nat-b: gone}
+  differs: {eipalloc-nat-b: gone, eipalloc-nat-c: gone}
 a host's interface lacks an address:
   run: verify
   differs: {eni-nat-b: {PrivateIpAddresses.1: null}}

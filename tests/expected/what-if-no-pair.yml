@@ -25,6 +25,10 @@ one of two route tables has only one of the tags:
   differs: {rtb-private: {Tags: {tier: clients}}, rtb-private-2: {Tags: {tier: clients, team: network}}}
 no route table has the tags:
   with: {route_table_ids: [], route_table_tags: {tier: clients}}
+a subnet and a table are named, and others have the tags:
+  with: {subnet_tags: {Name: public-2}, route_table_tags: {Name: private-2}}
+the VPC is not there, and nothing has the tags:
+  with: {vpc_id: vpc-0123456789abcdef0, vpc_tags: {Name: none}, subnet_id: "", subnet_tags: {Name: none}}
 the VPC is not there:
   with: {vpc_id: vpc-0123456789abcdef0}
 the subnet is not there, and neither is one of the tables:
@@ -32,13 +36,13 @@ the subnet is not there, and neither is one of the tables:
 the subnet is not there, and EC2 does not tell of tables:
   with: {subnet_id: subnet-0123456789abcdef0}
   answers: {describe_route_tables: UnauthorizedOperation}
-the hosts' subnets and a table are not there:
+the hosts' subnets and two of their tables are not there:
   with:
     subnet_id: ""
     route_table_ids: []
     hosts:
-      - {name: a, subnet_id: subnet-0123456789abcdef0, route_table_ids: [rtb-0123456789abcdef0]}
-      - {name: b, subnet_id: subnet-0123456789abcdef1}
+      - {name: a, subnet_id: subnet-0123456789abcdef0, route_table_ids: [rtb-private, rtb-0123456789abcdef0]}
+      - {name: b, subnet_id: subnet-0123456789abcdef1, route_table_ids: [rtb-private-2, rtb-0123456789abcdef1]}
 the subnet has IPv6 alone:
   differs: {subnet-public: {CidrBlock: null}}
 the subnet is a private one:
@@ -86,6 +90,7 @@ others have one of the interface's addresses:
     describe_network_interfaces by addresses.private-ip-address:
       NetworkInterfaces:
         - {NetworkInterfaceId: eni-other, SubnetId: subnet-public}
+        - {NetworkInterfaceId: eni-another, SubnetId: subnet-public}
         - {NetworkInterfaceId: eni-elsewhere, SubnetId: subnet-other}
 the clients have a NAT gateway:
   differs: &gateway
@@ -101,7 +106,7 @@ the clients have two NAT gateways, which other routes lead to as well:
     rtb-private-2: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-elder}}
     rtb-public: {Routes+: {NatGatewayId: nat-old, DestinationCidrBlock: 10.7.0.0/16}}
     rtb-public-2: {Routes+: {NatGatewayId: nat-elder, DestinationCidrBlock: null, DestinationIpv6CidrBlock: "64:ff9b::/96"}}
-    rtb-third: {like: rtb-public, Associations: []}
+    rtb-third: {like: rtb-public, Associations: [], Routes: [{DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old}]}
 the clients have a transit gateway, which another route leads to as well:
   with: {replace_default_routes: true}
   differs: {rtb-private*: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, TransitGatewayId: tgw-1}}}
@@ -122,6 +127,10 @@ the VPC blocks public access, and EC2 does not tell of exclusions or access list
   answers: {describe_vpc_block_public_access_exclusions: UnauthorizedOperation, describe_network_acls: UnauthorizedOperation}
 the VPC enforces encryption:
   answers: {describe_vpc_encryption_controls: {VpcEncryptionControls: [{VpcId: vpc-lab, Mode: enforce}]}}
+the VPC enforces encryption, and the type takes one interface:
+  answers:
+    describe_vpc_encryption_controls: {VpcEncryptionControls: [{VpcId: vpc-lab, Mode: enforce}]}
+    describe_instance_types: {InstanceTypes.0.NetworkInfo.MaximumNetworkInterfaces: 1}
 the VPC enforces encryption, which the type has:
   answers:
     describe_vpc_encryption_controls: {VpcEncryptionControls: [{VpcId: vpc-lab, Mode: enforce}]}
@@ -139,16 +148,16 @@ the user's Elastic IP is not of that Local Zone:
 one of two zones is a Local Zone:
   with: *zones
   answers: {describe_availability_zones: *local}
-the user's Elastic IP is of a Local Zone:
-  with: {elastic_ips: [eipalloc-users-1]}
-  differs: {eipalloc-users-1: {NetworkBorderGroup: eu-west-1-abc-1}}
+the user's Elastic IPs are of a Local Zone:
+  with: {elastic_ips: [eipalloc-users-1, eipalloc-users-2], eni_ip: 10.0.1.100, eni_ip_count: 2}
+  differs: {eipalloc-users-*: {NetworkBorderGroup: eu-west-1-abc-1}}
 the zone is a Wavelength Zone:
   answers: {describe_availability_zones: {AvailabilityZones.0.ZoneType: wavelength-zone}}
 the zone lacks the type:
   answers: {describe_instance_type_offerings: {InstanceTypeOfferings.0: null}}
 both zones lack the type:
   with: *zones
-  answers: {describe_instance_type_offerings: {InstanceTypeOfferings: [{Location: eu-west-1c}]}}
+  answers: {describe_instance_type_offerings: {InstanceTypeOfferings: [{Location: eu-west-1d}, {Location: eu-west-1c}]}}
 EC2 tells neither where the type can be had nor the quota:
   answers: {describe_instance_type_offerings: UnauthorizedOperation, describe_account_attributes: UnauthorizedOperation}
 the zone of a new network is impaired, and lacks the type:
@@ -207,6 +216,9 @@ the hosts get no key, and the controller has none:
   options: {public_key: ""}
 the hosts get no key, and no encrypted disks:
   with: {use_key: false, encrypt_volumes: false, user_data: "#cloud-config"}
+EC2 would start a host in none of two subnets:
+  with: *zones
+  answers: {run_instances by DryRun: "UnauthorizedOperation: You are not authorized to perform this operation."}
 EC2 would start no host:
   answers: {run_instances by DryRun: "UnauthorizedOperation: You are not authorized to perform this operation."}
 
@@ -230,8 +242,8 @@ a group takes just enough rules:
   with: {rules_per_group: 7, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
 
 # --- Elastic IPs
-the user's Elastic IP is not there:
-  with: {elastic_ips: [198.51.100.99]}
+the user's Elastic IPs are not there:
+  with: {elastic_ips: [198.51.100.98, 198.51.100.99], eni_ip: 10.0.1.100, eni_ip_count: 2}
 the quota is used up:
   answers: {describe_account_attributes: &two {AccountAttributes.0.AttributeValues.0.AttributeValue: "2"}}
 the quota is used up, but for addresses that do not count:

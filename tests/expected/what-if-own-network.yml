@@ -23,6 +23,11 @@ there is to be a further private subnet:
   answers:
     create_subnet: Timeout
     describe_subnets by cidr-block: {Subnets: [{SubnetId: subnet-new}]}
+other clients are named than the private subnets:
+  run: site --check
+  with: {client_cidrs: [10.9.2.0/25]}
+the clients are left blank:
+  with: {client_cidrs: []}
 the clients' route is missing:
   differs: {rtb-nat-private: {Routes.1: null}}
 the interface is gone:
@@ -34,10 +39,11 @@ others are in the VPC:
   run: teardown
   differs:
     subnet-other: {like: subnet-nat-private, Tags: {"evernat:pair": other}}
+    eni-another: {like: eni-nat, Groups: [], Tags: {"evernat:pair": null}}
     eni-other: {like: eni-nat, Groups: [], Tags: {"evernat:pair": null}}
   answers:
     describe_subnets by tag:evernat:pair: {Subnets: []}
-    describe_network_interfaces by tag:evernat:pair: {NetworkInterfaces.1: null}
+    describe_network_interfaces by tag:evernat:pair: {NetworkInterfaces.2: null, NetworkInterfaces.1: null}
     describe_network_acls: {NetworkAcls+: {NetworkAclId: acl-other, IsDefault: false}}
 many others are in the VPC:
   run: teardown
@@ -46,3 +52,8 @@ many others are in the VPC:
     describe_vpn_gateways: {VpnGateways: [{VpnGatewayId: vgw-1}]}
     describe_route_tables by vpc-id: {RouteTables+: {RouteTableId: rtb-other, Routes: [], Associations: [{Main: false}]}}
     describe_security_groups by vpc-id: {SecurityGroups+: {GroupId: sg-other, GroupName: other}}
+a gateway is left of a run that failed, and the main route table has a subnet:
+  run: teardown
+  differs: {igw-second: {like: igw-nat, Attachments: []}}
+  answers:
+    describe_route_tables by vpc-id: {RouteTables+: {RouteTableId: rtb-main, Routes: [], Associations: [{Main: false}, {Main: true}]}}

@@ -177,7 +177,11 @@ two of three hosts have failed earlier in the run:
 the host does not answer:
   role: cluster
   with: {__cluster_status: {stdout: ""}}
-  shows: [__cluster_members, *whole, &served {upgrade.yml: Check that others serve all clients}]
+  shows: [__cluster_members, __cluster_new_host, *whole, &served {upgrade.yml: Check that others serve all clients}]
+the host knows nothing of the cluster:
+  role: cluster
+  with: {__cluster_status: &nothing {stdout: {served: null, holder: null, hosts: null, services: null, troubles: null}}}
+  shows: [__cluster_members, __cluster_serving, __cluster_from, __cluster_new_host]
 one host has all services, and the other one is offline:
   role: cluster
   with:
@@ -285,6 +289,10 @@ ssh is told of a key that EC2 does not take:
   role: provision
   with: {__provision_ssh_key: mine, __provision_key: ecdsa-sha2-nistp256 AAAAE2}
   shows: [__provision_key_files, __provision_own_key]
+the controller has no key, and the inventory an empty port:
+  role: provision
+  with: {__provision_key_file: "", ansible_port: ""}
+  shows: [__provision_own_key, provision_ssh_port]
 the controller has a key that EC2 takes:
   role: provision
   with: {__provision_key: ssh-rsa AAAAB3}
@@ -296,11 +304,18 @@ the inventory names a user and a Python for all, and the hosts have another port
     ansible_user: me
     ansible_python_interpreter: /opt/python
   shows: &connection [inventory.yml: Set the connection variables that the inventory lacks]
+the inventory wants no further arguments for ssh:
+  role: provision
+  with: {item: *added, ansible_ssh_extra_args: ""}
+  shows: *connection
 the inventory has its own way to the hosts:
   role: provision
   with: {item: *added, ansible_user: ops, ansible_port: 2200, ansible_pipelining: false, ansible_ssh_extra_args: -v, ansible_python_interpreter: /opt/python}
   peer: {ansible_user: me, ansible_python_interpreter: /usr/bin/python3.11}
   shows: *connection
+a user's own playbook puts the routes:
+  role: provision
+  shows: [routes.yml: Put the clients' default routes on the pair]
 there is nothing to remove:
   role: provision
   with: {__provision_removal: {goes: []}, __provision_wait: 10}
@@ -327,9 +342,13 @@ nobody serves:
   role: trial
   with: {__trial_status: {stdout: {served: false, hosts: []}}}
   shows: &sound [wait_until_sound.yml: Wait until the pair is sound]
+the host knows nothing of the pair:
+  role: trial
+  with: {__trial_status: *nothing}
+  shows: [__trial_kept, __trial_is_away, __trial_troubles, wait_until_sound.yml: Wait until the pair is sound]
 a host is not ready:
   role: trial
-  with: {__trial_status: {stdout: {served: true, hosts: [{ready: false}]}}}
+  with: {__trial_status: {stdout: {served: true, hosts: [{ready: true}, {ready: false}]}}}
   shows: *sound
 the pair has troubles that do not matter to a trial:
   role: trial
@@ -359,6 +378,10 @@ the hosts' image is there:
   role: trial
   with: {__trial_images: {images: [{image_id: ami-debian, tags: {}}]}}
   shows: [image.yml: Find the AMI that new hosts would get]
+EC2 refuses to tell of the hosts' image:
+  role: trial
+  with: {__trial_images: {msg: denied}}
+  shows: [__trial_plain_images]
 a trial in check mode, of hosts with private addresses:
   role: trial
   with: {ansible_check_mode: true, ansible_host: 10.0.1.10, __trial_from: nat-a, __trial_found: {hosts: [{private_ip: 10.0.1.10}]}}

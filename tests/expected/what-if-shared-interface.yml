@@ -36,6 +36,8 @@ another run has started the lost host meanwhile:
   answers: {describe_instances: [{Reservations.0.Instances.1: null}, {}]}
 EC2 ends a new host at once:
   differs: {nat-b: gone, i-nat-b: {State.Name: terminated, StateReason.Message: Client.InvalidKMSKey.InvalidState}}
+both hosts are lost, and EC2 ends the new ones at once:
+  differs: {nat-*: gone, i-nat-*: {State.Name: terminated}}
 a host does not start, while an earlier one and one of others are shown:
   differs: {i-nat-b: {State.Name: pending}, i-earlier: {like: i-nat-b, State.Name: terminated}}
   answers:
@@ -53,6 +55,12 @@ a host is lost, and its group has the next one already:
   answers: {describe_instances: [{Reservations.0.Instances.1: null}, {}]}
 an instance has the tags of a host:
   differs: {i-other: {like: i-nat-b, IamInstanceProfile: null}}
+two instances have the tags of hosts, and two hosts other names:
+  differs:
+    i-other: {like: i-nat-a, IamInstanceProfile: null}
+    i-another: {like: i-nat-b, IamInstanceProfile: null}
+    i-x: {like: i-nat-a, Tags: {Name: nat-x}}
+    i-y: {like: i-nat-b, Tags: {Name: nat-y}}
 a host that has ended is still shown:
   differs: {i-earlier: {like: i-nat-b, State.Name: terminated, IamInstanceProfile: null}}
 a host has another name:
@@ -95,11 +103,20 @@ the pair is to have a host per zone:
     hosts: [{name: a, subnet_id: subnet-public, route_table_ids: [rtb-private]}, {name: b, subnet_id: subnet-public-2}]
 the subnet is full:
   differs: {subnet-public: {AvailableIpAddressCount: 0}}
+the interface has two addresses too many, and lacks one:
+  with: {eni_ip_count: 2}
+  differs:
+    eni-nat: {PrivateIpAddresses: [{PrivateIpAddress: 10.0.1.100}, {PrivateIpAddress: 10.0.1.150}, {PrivateIpAddress: 10.0.1.151}]}
 the source/dest check is on:
   differs: {eni-nat: {SourceDestCheck: true}, eni-nat-b-host: {SourceDestCheck: true}}
   until: modify_network_interface_attribute
 the interface has an Elastic IP of others:
   differs: {eni-nat: {PrivateIpAddresses.0.Association.PublicIp: 198.51.100.1}, eipalloc-nat: {NetworkInterfaceId: eni-other}}
+the interface has two Elastic IPs of others:
+  differs:
+    eni-nat:
+      PrivateIpAddresses.0.Association.PublicIp: 198.51.100.1
+      PrivateIpAddresses+: {PrivateIpAddress: 10.0.1.101, Association: {PublicIp: 198.51.100.2}}
 the pair's Elastic IP is on a host's own interface:
   differs: {eipalloc-nat: {NetworkInterfaceId: eni-nat-a-host}}
 the pair's Elastic IP is at another address of the interface:
@@ -132,6 +149,7 @@ the pair has its Elastic IP twice, and both are in use:
   differs: {eipalloc-twice: {like: eipalloc-nat, PublicIp: 198.51.100.90, NetworkInterfaceId: eni-other}}
 Elastic IPs are left of further addresses:
   differs:
+    eipalloc-there: {like: eipalloc-nat, PublicIp: 198.51.100.91, Tags: {Name: nat-10.0.1.102}}
     eipalloc-here: {like: eipalloc-nat, PublicIp: 198.51.100.90, Tags: {Name: nat-10.0.1.101}}
     eipalloc-of-others: {like: eipalloc-nat, PublicIp: 198.51.100.92, Tags: {Name: nat-x host}, NetworkInterfaceId: eni-other}
 the user names the pair's Elastic IP as his own:
@@ -201,13 +219,16 @@ the controller's address is not told, and no admins are named:
 the controller's address is not told, and others have opened a port:
   options: {egress_url: https://silent.example.com}
   differs: {sg-nat-hosts: {IpPermissions+: {IpProtocol: tcp, FromPort: 80, ToPort: 80, IpRanges: [{CidrIp: 0.0.0.0/0}]}}}
+the controller's address is not told, and two networks may log in:
+  options: {egress_url: https://silent.example.com}
+  differs: {sg-nat-hosts: {IpPermissions.0.IpRanges+: {CidrIp: 10.8.0.0/16, Description: ssh}}}
 the controller's address is not told, and nobody may log in:
   options: {egress_url: https://silent.example.com}
   differs: {sg-nat-hosts: {IpPermissions.0: null}}
 the controller has moved:
   differs: {sg-nat-hosts: {IpPermissions.0.IpRanges.0.CidrIp: 192.0.2.99/32}}
 ports are opened for a group, and for networks:
-  with: {open_ports: [{port: 443, sources: [sg-0123456789abcdef0]}, {port: 80, sources: [10.7.0.0/16, 10.6.0.0/16]}], monitoring_cidrs: [10.0.9.0/24]}
+  with: {open_ports: [{port: 443, sources: [sg-0123456789abcdef0, sg-0123456789abcdef1]}, {port: 80, sources: [10.7.0.0/16, 10.6.0.0/16]}], monitoring_cidrs: [10.0.9.0/24]}
 the interface's group has more clients than the quota that is named:
   with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24]}
   differs: {sg-nat-nat: {IpPermissions.0.IpRanges+: {CidrIp: 10.0.8.0/24, Description: clients}}}
@@ -229,10 +250,13 @@ the role has a boundary of others:
 the role has its boundary:
   with: {permissions_boundary: "arn:aws:iam::123456789012:policy/a"}
   answers: {get_role: {Role.PermissionsBoundary.PermissionsBoundaryArn: "arn:aws:iam::123456789012:policy/a"}}
+somebody has changed the role's description and trust, and it is to have a boundary and tags:
+  with: {permissions_boundary: "arn:aws:iam::123456789012:policy/a", tags: {team: network}}
+  answers: {get_role: {Role.Description: another one, Role.AssumeRolePolicyDocument.Statement.0.Effect: Deny}}
 the profile has another role:
   answers: {get_instance_profile: {InstanceProfile.Roles.0.RoleName: other}}
 the hosts are to repair all that they can:
-  with: {repair_drift: [elastic_ip, route, source_dest_check], replace_hosts: false}
+  with: {repair_drift: [elastic_ip, route, source_dest_check], replace_hosts: false, cloudwatch_namespace: NAT}
 the account is in China:
   answers: {get_caller_identity: {Arn: "arn:aws-cn:sts::123456789012:user/me"}}
 the caller may not give rights:
@@ -328,6 +352,21 @@ there is a host too many:
 the Elastic IP has lost its tag:
   run: verify
   differs: {eipalloc-nat: {Tags: {"evernat:pair": null}}}
+no host has a public address:
+  run: verify
+  differs: {eipalloc-nat-*-host: gone, eni-nat-*-host: {Association: null}}
+two of the clients' tables have dead routes:
+  run: verify
+  options: {must_be_sound: false}
+  with: {route_table_ids: [rtb-private, rtb-private-2]}
+  differs: {rtb-private*: {Routes+: {DestinationCidrBlock: 10.7.0.0/16, NatGatewayId: nat-old, State: blackhole}}}
+the access list is closed, and the VPC blocks public access:
+  run: verify
+  differs: {subnet-public: {BlockPublicAccessStates.InternetGatewayBlockMode: block-bidirectional}}
+  answers: {describe_network_acls: {NetworkAcls.0.Entries.0.RuleAction: deny}}
+a group has an earlier host before the one that runs:
+  run: verify
+  differs: {nat-b: {Instances: [{InstanceId: i-earlier}, {InstanceId: i-nat-b}]}}
 a host has no public address:
   run: verify
   differs: {eipalloc-nat-b-host: gone, eni-nat-b-host: {Association: null}}
@@ -392,6 +431,24 @@ a host's interface lacks its tags, and goes with the host:
 a host has no Elastic IP:
   run: replacement
   differs: {eni-nat-b-host: {Association.IpOwnerId: amazon}, lt-nat-b: gone}
+no host has an Elastic IP:
+  run: replacement
+  differs: {eni-nat-*-host: {Association.IpOwnerId: amazon}}
+no group takes its host:
+  run: replacement
+  differs: {nat-*: {Instances: []}}
+  answers: {attach_instances: "ValidationError: The AMI is gone."}
+the type runs two architectures, and is the largest of its family:
+  run: replacement
+  with: {instance_type: t3.metal}
+  answers: {describe_instance_types: {InstanceTypes: [{ProcessorInfo: {SupportedArchitectures: [i386, x86_64]}}]}}
+two older images are left, and a failed one of this revision:
+  run: replacement
+  differs:
+    ami-nat-b: {State: failed}
+    ami-older: &older {like: ami-nat-b, Name: nat-b older, Tags: {"evernat:revision": older}}
+    ami-oldest: *older
+  answers: {describe_images by name: {Images: [{ImageId: ami-new, State: available}]}}
 a host is on standby:
   run: replacement
   differs: {i-nat-b: {LifecycleState: Standby}}
@@ -524,6 +581,10 @@ a host is shutting down:
   run: teardown
   differs: {i-nat-b: {State.Name: shutting-down}}
   options: {wait_timeout: 100}
+both hosts are shutting down:
+  run: teardown
+  differs: {i-nat-*: {State.Name: shutting-down}}
+  options: {wait_timeout: 100}
 a host's interface goes with it:
   run: teardown
   differs: {eni-nat-b-host: {Attachment.DeleteOnTermination: true}}
@@ -543,9 +604,9 @@ others use the Elastic IPs:
 an Elastic IP is of a Local Zone, and in no use:
   run: teardown
   differs: {eipalloc-nat: {NetworkBorderGroup: eu-west-1-abc-1, NetworkInterfaceId: null}}
-an Elastic IP has a reverse DNS name:
+two Elastic IPs have reverse DNS names:
   run: teardown
-  answers: {describe_addresses_attribute: {Addresses: [{AllocationId: eipalloc-nat, PtrRecord: nat.example.com.}, {AllocationId: eipalloc-nat-a-host}]}}
+  answers: {describe_addresses_attribute: {Addresses: [{AllocationId: eipalloc-nat, PtrRecord: nat.example.com.}, {AllocationId: eipalloc-nat-a-host}, {AllocationId: eipalloc-nat-b-host, PtrRecord: b.example.com.}]}}
 instances of others have the profile:
   run: teardown
   answers:
@@ -559,7 +620,7 @@ a host has a further interface that stays:
         - {NetworkInterfaceId: eni-stays, VpcId: vpc-lab, Groups: [{GroupId: sg-nat-hosts}, {GroupId: sg-other}], Attachment: {InstanceId: i-nat-a}}
         - {NetworkInterfaceId: eni-goes, Groups: [{GroupId: sg-nat-hosts}], Attachment: {InstanceId: i-nat-a, DeleteOnTermination: true}}
         - {NetworkInterfaceId: eni-other, VpcId: vpc-lab, Groups: [{GroupId: sg-nat-nat}], Attachment: {InstanceId: i-other, DeleteOnTermination: true}}
-        - {NetworkInterfaceId: eni-of-a-service, VpcId: vpc-lab, Groups: [{GroupId: sg-nat-nat}], Description: a balancer}
+        - {NetworkInterfaceId: eni-of-a-service, VpcId: vpc-lab, Groups: [{GroupId: sg-nat-nat}, {GroupId: sg-nat-hosts}], Description: a balancer}
 there are two key pairs:
   run: teardown
   differs: {key-earlier: {like: key-nat, KeyName: earlier}}

@@ -279,6 +279,8 @@ def test_an_interface_is_given_the_addresses_that_it_lacks(aws: Account, play: P
     assert (given["changed"], len(given["private_ips"])) == (True, 2)
     assert (predicted["changed"], predicted["private_ips"]) == (True, given["private_ips"][:1])
     assert (same["changed"], same["private_ips"]) == (False, given["private_ips"])
+    (unknown,) = play({"nat_addresses": {"eni_id": "eni-0123456789abcdef0", "count": 2}})
+    assert "there is no network interface eni-0123456789abcdef0" in unknown["msg"]
 
 
 def test_in_an_account_with_many_interfaces(aws: Account, play: Play) -> None:
@@ -442,7 +444,7 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     assert [(host["name"], host["is_holder"]) for host in pair["hosts"]] == [("nat-a", False), ("nat-b", True)]
     assert [each["public_ip"] for each in pair["addresses"]] == [address["PublicIp"]]
     assert pair["routes"] == [{"route_table_id": table, "destination_cidr_block": "0.0.0.0/0"}]
-    assert pair["policies"] == {}  # these hosts have no role; tests/roles has one
+    assert pair["policies"] == {}  # these hosts have no role
     assert none["failed"] is True
     assert "there is no pair 'nobody'" in none["msg"]
 
@@ -456,3 +458,19 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     assert "objects" not in judged
     assert [each["AllocationId"] for each in whole["objects"]["addresses"]] == [address["AllocationId"]]
     assert (place["pairs"], place["objects"]["interfaces"], len(place["objects"]["all_interfaces"])) == ([], [], 2)
+
+
+def test_the_policies_of_the_hosts_roles_are_told(aws: Account, play: Play) -> None:
+    tags = [{"Key": "evernat:pair", "Value": "nat"}]
+    aws.new_interface(TagSpecifications=[{"ResourceType": "network-interface", "Tags": tags}])
+    statement = {"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}
+    document = {"Version": "2012-10-17", "Statement": [statement]}
+    for role in ("a", "b"):
+        hosts = aws.launch(IamInstanceProfile={"Name": aws.new_profile(role)})
+        aws.ec2.create_tags(Resources=hosts, Tags=tags)
+    aws.allow(statement, role="a")
+    for name in ("first", "second"):
+        arn = aws.iam.create_policy(PolicyName=name, PolicyDocument=json.dumps(document))["Policy"]["Arn"]
+        aws.iam.attach_role_policy(RoleName="b", PolicyArn=arn)
+    (told,) = play({"nat_pair_info": {"policies": True}})
+    assert told["pairs"][0]["policies"] == dict.fromkeys(("p", "first", "second"), document)
