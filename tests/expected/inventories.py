@@ -77,13 +77,17 @@ NUMBERS = {
 }
 # Every setting that makes another file of a host, or other lines in one.
 SETTINGS = {
-    **NUMBERS,
+    **{name: str(number) for name, number in NUMBERS.items()},  # as -e gives them
     "router_firewall": "nftables",
-    "router_fast_path": False,
+    "router_fast_path": "false",
     "router_conntrack": {"nf_conntrack_tcp_timeout_time_wait": 30},
     "cluster_path_targets": ["192.0.2.1:443", "192.0.2.2:443"],
     "cluster_repair_drift": ["route", "elastic_ip"],
-    "cluster_hosts_replaced": True,
+    "cluster_hosts_replaced": "yes",
+    "cluster_data_path": "/usr/local/sbin/own-data-path",
+    "monitoring_pair": "nat-of-events",
+    "monitoring_region": "eu-west-2",
+    "monitoring_cloudwatch_gateways": {"nat-of-events": "nat-0123456789abcdef0"},
     "monitoring_exporters": ["node", "hacluster"],
     "monitoring_webhook": "https://example.com/hook",
     "monitoring_topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat",
@@ -93,6 +97,7 @@ SETTINGS = {
 ALTERNATIVE = {
     **yaml.safe_load((ROOT / "extensions" / "molecule" / "alternative" / "settings.yml").read_text()),
     "router_eni_last_ip": "10.0.1.102",
+    **dict.fromkeys(("router_replication", "cluster_hosts_replaced", "cluster_wait_for_all"), "false"),
     "monitoring_webhook": "https://example.com/hook",
     "monitoring_webhook_token": "a-word",
     "verify_egress_url": "https://checkip.example.com",
@@ -105,7 +110,14 @@ FENCED = {
         for at, name in enumerate(HOSTS, 11)
     ],
 }
-TRIAL = {**PAIR, "trial_runs": 1, "trial_folder": ".", "trial_timeout": 290}
+TRIAL = {
+    **PAIR,
+    "trial_region": "eu-west-2",
+    "trial_runs": 1,
+    "trial_folder": ".",
+    "trial_timeout": "290",
+    "provision_spot": "false",
+}
 # The same hosts, each with what `verify` would have told it.
 DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["vars"].items()}
 VERIFIED = {
@@ -120,7 +132,11 @@ TRIAL_IN_ZONES = {
     **NAMELESS,
     "provision_region": "",
     "trial_faults": ["planned_move"],
-    "trial_runs": 2,
+    "trial_runs": "2",
+    "trial_pair": "tried",
+    "trial_confirm": "false",
+    "trial_subnet_id": "subnet-chosen",
+    "trial_instance_type": "t3.nano",
     "trial_folder": ".",
     "trial_despite_troubles": True,
 }

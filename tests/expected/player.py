@@ -137,7 +137,7 @@ def _note(file: Path, task: Any, host: Any, told: Mapping[str, Any] = {}) -> Non
         how["also_in_check_mode"] = True
     play = task.play
     turns = [] if play.strategy.endswith("linear") and not play.serial else [f"{play.strategy} {play.serial}"]
-    place = {"play": ", ".join([play.get_name(), *turns]), "host": host.name, "on": host.name}
+    place = {"play": ", ".join([play.get_name(), str(play._ds["hosts"]), *turns]), "host": host.name, "on": host.name}
     nothing = {"by": "", "is_check": False, "asked": [], "said": ""}
     note = {**place, "task": task.get_name().rpartition(" : ")[2], "how": how, **nothing, **told}
     with file.open("a") as notes:

@@ -55,7 +55,9 @@ SCENES = {
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
-    "upgrade": Scene("upgrade", ["-e", "cluster_timeout=244 cluster_boot_timeout=601"], upgrades=UPGRADES),
+    "upgrade": Scene(
+        "upgrade", [], {**PAIR, "cluster_timeout": "244", "cluster_boot_timeout": "601"}, upgrades=UPGRADES
+    ),
     "upgrade-check": Scene("upgrade", ["--check"]),
     "upgrade-zones": Scene("upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades=RESTARTS),
     "teardown": Scene(

@@ -12,8 +12,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
+from ansible_collections.evernat.aws.plugins.action.role_settings import _options
+from ansible_collections.evernat.aws.plugins.plugin_utils._names import HANDED
 from commands import printed
-from comparison import compare, files
+from comparison import HERE, compare, files
 from flows import as_text, playing
 from hosts import written
 from scenes import SCENES, WRITTEN
@@ -21,6 +24,7 @@ from scenes import SCENES, WRITTEN
 from modules import called
 
 Notes = Callable[[str], list[Any]]
+DERIVED = {"cluster_egress_url", "cluster_switchover_service", "cluster_replication"}  # scenes set what they come from
 TRIALS = [name for name, scene in SCENES.items() if scene.playbook == "trial"]
 
 
@@ -72,3 +76,11 @@ def test_no_file_is_left_of_something_that_is_no_longer_asked() -> None:
         *(f"host-{pair}" for pair in WRITTEN),
         *(f"playbook-{name}" for name in SCENES),
     }
+
+
+@pytest.mark.parametrize("role", ["router", "cluster", "monitoring", "trial"])
+def test_each_setting_of_a_role_is_given_in_some_scene_or_case(role: str) -> None:
+    """Otherwise nobody would notice if it did not reach its place."""
+    cases = yaml.safe_load((HERE / "what-if-roles.yml").read_text()).values()
+    given = [*(scene.variables for scene in SCENES.values()), *(case.get("with", {}) for case in cases)]
+    assert _options(role).keys() - {name for each in given for name in each} - HANDED - DERIVED == set()

@@ -202,6 +202,8 @@ there is a newer image:
   differs: {ami-newer: {like: ami-0d13deb13a0000013, CreationDate: "2026-06-01T00:00:00.000Z"}}
 the key pair is not there:
   with: {key_name: mine}
+the key pair's name and a tag look like patterns:
+  with: {key_name: la*, subnet_id: "", subnet_tags: {Name: "publi?"}}
 the controller has no key:
   options: {public_key: "", key_files: [id_ed25519.pub, id_rsa.pub]}
 the user's key pair is there:

@@ -116,10 +116,14 @@ the hosts have different keys, and both are whole:
   with: {__cluster_authkey_length: 4, __cluster_ours: {stdout: key 1234}, __cluster_slurped: {content: b2xkMQ==}}
   peer: {__cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_key]
-an earlier run has written key and settings, and ended:
+an earlier run has written the key, and ended:
   role: cluster
-  with: {__cluster_ours: {stdout: "running\nolder than its key\nolder than its settings"}, __cluster_state: {files: []}}
+  with: {__cluster_ours: {stdout: "running\nolder than its key"}, __cluster_state: {files: []}}
   shows: &unread [__cluster_runs_with_old_key, __cluster_has_unread_conf, setup.yml: Change the key of the running cluster]
+an earlier run has written the settings, and ended:
+  role: cluster
+  with: {__cluster_ours: {stdout: "running\nolder than its settings"}, __cluster_state: {files: []}}
+  shows: *unread
 this run would write the key:
   role: cluster
   with: {__cluster_ours: {stdout: running}, __cluster_state: {files: [/etc/corosync/authkey]}, ansible_check_mode: true}
@@ -128,6 +132,10 @@ this run has written the settings:
   role: cluster
   with: {__cluster_ours: {stdout: running}, __cluster_state: {files: [/etc/corosync/corosync.conf]}}
   shows: *unread
+Corosync runs, and neither it nor Pacemaker is enabled:
+  role: cluster
+  with: {__cluster_ours: {stdout: "installed\nrunning\nmembers nat-b nat-a\nknown nat-d nat-a nat-c"}}
+  shows: [__cluster_was_installed, __cluster_was_started, __cluster_had_members, __cluster_gone]
 a third host joins:
   role: cluster
   with:
@@ -191,6 +199,14 @@ one host has all services, and the other one is offline:
         services: [{holder: nat-a}, {holder: nat-a}]
         hosts: [{name: nat-a, online: true, serves: true}, {name: nat-b, online: false, serves: false}]
   shows: [__cluster_from, __cluster_members, *served]
+a host has only services to restart:
+  role: cluster
+  with: {__cluster_upgrades: {stdout: restart corosync.service}}
+  shows: [__cluster_has_upgrades, __cluster_wants_boot]
+a host only needs a reboot:
+  role: cluster
+  with: {__cluster_upgrades: {stdout: needs a reboot}}
+  shows: [__cluster_has_upgrades, __cluster_wants_boot]
 a host has nothing to upgrade:
   role: cluster
   with: {__cluster_upgrades: {stdout: ""}}
@@ -246,6 +262,10 @@ the hosts' settings need rights:
     monitoring_cloudwatch_namespace: NAT
     ansible_port: 2222
   shows: [provision_drift_check, provision_repair_drift, provision_fencing, provision_topic_arn, provision_cloudwatch_namespace, provision_ssh_port]
+the hosts' settings are texts, as -e gives them:
+  role: provision
+  with: {cluster_check_interval: "0"}
+  shows: [provision_drift_check]
 the hosts have Ubuntu:
   role: provision
   with: {provision_system: ubuntu-22.04}
@@ -316,6 +336,16 @@ the inventory has its own way to the hosts:
 a user's own playbook puts the routes:
   role: provision
   shows: [routes.yml: Put the clients' default routes on the pair]
+only the second of two pairs has something to remove:
+  role: provision
+  with: {__provision_removal: {goes: []}, __provision_wait: "10"}
+  peer: {__provision_removal: {goes: [an instance]}}
+  shows: [teardown.yml: Leave time to think again]
+only the first of two pairs has something to remove:
+  role: provision
+  with: {__provision_removal: {goes: [an instance]}, __provision_wait: 1}
+  peer: {__provision_removal: {goes: []}}
+  shows: [teardown.yml: Leave time to think again]
 there is nothing to remove:
   role: provision
   with: {__provision_removal: {goes: []}, __provision_wait: 10}

@@ -169,6 +169,13 @@ the user has given a host an Elastic IP of his own:
 the hosts have no Elastic IPs, and the quota no room:
   differs: &amazons {eipalloc-nat-*-host: gone, eni-nat-*-host: {Association.IpOwnerId: amazon}}
   answers: {describe_account_attributes: {AccountAttributes.0.AttributeValues.0.AttributeValue: "4"}}
+a host has no Elastic IP, and the quota has room once a spare one is released:
+  run: site --check
+  differs:
+    eipalloc-nat-b-host: gone
+    eni-nat-b-host: {Association.IpOwnerId: amazon}
+    eipalloc-twice: {like: eipalloc-nat, PublicIp: 198.51.100.90, NetworkInterfaceId: null, AssociationId: null}
+  answers: {describe_account_attributes: {AccountAttributes.0.AttributeValues.0.AttributeValue: "5"}}
 the hosts have no Elastic IPs, and EC2 gives none:
   differs: *amazons
   answers: {allocate_address: AddressLimitExceeded}

@@ -87,7 +87,8 @@ TOLD: dict[str, dict[str, Any]] = {
     "pause": {"user_input": "yes"},
     "ec2_vpc_route_table_info": {
         "route_tables": [
-            {"id": each, "associations": [{"subnet_id": each.replace("rtb", "subnet")}]} for each in TABLES
+            *({"id": each, "associations": [{"subnet_id": each.replace("rtb", "subnet")}]} for each in TABLES),
+            {"id": TABLES[-1], "associations": [{"subnet_id": "subnet-chosen"}]},
         ]
     },
     "ec2_vpc_subnet_info": {"subnets": [{"subnet_id": "subnet-public"}, {"subnet_id": "subnet-clients"}]},
@@ -189,7 +190,8 @@ class Scene:
         answers = Answers()
 
         def ask(region: str, question: Callable[[Any], Any], seconds: float = 0.0) -> Any:
-            return question({"region": region or handler._access["region"], "seconds": seconds})
+            of_task = handler._access["region"]  # it is there once the action has read its task's options
+            return question({"region": region or of_task, "seconds": seconds})
 
         def carry_out(plan: Any, apis: Any, say: Callable[[str], None] = lambda text: None) -> Any:
             return walk(plan, lambda steps: [answers.to(step) for step in steps], say)

@@ -135,3 +135,7 @@ def test_all_that_do_not_show_in_time_are_named() -> None:
     boto.prepared[MODIFY] = [{}, {}]
     with pytest.raises(Failure, match="False for eni-1, eni-i-a, but"):
         task(boto, instance_ids=[A])
+
+
+def test_interfaces_and_instances_may_be_named_together() -> None:
+    assert [*task(FakeBoto(), eni_ids=[ENI], instance_ids=[B])["diff"]["after"]] == [ENI, "eni-i-b"]

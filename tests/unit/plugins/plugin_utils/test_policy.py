@@ -100,7 +100,8 @@ def test_events_go_to_the_one_topic_that_is_named(may: May, fencing: str) -> Non
 )
 def test_a_host_may_repair_what_it_is_to_repair(repair: str, action: str, resource: str) -> None:
     assert is_allowed([document("none", repair_drift=[repair])], action, ARN + resource, {})
-    assert not is_allowed([document("none")], action, ARN + resource, {})
+    others = [each for each in ("source_dest_check", "elastic_ip", "route") if each != repair]
+    assert not is_allowed([document("none", repair_drift=others)], action, ARN + resource, {})
 
 
 def test_a_host_that_is_stopped_stays_and_touches_no_other_group() -> None:
