@@ -154,7 +154,7 @@ ALSO = {
         *(f"roles/{role}/{part}/" for role in ROLES for part in ("defaults", "tasks", "vars")),
     ],
     ON_A_HOST: [f"plugins/plugin_utils/_{name}.py" for name in ("cluster_plan", "pair/existing", "router_plan")],
-    TRIAL: ["plugins/plugin_utils/_trial_", "plugins/filter/trial_"],
+    TRIAL: [f"plugins/plugin_utils/_trial_{name}.py" for name in ("report", "runs")],
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
     "tests/lab/test_modules.py": [
