@@ -3,4 +3,4 @@
 ---
 bugfixes:
   - If two hosts are to leave in one run, ``site`` says that they must leave one by one. It told you to remove the pair's tag from them before.
-  - You can make two lost hosts absent in one run.
+  - "``site`` no longer refuses two lost hosts that you make absent in one run."

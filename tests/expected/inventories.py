@@ -142,6 +142,8 @@ TRIAL_IN_ZONES = {
 }
 SECOND_LINKS = {
     **PAIR,
+    "provision_ssh_user": "ops",
+    "provision_ssh_port": 2222,
     "verify_egress_url": "",
     "provision_hosts": [{"name": name, "second_address": f"10.0.7.{at}"} for at, name in enumerate("ab", 11)],
 }

@@ -178,7 +178,7 @@ def own_network(account: Account) -> None:
     policy = '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}]}'
     arns = [account.iam.create_policy(PolicyName=name, PolicyDocument=policy)["Policy"]["Arn"] for name in "dcba"]
     of_company = {"managed_policies": arns, "permissions_boundary": arns[0], "role_path": "/network/"}
-    of_company.update(replace_hosts=False, eni_ip="10.9.1.100", eni_ip_count=2)
+    of_company.update(replace_hosts=False, eni_ip="10.9.1.100", eni_ip_count=2, repair_drift=["route"])
     site(account, "site with a VPC of its own", name="nat", network={"zone": "eu-west-1a", **cidrs}, **of_company)
     public = own(account, "describe_subnets", "Subnets", "nat-public")["SubnetId"]
     account.ec2.modify_subnet_attribute(SubnetId=public, MapPublicIpOnLaunch={"Value": True})

@@ -94,7 +94,7 @@ class Notes:
         said = said if self._name in ON_CONTROLLER or result.get("failed") else ""
         if self._asked or said:
             told = {"on": self._on, "by": self._way(), "is_check": self._checks, "asked": self._asked, "said": said}
-            _note(self._file, self._task, self._executor._host, told)
+            _note(self._file, self._task, self._executor._host, **told)
         return result
 
     def _way(self) -> str:
@@ -127,8 +127,8 @@ class Notes:
         return {"changed": False, **self._scene.answer(name, arguments, [*past, now])}
 
 
-def _note(file: Path, task: Any, host: Any, told: Mapping[str, Any] = {}) -> None:
-    """told: of a task that reaches its host."""
+def _note(file: Path, task: Any, host: Any, **told: Any) -> None:
+    """told: what a task that reaches its host has done there, and how it got there."""
     how = {name: getattr(task, name) for name in HOW if getattr(task, name)}
     how.update({name: _in_words(how[name]) for name in CONDITIONS if name in how})
     if not task.retries:
@@ -187,7 +187,7 @@ def play(folder: Path, name: str) -> int:
 
     def noted_meta(strategy: Any, task: Any, context: Any, iterator: Any, host: Any) -> Any:
         if task.name:  # the others are Ansible's own
-            _note(file, task, host, {"asked": [{"meta": task.args["_raw_params"]}]})
+            _note(file, task, host, asked=[{"meta": task.args["_raw_params"]}])
         return meta(strategy, task, context, iterator, host)
 
     task_executor.TaskExecutor._get_action_handler_with_module_context = found

@@ -111,7 +111,7 @@ the clients have a transit gateway, which another route leads to as well:
   with: {replace_default_routes: true}
   differs: {rtb-private*: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, TransitGatewayId: tgw-1}}}
 the VPC is another account's:
-  differs: {vpc-lab: {OwnerId: "210987654321"}, rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old}}}
+  differs: {<<: *gateway, vpc-lab: {OwnerId: "210987654321"}}
 the VPC is another account's, which does not show the clients' table:
   with: {client_cidrs: [10.0.2.0/24]}
   differs: {vpc-lab: {OwnerId: "210987654321"}, rtb-private: gone}

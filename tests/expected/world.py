@@ -101,7 +101,7 @@ TOLD: dict[str, dict[str, Any]] = {
     },
     "ec2_security_group": {"group_id": "sg-trial"},
 }
-# What the role provision and the module nat_pair_info would tell of them.
+# What the role provision and the module nat_pair_info would tell of the hosts in zones.
 SHOWN = [
     {"name": name, "ansible_host": f"203.0.113.{at}", "ssh_port": 22, "variables": own}
     for at, (name, own) in enumerate(VERIFIED["evernat_hosts"]["hosts"].items(), 8)

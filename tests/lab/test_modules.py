@@ -449,8 +449,10 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     assert "there is no pair 'nobody'" in none["msg"]
 
     nowhere = dict.fromkeys(("Vpcs", "Subnets", "InstanceTypes", "Images", "KeyPairs", "private_ips"), ())
-    judged, whole, place = play(
-        info(name="nat", expected={"hosts": ["nat-a", "nat-b", "nat-c"]}),
+    mark = aws.aws.calls.mark()
+    (judged,) = play(info(name="nat", expected={"hosts": ["nat-a", "nat-b", "nat-c"], "untracked_flows": True}))
+    assert "DescribeSecurityGroups" in {call.action for call in aws.aws.calls.since(mark)}
+    whole, place = play(
         info(name="nat", objects=True),
         info(name="nobody", place=nowhere),
     )
