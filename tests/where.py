@@ -155,6 +155,10 @@ ALSO = {
     ],
     ON_A_HOST: [f"plugins/plugin_utils/_{name}.py" for name in ("cluster_plan", "pair/existing", "router_plan")],
     TRIAL: [f"plugins/plugin_utils/_trial_{name}.py" for name in ("report", "runs")],
+    "tests/expected/test_expected.py::test_what_a_playbook_does[site]": [
+        f"plugins/action/nat_{name}.py" for name in ("pair", "pair_verify", "replacement")
+    ],
+    "tests/lab/test_modules.py::test_all_that_aws_knows_of_a_pair_is_told": ["plugins/module_utils/_look.py"],
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
     "tests/lab/test_modules.py": [
