@@ -158,11 +158,14 @@ ALSO = {
     "tests/expected/test_expected.py::test_what_a_playbook_does[site]": [
         f"plugins/action/nat_{name}.py" for name in ("pair", "pair_verify", "replacement")
     ],
-    "tests/lab/test_modules.py::test_all_that_aws_knows_of_a_pair_is_told": ["plugins/module_utils/_look.py"],
+    **{
+        f"tests/lab/test_modules.py::test_{name}": ["plugins/module_utils/_look.py"]
+        for name in ("all_that_aws_knows_of_a_pair_is_told", "the_policies_of_the_hosts_roles_are_told")
+    },
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
     "tests/lab/test_modules.py": [
-        f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "look", "moving", "pairs", "sourcedest")
+        f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "moving", "pairs", "sourcedest")
     ],
     "tests/lab/test_removal.py": ["plugins/action/nat_pair_removal.py"],
     "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],

@@ -222,7 +222,7 @@ class Scene:
 
             def with_leaving(*given: Any) -> Any:
                 made = make(*given)
-                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
+                return {**made, "leaving": [self.leaving.pop()], "has_own_way": False} if self.leaving else made
 
             handler._make = with_leaving
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
