@@ -49,7 +49,7 @@ EXISTING["evernat_hosts"]["vars"]["router_client_cidrs"].append("172.16.0.0/24")
 for number, node in enumerate(OF_ZONES["vars"]["cluster_nodes"]):
     node["client_cidrs"].append(f"172.16.{number}.0/24")
     node["route_table_ids"].append(f"rtb-aaaaaaaaaaaaaaaa{number}")
-# No two are alike, and none is the default. So a file shows which of them it was given.
+# None is the default, and only those that must agree are alike. So a file shows which of them it was given.
 NUMBERS = {
     "router_table": 301,
     "router_rule_priority": 311,
