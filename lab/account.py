@@ -67,6 +67,14 @@ def make_key(folder: Path) -> Path:
     return private
 
 
+def make_subnet(ec2: Any, vpc: str, cidr: str, zone: str) -> tuple[str, str]:
+    """Make a subnet with a route table of its own; returns the ids of both."""
+    subnet_id = ec2.create_subnet(VpcId=vpc, CidrBlock=cidr, AvailabilityZone=zone)["Subnet"]["SubnetId"]
+    table_id = ec2.create_route_table(VpcId=vpc)["RouteTable"]["RouteTableId"]
+    ec2.associate_route_table(SubnetId=subnet_id, RouteTableId=table_id)
+    return subnet_id, table_id
+
+
 def make_account(ec2: Any, zone: str, public_key: str, further_zones: Sequence[str] = ()) -> Account:
     """Fill an empty account through `ec2`, a boto3 client."""
     vpc = ec2.create_vpc(CidrBlock=VPC_CIDR)["Vpc"]["VpcId"]
@@ -75,9 +83,7 @@ def make_account(ec2: Any, zone: str, public_key: str, further_zones: Sequence[s
     ec2.attach_internet_gateway(InternetGatewayId=gateway, VpcId=vpc)
 
     def subnet(cidr: str, zone: str, name: str) -> tuple[str, str]:
-        subnet_id = ec2.create_subnet(VpcId=vpc, CidrBlock=cidr, AvailabilityZone=zone)["Subnet"]["SubnetId"]
-        table_id = ec2.create_route_table(VpcId=vpc)["RouteTable"]["RouteTableId"]
-        ec2.associate_route_table(SubnetId=subnet_id, RouteTableId=table_id)
+        subnet_id, table_id = make_subnet(ec2, vpc, cidr, zone)
         ec2.create_tags(Resources=[subnet_id, table_id], Tags=[{"Key": "Name", "Value": name}])
         return subnet_id, table_id
 

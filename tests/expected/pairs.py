@@ -13,7 +13,7 @@ from typing import Any
 
 from calls import Account
 
-from lab.account import FLOATING_ADDRESS, make_account
+from lab.account import FLOATING_ADDRESS, make_account, make_subnet
 from lab.hosts.wait import wait_until
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGqq1Wv5lZ1mQ8a9m0w0X0m3o8bJ0Zr0n3mV8p2w6c1T user"
@@ -73,11 +73,7 @@ def lead_to_home(account: Account, name: str) -> str:
 
 def further_clients(account: Account, vpc_id: str, cidr: str) -> str:
     """A private subnet with a route table of its own. Returns the table."""
-    ec2, zone = account.ec2, account.aws.settings.zone
-    subnet = ec2.create_subnet(VpcId=vpc_id, CidrBlock=cidr, AvailabilityZone=zone)["Subnet"]["SubnetId"]
-    table = ec2.create_route_table(VpcId=vpc_id)["RouteTable"]["RouteTableId"]
-    ec2.associate_route_table(SubnetId=subnet, RouteTableId=table)
-    return table
+    return make_subnet(account.ec2, vpc_id, cidr, account.aws.settings.zone)[1]
 
 
 def users_elastic_ips(account: Account) -> list[str]:
