@@ -137,8 +137,7 @@ class ActionModule(RoleSettings, AwsAction):
         if pair.leaving_in_service and not self._task.check_mode:
             as_it_is = read({**wanted, "hosts": [{**host, "state": "present"} for host in wanted["hosts"]]}, pair.found)
             others = [host for host in as_it_is.hosts() if host["name"] in pair.host_names]
-            leaving = {"leaving": pair.leaving_in_service, "has_own_way": controller.has_bastion}
-            return {"changed": False, "steps": [], "hosts": others, **leaving}
+            return {"changed": False, "steps": [], "hosts": others, "leaving": pair.leaving_in_service}
         steps = self._carry_out(plan, plan_of(account, data))
         if not self._task.check_mode and (steps or len(pair.hosts()) < len(pair.host_names)):  # one was starting, say
             pair = self._look(wanted, LOOKS, made=plan)

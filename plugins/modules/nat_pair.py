@@ -81,10 +81,6 @@ hosts:
   returned: success
   type: list
   elements: dict
-has_own_way:
-  description: The value of O(has_own_way), for the next run of the module.
-  returned: with RV(leaving)
-  type: bool
 leaving:
   description:
     - Hosts that are to be absent, and still serve clients.

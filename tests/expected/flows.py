@@ -39,11 +39,11 @@ OF_ANSIBLE_CFG = {
     "BECOME_USER": "deploy",
     "BECOME_METHOD": "su",
 }
-# The user has two keys, and an ssh that tells of a bastion.
+# The user has two keys, and an ssh with the scene's settings.
 HOME = {
     ".ssh/id_ed25519.pub": "ssh-ed25519 AAAAC3 user\n",
     ".ssh/id_rsa.pub": "ssh-rsa AAAAB3 user\n",
-    "bin/ssh": "#!/bin/sh\n[ $1 = -G ] && echo proxyjump bastion\n",
+    "bin/ssh": "#!/bin/sh\n[ $1 = -G ] && echo $SCENE_SSH_CONFIG\n",
 }
 PROGRAMS = {
     path.read_text().rstrip("\n"): f"({path.relative_to(ROOT)})" for path in (ROOT / "roles/cluster/files").glob("*.py")

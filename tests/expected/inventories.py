@@ -125,6 +125,8 @@ VERIFIED = {
 }
 # Pairs that are hosts of an inventory, and so have their names.
 NAMELESS = {name: value for name, value in PAIR.items() if name not in ("provision_name", "verify_egress_url")}
+# As in the README: `site` finds out from where its user comes.
+FROM_HERE = {name: value for name, value in NAMELESS.items() if name != "provision_admin_cidrs"}
 NO_PAIR, ONE_PAIR, TWO_PAIRS = (
     {"evernat_pairs": {"hosts": dict.fromkeys(names)}} for names in ([], ["nat"], ["east", "west"])
 )

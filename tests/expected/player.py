@@ -193,6 +193,7 @@ def play(folder: Path, name: str) -> int:
     task_executor.TaskExecutor._get_action_handler_with_module_context = found
     StrategyBase._execute_meta = noted_meta
     WorkerProcess.start = lambda worker: work_here(worker, file)
+    os.environ["SCENE_SSH_CONFIG"] = scene.ssh_config
     inventory = folder / f"{name}.json"
     inventory.write_text(json.dumps(scene.inventory))
     arguments = ["-i", str(inventory), "--forks=1", "-e", json.dumps({**scene.variables, **UNUSED}), *scene.options]

@@ -299,11 +299,17 @@ the owner of the VPC was asked for the routes:
   with:
     item: {name: nat-a, pair: nat-b, ansible_host: 203.0.113.8, variables: {cluster_name: my-nat}}
     __provision_routed: {asked_route_table_ids: [rtb-a, rtb-b]}
+    groups: {all: []}
   peer: {__provision_routed: {owners_part: Ask the owner.}}
   shows: [verify.yml: Verify the pair in AWS, inventory.yml: Add the hosts to the inventory of the next plays]
 the inventory has a group for this pair:
   role: provision
   with: {__provision_ssh: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
+  shows: [__provision_has_own_way]
+the user's own group has got its hosts:
+  role: provision
+  with: {__provision_ssh: "", groups: {evernat_hosts: [nat-a, nat-b]}}
+  peer: {__provision_groups_before: [all, evernat_hosts]}
   shows: [__provision_has_own_way]
 ssh is told of a key that EC2 does not take:
   role: provision

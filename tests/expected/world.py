@@ -130,6 +130,7 @@ class Scene:
     options: Sequence[str] = ()
     variables: Mapping[str, Any] = field(default_factory=lambda: PAIR)
     inventory: Mapping[str, Any] = field(default_factory=dict)
+    ssh_config: str = "proxyjump bastion"  # what `ssh -G` tells
     is_new: bool = False  # nothing of it is in AWS yet
     is_made: bool = False  # by now
     cluster: str = AT_WORK
@@ -222,7 +223,7 @@ class Scene:
 
             def with_leaving(*given: Any) -> Any:
                 made = make(*given)
-                return {**made, "leaving": [self.leaving.pop()], "has_own_way": False} if self.leaving else made
+                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
 
             handler._make = with_leaving
         vars(sys.modules[action]).update(stand_ins.get(name, {}))

@@ -8,7 +8,7 @@ import ipaddress
 from typing import Any
 
 import pytest
-from emulated_site import Site, groups_of, rules
+from emulated_site import PROVISION, Site, groups_of, rules
 from test_bad_input import assert_refused
 
 from lab.account import PRIVATE_CIDR, PUBLIC_CIDR
@@ -82,8 +82,11 @@ def test_three_values_make_a_pair(site: Site) -> None:
 
 
 def test_a_second_run_changes_nothing(site: Site) -> None:
+    """Nor does a third one in the same playbook, which finds the groups that the second one has added."""
+    twice = site.work / "twice.yml"
+    twice.write_text(f"- import_playbook: {PROVISION}\n" * 2)
     mark = site.aws.calls.mark()
-    assert site.provision(**THREE_VALUES).changed == 0
+    assert site.play(str(twice), **THREE_VALUES).changed == 0
     assert site.writes(mark) == []
 
 

@@ -16,6 +16,7 @@
       groups: [evernat_hosts, "evernat_{{ item.variables.cluster_name | replace('-', '_') }}"]
       ansible_host: "{{ item.ansible_host }}"
       evernat_owners_part: "{{ (hostvars[item.pair].__provision_routed | default({})).owners_part | default('') }}"
+      __provision_groups_before: "{{ __provision_own_groups }}"
 
 # Now they are in their groups. What the inventory says there of the way to them stands: a user, a Python, a bastion. A user or a Python that it names
 # for all hosts alike, the controller among them, is not meant for new instances.

@@ -17,6 +17,3 @@
 
 - name: Make the AWS objects
   ansible.builtin.import_tasks: make.yml
-  vars:
-    # The hosts' groups are in the inventory by now, and would look like the user's own.
-    __provision_has_own_way: "{{ __provision_shown.has_own_way }}"

@@ -9,9 +9,12 @@ __provision_systems:
   ubuntu-22.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd/ubuntu-jammy-22.04-*-server-*, user: ubuntu}
 # Whether the way to the hosts is described: in the inventory, in variables, in ansible.cfg or in ssh's own files. The address is one that nobody has.
 __provision_has_own_way: >-
-  {{ groups.keys() | select('in', ['evernat_hosts', 'evernat_' ~ provision_name | replace('-', '_')]) | list | length > 0
+  {{ __provision_own_groups | select('in', ['evernat_hosts', 'evernat_' ~ provision_name | replace('-', '_')]) | list | length > 0
      or ansible_ssh_common_args | default('') ~ ansible_ssh_extra_args | default('') ~ ansible_ssh_args | default('') != ''
      or __provision_ssh is search('(?i)proxy|-J') }}
+# The groups of the user's inventory. inventory.yml adds others, so each host that it adds remembers these.
+__provision_own_groups: >-
+  {{ groups.evernat_hosts | default([]) | map('extract', hostvars, '__provision_groups_before') | select('defined') | first | default(groups | list) }}
 __provision_ssh: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true)
      | join(' ') }}
