@@ -87,7 +87,7 @@ ELSEWHERE = {
     "roles/cluster/templates/": ON_A_HOST,
     "roles/monitoring/files/": "tests/monitoring/test_rules.py",
     "roles/monitoring/templates/": ON_A_HOST,
-    "roles/router/files/ports.py": "tests/agent/test_router_ports.py",
+    "roles/router/files/ports.py": "tests/unit/agent/test_router_ports.py",
     "roles/router/templates/": ON_A_HOST,
     "roles/trial/": TRIAL,
     "terraform/": "tests/terraform",

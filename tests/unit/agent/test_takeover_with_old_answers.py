@@ -114,7 +114,8 @@ def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, 
 @AGES
 def test_a_claim_is_seen_by_who_asks_after_it(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = OldEc2(time, age)
-    time.sleep(60)
+    ec2.clock_error = -300.0  # the hosts' clocks are fast, and EC2's counts
+    time.sleep(600)
     serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
     assert other.claimed_for(True) == 0
     serving.claim(30)

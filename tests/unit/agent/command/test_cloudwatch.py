@@ -144,6 +144,7 @@ def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel.asked = 130
     told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
     assert (told[UP][1], told["ConnectionAttemptCount"][1]) == (600, 30)
+    assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}["ConnectionAttemptCount"] == 0
     served, kernel.served = kernel.served, []
     before = kernel.carried
     assert minutes.next() == []

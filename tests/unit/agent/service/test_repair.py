@@ -332,6 +332,7 @@ def test_the_other_host_tells_what_it_may_not_or_cannot_repair(
     machine.missing, machine.mends_path = [RULE], False
     assert reserve() == ocf.OCF_DEGRADED
     assert reserve(repair=False) == ocf.OCF_DEGRADED
+    assert machine.steps.count("apply") == 1
     assert capsys.readouterr().err == f"ocf-exit-reason:{RULE}\n" * 2
     assert log.lines == []
 

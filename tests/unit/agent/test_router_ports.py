@@ -10,7 +10,7 @@ from unittest.mock import Mock
 
 import pytest
 
-PROGRAM = Path(__file__).parents[2] / "roles/router/files/ports.py"
+PROGRAM = Path(__file__).parents[3] / "roles/router/files/ports.py"
 
 
 @pytest.mark.parametrize(
