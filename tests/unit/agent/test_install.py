@@ -48,6 +48,9 @@ def test_a_look_changes_nothing_and_a_second_write_neither(tmp_path: Path) -> No
     assert (release.folder / "eni.xml").read_text() == "<agent 1/>\n"
     assert list(release.folder.glob("service/__pycache__/start.*"))
     assert [path.stat().st_mode & 0o777 for path in (release.folder / "__main__.py", release.program)] == [0o644, 0o755]
+    release.program.chmod(0o644)
+    (release.folder / "service/start.py").write_text("# by hand")
+    assert (release.run("write"), release.run("look")) == (["start.py", "eni"], [])
 
 
 def test_the_release_before_stays_for_what_still_runs(tmp_path: Path) -> None:

@@ -5,8 +5,10 @@
 from __future__ import annotations
 
 import importlib
+import os
 import runpy
 import sys
+from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -51,6 +53,20 @@ def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
     assert (started(monkeypatch, "gone"), started(monkeypatch)) == (sys.stdin, "usage")
     monkeypatch.setenv("CRM_alert_kind", "node")
     assert (started(monkeypatch), started(monkeypatch, "status")) == ("node", "usage")
+
+
+@pytest.mark.parametrize("stream", ["stdout", "stderr"])
+def test_what_is_printed_into_a_file_is_there_as_it_ends(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, stream: str
+) -> None:
+    file, ends = tmp_path / stream, []
+    with file.open("w") as out, monkeypatch.context() as patch:
+        patch.setattr(sys, stream, out)
+        patch.setattr(sys, "argv", ["evernat", "status"])
+        patch.setattr("command.status.main", lambda arguments: out.write("told") and 7)
+        patch.setattr(os, "_exit", lambda code: ends.append((code, file.read_text())))
+        runpy.run_path(str(LIBRARY / "__main__.py"), run_name="__main__")
+    assert ends == [(7, "told")]
 
 
 def started(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> object:

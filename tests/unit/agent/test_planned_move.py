@@ -16,11 +16,12 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 PROGRAM = runpy.run_path(str(LIBRARY.parents[2] / "planned_move.py"))
+FAILED = None  # as a holder: nobody serves, for a start has failed
 
 
-def told(holder: str, name: str = "", is_ready: bool = True) -> dict[str, Any]:
+def told(holder: str | None, name: str = "", is_ready: bool = True) -> dict[str, Any]:
     hosts = [{"name": host, "ready": is_ready} for host in ("nat-a", "nat-b")]
-    return {"name": name, "holder": holder, "hosts": hosts, "troubles": []}
+    return {"name": name, "holder": holder, "hosts": hosts, "troubles": [{"kind": "failed"}] * (holder is FAILED)}
 
 
 def in_zones(*holders: str) -> dict[str, Any]:
@@ -52,6 +53,12 @@ def test_what_is_to_move(said: Any, old: str, service: str, moves: Any, refused:
     [
         ([], ["nat-a", "nat-a", "", "nat-b"], 0, "The interface went from nat-a to nat-b."),
         ([], ["nat-a"], 1, "The interface did not go to nat-b: see its journal. Served by nat-a."),
+        (
+            [],
+            ["nat-a", *[FAILED] * 3, "nat-a"],
+            1,
+            "The interface did not go to nat-b: see its journal. Served by nat-a.",
+        ),
         (["--check"], ["nat-a"], 0, "The interface would go from nat-a to nat-b."),
     ],
 )

@@ -181,6 +181,16 @@ def test_without_the_right_to_mark_a_host_waits(time: VirtualClock, monkeypatch:
     assert time.now() - began >= UNMARKED_SECONDS
 
 
+def test_a_witness_hides_ec2s_trouble_only_if_it_is_patient(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2 = OldEc2(time, 0)
+    ec2.away_until, other = time.now() + 1, witness_on(B, ec2, monkeypatch)
+    with pytest.raises(ApiError, match="Timeout"):
+        other.claimed_for(False)
+    assert other.claimed_for(True) == 0
+
+
 def test_answers_that_stay_old_are_no_answers(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = OldEc2(time, 50)
     time.sleep(60)

@@ -150,7 +150,9 @@ def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     assert minutes.next() == []
     assert kernel.carried > before  # a standby lets the minute pass, too
     kernel.served, kernel.carried = served, 0  # a takeover: the kernel counts from here on
-    assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 600
+    kernel.asked = 170  # what the host counts has gone on meanwhile
+    told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
+    assert (told[UP][1], told["ConnectionAttemptCount"][1]) == (600, 0)
 
 
 def test_a_minute_is_the_clocks(monkeypatch: pytest.MonkeyPatch) -> None:

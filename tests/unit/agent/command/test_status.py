@@ -445,9 +445,13 @@ def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_pat
     assert (asked, (tmp_path / "evernat.prom").exists()) == ([user == 0] * 2, True)
 
 
-def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]
     monkeypatch.setattr(survey, "take", lambda is_root: found if is_root else [])
     monkeypatch.setattr(look.spool, "read_settings", lambda: {"pair": "nat"})
     monkeypatch.setattr(look.lasting, "tell", tell)
     assert (look.main([]), tell.call_args.args) == (1, (found,))
+    tell.side_effect = None  # they are told also where the metrics cannot be written
+    assert (look.main([str(tmp_path / "missing/evernat.prom")]), tell.call_count) == (1, 2)

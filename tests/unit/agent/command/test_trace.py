@@ -118,10 +118,12 @@ def test_a_first_address_that_answers_is_enough(monkeypatch: pytest.MonkeyPatch,
 def test_routes_are_blamed_for_what_does_not_leave_and_chains_at_each_hook_for_the_answers(
     monkeypatch: pytest.MonkeyPatch, hook: int
 ) -> None:
-    monkeypatch.setattr(host, "look", lambda config: Mock())
+    monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link=SimpleNamespace(name="ens6")))
     monkeypatch.setattr(host, "faults", lambda view, config: [])
-    monkeypatch.setattr(obstacles, "outgoing_link", lambda *packet: "")
+    routes = {("192.0.2.1", "10.0.2.1", "ens6", 70): "ens6"}  # for the packets with one service's mark
+    monkeypatch.setattr(obstacles, "outgoing_link", lambda *packet: routes.get(packet, ""))
     monkeypatch.setattr(obstacles, "rules_before", lambda priority: [])
     monkeypatch.setattr(obstacles, "droppers", lambda hooks: ["theirs"] * (hook in hooks))
     for stage, told in ((as_client.STAYED, "has no route for them"), (as_client.KEPT_BACK, "'theirs' drops them")):
         assert trace._explain(stage, Mock(), "10.0.2.1", "192.0.2.1").text.endswith(told)
+    assert trace._explain(as_client.STAYED, Mock(mark=70), "10.0.2.1", "192.0.2.1").text.endswith("'theirs' drops them")

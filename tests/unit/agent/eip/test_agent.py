@@ -32,7 +32,7 @@ from module_utils._call import ApiError
 from replication import follower
 from service import guard
 
-from .test_elastic_ip import EIP, PARAMETERS
+from .test_elastic_ip import EIP, PARAMETERS, TABLES
 
 
 @pytest.fixture
@@ -78,12 +78,20 @@ def test_the_watcher_finds_the_service_by_its_address(call: Any) -> None:
     assert watched.is_here(call.settings, kernel)
 
 
+def assert_each_route_and_the_own_address(tried: Mock) -> None:
+    names = "NetworkInterfaceId", "PrivateIpAddress", "RouteTableId"
+    named = {each.args[0][name] for each in tried.call_args_list for name in names if name in each.args[0]}
+    assert named == {PARAMETERS["interface_id"], PARAMETERS["private_ip"], *TABLES}
+
+
 def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     ec2, missing = OldEc2(VirtualClock(), 0), list[str]()
     tools: Any = SimpleNamespace(elastic_ip=Client(ec2, EIP))  # type: ignore[arg-type]
     monkeypatch.setattr(host, "missing_for_start", lambda config: missing)
     monkeypatch.setattr(validate, "Tools", lambda settings: tools)
+    monkeypatch.setattr(ec2, "rehearse", tried := Mock(wraps=ec2.rehearse))
     assert validate.validate(call) == ocf.OCF_SUCCESS
+    assert_each_route_and_the_own_address(tried)
     ec2.refusals = {"AssociateAddress": ApiError("OperationNotPermitted", "says EC2")}
     with pytest.raises(ocf.Failure, match="EC2 would refuse AssociateAddress: OperationNotPermitted: says EC2"):
         validate.validate(call, tools)
@@ -145,8 +153,10 @@ def test_the_watcher_blames_the_role_for_a_denial_alone(
     ec2: Any = OldEc2(VirtualClock(), 0)
     ec2.refusals, call.settings.elastic_ip = {"ReplaceRoute": ApiError(code, "no")}, EIP
     monkeypatch.setattr(watched, "has_interface", lambda mac: True)
+    monkeypatch.setattr(ec2, "rehearse", tried := Mock(wraps=ec2.rehearse))
     with pytest.raises(ApiError, match=f"^{told}$"):
         watched.rehearse(call.settings, ec2, "i-1", 10.0)
+    assert_each_route_and_the_own_address(tried)
 
 
 def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
@@ -155,11 +165,14 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
     made = Mock()
     monkeypatch.setattr(follower, "OneOfSeveral", made)
     call.settings.elastic_ip, call.settings.link = EIP, 2
-    watched.parts(call)
+    monkeypatch.setattr("watcher.claims.Claims", lambda witness, is_starting, log: is_starting)
+    is_starting: Any = watched.parts(call)[1]
     *named, alone = made.call_args.args
     assert (named, made.call_args.kwargs) == ([EIP, PARAMETERS["public_ip"]], {"link": 2})
     with lock.Lock(EIP, Deadline(0.0)), alone() as is_alone:
         assert not is_alone
+        assert is_starting()
+    assert not is_starting()
 
 
 @pytest.mark.parametrize("is_patient", [True, False])

@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -501,10 +502,11 @@ def test_an_early_look_is_the_first_one() -> None:
         for each in ("eipassoc-1", "eipassoc-2")
     )
     ec2: Any = Answers(address, other)
-    client = Client(ec2, EIP)
+    ec2.ask, client = Mock(wraps=ec2.ask), Client(ec2, EIP)
     client.describe_early()
     assert [client.describe(1.0).association_id for _unused in range(2)] == ["eipassoc-1", "eipassoc-2"]
     assert len(ec2.asked) == 2
+    assert ec2.ask.call_args.args[1] == 1.0  # the second one has the time that it is given
 
 
 def test_an_early_look_runs_in_the_background() -> None:

@@ -68,8 +68,9 @@ def test_other_instances_are_not_asked_again(
 
 @pytest.mark.parametrize("answer", [MISSING, NO_ANSWER])
 def test_without_a_notice_nothing_moves(answer: ApiError, monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
-    host: Any = Host(monkeypatch, answer)
+    host: Any = Host(monkeypatch, answer, answer)
     assert spot.look(host, log, "") == ""
+    assert spot.look(host, log, NOTICE) == NOTICE  # or it would be news again
     assert host.ran == []
 
 

@@ -5,10 +5,13 @@
 from __future__ import annotations
 
 from typing import Any
+from xml.etree import ElementTree
 
 import pytest
+from recorded import ZONES_CIB
 
 from pacemaker import cluster
+from pacemaker.names import Service
 
 NODES = '<nodes><node name="nat-a" online="true"/><node name="nat-b" online="true"/></nodes>'
 STATES = {
@@ -163,6 +166,19 @@ def test_a_host_could_take_over_only_if_the_scheduler_names_it(action: str) -> N
     answer = f'<r><actions><rsc_action action="{action}" resource="eni" source="nat-a" dest="nat-b"/></actions></r>'
     assert [cluster.takes(answer, name) for name in ("nat-a", "nat-b")] == [False, True]
     assert not cluster.takes(answer.replace(f'"{action}"', '"stop"').replace("dest", "node"), "nat-b")
+
+
+def test_with_a_host_per_zone_the_scheduler_is_asked_about_one_service() -> None:
+    service = Service("nat-a")
+    asked = ElementTree.fromstring(cluster.as_if_lost(ZONES_CIB, "nat-b", service))
+    assert [each.get("name") for each in asked.iterfind(".//nvpair[@value='1']") if "barred" in each.get("name")] == [
+        "barred-nat-b"
+    ]
+    assert [each.get("rsc") for each in asked.iter("rsc_location") if each.get("id").startswith("lost-")] == [
+        "eip-nat-a"
+    ]
+    answer = '<r><actions><rsc_action action="start" resource="eip-nat-a" node="nat-b"/></actions></r>'
+    assert [cluster.takes(answer, "nat-b", each) for each in (service, Service("nat-b"))] == [True, False]
 
 
 def test_one_of_two_links_that_is_lost_is_told() -> None:

@@ -257,6 +257,15 @@ def test_after_a_repair_it_looks_again() -> None:
     assert client.actions() == [*reads, "ModifyNetworkInterfaceAttribute", *reads]
     assert [finding.kind for finding in outcome.found or []] == ["source_dest_check"]  # as EC2 still shows it
     assert len(outcome.repaired) == 1
+    shown = iter([on, INTERFACE])
+
+    def ask(parameters: dict[str, str], timeout: float) -> Any:
+        if parameters["Action"] == "DescribeNetworkInterfaces":
+            client.answers["DescribeNetworkInterfaces"] = next(shown)
+        return FakeEc2.ask(client, parameters, timeout)
+
+    client.ask = ask
+    assert account_of(client, "source_dest_check").look().found == []
 
 
 def test_a_repair_that_is_refused_is_told_beside_the_finding() -> None:

@@ -204,6 +204,15 @@ def test_what_the_hosts_need_of_each_other(rules: list[str], words: str) -> None
     assert [words in reason and not drift.cuts_off(reason) for reason in reasons] == [True] * bool(words), reasons
 
 
+def test_ec2_is_asked_for_the_groups_of_the_interface_and_of_the_host() -> None:
+    account, client = account_of(), FakeEc2(**SOUND)
+    account._connect = lambda: (client, lambda timeout: HERE)
+    account._surroundings.host = lambda: HostsOwn(["sg-9"], ["10.0.1.11"])
+    account.find()
+    asked = client.asked[client.actions().index("DescribeSecurityGroups")]
+    assert [*asked.values()][1:] == ["group-id", "sg-1", "sg-2", "sg-9"]
+
+
 def test_what_the_hosts_group_lets_in_does_not_count_for_the_interface() -> None:
     shown = of_hosts(permission("-1", EVERYONE)).replace(LET_IN + UNTRACKED, "")
     account = account_of(DescribeSecurityGroups=shown)

@@ -13,6 +13,8 @@ def test_a_package_alone_is_a_change() -> None:
     assert installing.run() == {"changed": True, "missing": ["corosync"]}
     _look, apt, again = (each.args[1] for each in installing.host.call_args_list)
     assert (apt["name"], again) == (["corosync"], {"packages": []})
+    assert apt["policy_rc_d"] == 101  # or Debian starts Corosync as a cluster of one
+    assert (apt["install_recommends"], apt["update_cache"], apt["lock_timeout"] > 60) == (False, True, True)
 
 
 def test_no_file_is_written_if_apt_fails() -> None:

@@ -198,6 +198,8 @@ def test_one_outdated_unit_has_systemd_read_again() -> None:
 
 def test_each_missing_package_is_named() -> None:
     assert Module({"dpkg-query": (1, "b installed\n", "")}).run(host_state, packages=[*"abc"])["missing"] == ["a", "c"]
+    removed = Module({"dpkg-query": (0, "a config-files\nb installed\nc half-installed\n", "")})
+    assert removed.run(host_state, packages=[*"abc"])["missing"] == ["a", "c"]
 
 
 def test_each_command_after_a_change_runs_once(item: dict[str, Any]) -> None:
