@@ -406,9 +406,7 @@ class Lab:
         """
         instance = self.aws.snapshot().instances[instance_id]
         if instance.state == "running":
-            with self._power:
-                if not self.hosts[instance_id].is_on():
-                    self._boot(instance)
+            self._boot_again(instance)
             return
 
         def seen() -> str:
@@ -513,10 +511,17 @@ class Lab:
 
     # -- realising what AWS decides
 
+    def _boot_again(self, instance: InstanceRecord) -> None:
+        """Unless it is on: EC2, the firmware and a test may all want it at the same moment."""
+        with self._power:
+            host = self.hosts[instance.id]
+            if not host.is_on():
+                self.fabric.power_on(instance.id)
+                host.boot(self.files_for(instance))
+
     def _boot(self, instance: InstanceRecord) -> None:
         if instance.id in self.hosts:
-            self.fabric.power_on(instance.id)
-            self.hosts[instance.id].boot(self.files_for(instance))
+            self._boot_again(instance)
             return
         netns = self.fabric.add_host(instance.id)
         for index, record in sorted(instance.interfaces.items()):

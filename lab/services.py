@@ -43,6 +43,11 @@ class Seen:
         return self.outage_ms <= most_ms and self.has_all_connections()
 
 
+def harmed(seen: Mapping[str, Seen], most_ms: int = 0) -> dict[str, Seen]:
+    """The clients that have lost a connection, or had no NAT for longer than this."""
+    return {client: each for client, each in seen.items() if not each.is_unharmed(most_ms)}
+
+
 class Services:
     """The services of a pair, by the names of the hosts that are their homes."""
 

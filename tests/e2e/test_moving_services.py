@@ -17,7 +17,7 @@ from lab.benchmark.replacements import terminate
 from lab.cluster import wait_for
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
-from lab.services import Services
+from lab.services import Services, harmed
 
 pytestmark = pytest.mark.zones
 
@@ -88,7 +88,7 @@ def test_zones_that_are_cut_from_each_other_move_nothing(services: Services) -> 
         time.sleep(5)
 
     mark = lab.aws.calls.mark()
-    assert all(each.is_unharmed() for each in services.play(cut).values())
+    assert harmed(services.play(cut)) == {}
     assert {call.action for call in lab.aws.calls.mutating(mark)} <= {"CreateTags"}
 
 
@@ -101,7 +101,7 @@ def test_a_host_whose_programs_stand_still_goes_on_serving(services: Services) -
         time.sleep(8)
         lab.thaw(first)
 
-    assert all(each.is_unharmed() for each in services.play(freeze).values())
+    assert harmed(services.play(freeze)) == {}
 
 
 def test_a_host_that_reboots_hands_over_first(services: Services) -> None:
@@ -114,7 +114,7 @@ def test_a_host_that_reboots_hands_over_first(services: Services) -> None:
         wait_for("it boots", lambda: boot_id.read_text() != before, BOOT_LIMIT, services.told)
         services.wait_settled()
 
-    assert all(each.is_unharmed(100) for each in services.play(reboot).values())
+    assert harmed(services.play(reboot), 100) == {}
 
 
 def remembers_a_move(services: Services) -> bool:
@@ -131,10 +131,10 @@ def test_the_playbook_frees_a_host_and_brings_its_service_home(services: Service
     def switch_over() -> None:
         services.pair.playbook("switchover", "-e", "switchover_from=nat-a")
 
-    assert all(each.is_unharmed(100) for each in services.play(switch_over).values())
+    assert harmed(services.play(switch_over), 100) == {}
     assert services.holders() == {"nat-a": "nat-b", "nat-b": "nat-b"}
     wait_for("Pacemaker has forgotten the move", lambda: not remembers_a_move(services), FORGOTTEN_LIMIT, services.told)
-    assert all(each.is_unharmed() for each in services.play(lambda: clean_up(services, "eip-nat-a", "nat-b")).values())
+    assert harmed(services.play(lambda: clean_up(services, "eip-nat-a", "nat-b"))) == {}
     services.pair.playbook("switchover")
     assert services.holders() == {"nat-a": "nat-a", "nat-b": "nat-b"}
 
@@ -155,7 +155,7 @@ def test_a_route_that_leads_to_the_other_host_harms_nobody(services: Services) -
         )
         time.sleep(5)
 
-    assert all(each.is_unharmed() for each in services.play(lambda: lead_to(other)).values())
+    assert harmed(services.play(lambda: lead_to(other))) == {}
     lead_to(own)  # by default the hosts only tell it
 
 

@@ -13,7 +13,7 @@ from names import lab_name
 
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
-from lab.services import Services
+from lab.services import Services, harmed
 
 pytestmark = pytest.mark.zones
 
@@ -45,7 +45,7 @@ def test_a_third_host_joins_and_no_packet_is_lost(built: Services) -> None:
     """Its own clients have no way yet, so those of the first two zones alone are heard."""
     lab = built.lab
     seen = built.play(lambda: built.pair.playbook("site"), lab.account.zones[:2])
-    assert [each.is_unharmed() for each in seen.values()] == [True, True]
+    assert harmed(seen) == {}
     assert len(built.holders()) == 3
 
 
@@ -78,7 +78,7 @@ def test_a_cut_between_two_of_the_zones_moves_nothing_and_is_named(services: Ser
         time.sleep(5)
 
     mark = lab.aws.calls.mark()
-    assert all(each.is_unharmed() for each in services.play(cut).values())
+    assert harmed(services.play(cut)) == {}
     assert {call.action for call in lab.aws.calls.mutating(mark)} <= {"CreateTags"}
     assert "cut" in told[0]
     assert "cut" not in told[1]
@@ -107,7 +107,7 @@ def test_a_planned_move_can_be_had_on_any_host(services: Services, asked: int) -
     def move() -> None:
         services.pair.run(lab.pair()[asked], "evernat", "move", "--from=nat-a")
 
-    assert all(each.is_unharmed(100) for each in services.play(move).values())
+    assert harmed(services.play(move), 100) == {}
     assert services.holders() == {"nat-a": "nat-b", "nat-b": "nat-b", "nat-c": "nat-c"}
 
 
@@ -116,7 +116,7 @@ def test_all_hosts_boot_in_turns_and_no_connection_dies(services: Services) -> N
     hosts = services.lab.pair()
     boots = {services.pair.boot_id(host) for host in hosts}
     seen = services.play(lambda: services.pair.playbook("upgrade", "-e", "cluster_boot=always"))
-    assert [each.is_unharmed(100) for each in seen.values()] == [True] * 3
+    assert harmed(seen, 100) == {}
     assert boots.isdisjoint(services.pair.boot_id(host) for host in hosts)
     assert services.holders() == dict(zip(HOSTS, HOSTS, strict=True))
 
@@ -127,11 +127,11 @@ def test_a_host_leaves_and_no_connection_dies(services: Services) -> None:
     hosts = json.loads(lab.pair_file.read_text())["provision_hosts"]
     pair.set_variables({"provision_hosts": [*hosts[:2], {**hosts[2], "state": "absent"}]})
     seen = services.play(lambda: pair.playbook("site"))
-    assert [each.is_unharmed(100) for each in seen.values()] == [True] * 3
+    assert harmed(seen, 100) == {}
     assert services.holders() == {"nat-a": "nat-a", "nat-b": "nat-b", "nat-c": "nat-a"}
     assert pair.playbook("site").changed == 0
     pair.set_variables({"provision_hosts": hosts})
     seen = services.play(lambda: pair.playbook("site"))
-    assert [each.is_unharmed(100) for each in seen.values()] == [True] * 3
+    assert harmed(seen, 100) == {}
     services.bring_home()
     assert services.holders() == dict(zip(HOSTS, HOSTS, strict=True))
