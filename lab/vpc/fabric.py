@@ -493,7 +493,8 @@ class Fabric:
         network = self._complete()
         ruleset, addresses = rules.vpc_ruleset(network), rules.public_addresses(network)
         if (ruleset, addresses) != (self._ruleset, self._addresses):
-            namespaces.nft(self.vpc_netns, addresses if ruleset == self._ruleset else ruleset + addresses)
+            new_rules = "" if ruleset == self._ruleset else rules.emptying(self._ruleset) + ruleset
+            namespaces.nft(self.vpc_netns, new_rules + addresses)
             self._ruleset, self._addresses = ruleset, addresses
         routing = rules.routing(network, self._live())
         namespaces.ip(self.vpc_netns, rules.routing_batch(self._routing, routing))

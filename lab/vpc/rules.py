@@ -21,6 +21,7 @@ of a flow that is not known counts as a new one's, and needs an ingress rule.
 
 from __future__ import annotations
 
+import re
 import zlib
 from collections.abc import Iterable, Mapping
 from ipaddress import IPv4Network
@@ -169,8 +170,6 @@ def vpc_ruleset(network: Network) -> str:
     untracked_to = [f"{address} . {protocol}" for each, protocol in open_ for address in each.private_ips]
     return "\n".join(
         [
-            "table ip vpc",
-            "delete table ip vpc",
             "table ip vpc {",
             _set("cidrs", "ipv4_addr; flags interval", sorted(network.cidrs)),
             _set("own", "ifname . ipv4_addr", [f'"{device}" . {address}' for device, address in sorted(own)]),
@@ -193,12 +192,17 @@ def vpc_ruleset(network: Network) -> str:
     )
 
 
-def public_addresses(network: Network) -> str:
-    """Which private address has which public one.
+def emptying(ruleset: str) -> str:
+    """What takes the rules and the elements of a loaded ruleset out, before the next one in the same transaction.
 
-    It changes by itself, as an Elastic IP moves. Loading the whole table again would cost others a packet now and then:
-    one that is on its way meets neither the old rules nor the new ones.
+    The chains stay. Deleting them would cost a packet now and then, which meets neither the old rules nor the new ones.
     """
+    sets = re.findall(r"^  set (\w+)", ruleset, re.MULTILINE)
+    return "".join(["table ip vpc\n", "flush table ip vpc\n", *(f"flush set ip vpc {name}\n" for name in sets)])
+
+
+def public_addresses(network: Network) -> str:
+    """Which private address has which public one. It changes by itself, when an Elastic IP moves."""
     public = sorted(pair for each in network.interfaces for pair in each.public_ips)
     lines = ["flush map ip vpc public_of", "flush map ip vpc private_of"]
     for private, address in public:

@@ -16,6 +16,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import pytest
 from vpc_picture import (
@@ -271,15 +272,14 @@ def _is_checksum_error(line: str) -> bool:
     return "Csum" in name and name.endswith(("Errors", "Error")) and rest.split()[0] != "0"
 
 
-def test_a_public_address_that_moves_costs_others_no_packet(fabric: Fabric) -> None:
-    """When all rules were loaded again, it cost one in about fifteen moves."""
+@pytest.mark.parametrize("change", [{"public_ips": (("10.0.1.12", "203.0.113.13"),)}, {"source_dest_check": True}])
+def test_a_change_of_an_interface_costs_others_no_packet(fabric: Fabric, change: dict[str, Any]) -> None:
     flood = ["ping", "-q", "-f", "-i", "0.0005", "-w", "8", SERVER]
     enter = ["ip", "netns", "exec", fabric.namespace("client")]
     with subprocess.Popen([*enter, *flood], stdout=subprocess.PIPE, text=True) as ping:
         while ping.poll() is None:
-            for address in ("203.0.113.12", "203.0.113.13"):
-                moved = replace(HOST_B, public_ips=(("10.0.1.12", address),))
-                fabric.apply(replace(NETWORK, interfaces=(HOST_A, moved, FLOATING_INTERFACE)))
+            for other in (HOST_B, replace(HOST_B, **change)):
+                fabric.apply(replace(NETWORK, interfaces=(HOST_A, other, FLOATING_INTERFACE)))
         assert ping.stdout
         told = ping.stdout.read()
     sent, received = re.findall(r"(\d+) (?:packets transmitted|received)", told)
