@@ -127,6 +127,7 @@ ALSO = {
         *(f"plugins/module_utils/_{name}.py" for name in ("ec2", "host", "moving", "sourcedest")),
     ],
     "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/"],
+    "tests/expected/test_expected.py::test_what_the_dashboard_asks_for": ["roles/monitoring/files/grafana.json"],
     "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/interfaces.py"],
     "tests/unit/plugins/module_utils/test_ec2.py": ["plugins/module_utils/_call.py"],
     "tests/unit/plugins/module_utils/test_eni_plan.py": ["plugins/module_utils/_call.py"],

@@ -7,6 +7,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -19,6 +20,7 @@ from commands import printed
 from comparison import HERE, compare, files
 from flows import as_text, playing
 from hosts import written
+from inventories import ROOT
 from scenes import SCENES, WRITTEN
 
 from modules import called
@@ -44,6 +46,12 @@ def test_what_modules_do(tmp_path: Path) -> None:
 
 def test_what_commands_print() -> None:
     compare("commands", printed())
+
+
+def test_what_the_dashboard_asks_for() -> None:
+    panels = json.loads((ROOT / "roles/monitoring/files/grafana.json").read_text())["panels"]
+    asked = [f"{panel['title']}: {target['expr']}\n" for panel in panels for target in panel.get("targets", ())]
+    compare("dashboard", "".join(asked))
 
 
 @pytest.mark.parametrize(("file", "playbook"), WRITTEN.items())
@@ -72,6 +80,7 @@ def _judge(playbook: str, notes: Notes) -> None:
 def test_no_file_is_left_of_something_that_is_no_longer_asked() -> None:
     assert files("*") - files("aws-*") - files("what-if-*") == {
         "commands",
+        "dashboard",
         "modules",
         *(f"host-{pair}" for pair in WRITTEN),
         *(f"playbook-{name}" for name in SCENES),

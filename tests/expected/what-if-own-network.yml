@@ -8,6 +8,9 @@ a host does not start:
 a host is lost:
   differs: {i-nat-b: gone}
   until: run_instances
+a host is lost, and its zone no longer has the type:
+  differs: {i-nat-b: gone}
+  answers: {describe_instance_type_offerings: {InstanceTypeOfferings.0: null}}
 AWS is to replace the hosts:
   run: site --check
   with: {replace_hosts: true}

@@ -55,5 +55,6 @@ def test_where_calls_go_elsewhere_no_name_is_asked_for(monkeypatch: pytest.Monke
 
 def test_the_region_is_taken_from_where_boto3_takes_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_REGION", "eu-west-1")
+    monkeypatch.setenv("AWS_DEFAULT_REGION", "eu-west-2")
     assert _regions.chosen("us-east-1") == ("provision_region", "us-east-1")
     assert _regions.chosen("") == ("AWS_REGION", "eu-west-1")
