@@ -283,7 +283,7 @@ values that AWS would refuse:
     image_id: debian
     tags: {team: a;b}
     ssh_port: 0
-    open_ports: [{port: 65536, sources: [10.0.9.0/24]}]
+    open_ports: [{port: 1, sources: &some [10.0.9.0/24]}, {port: 65535, sources: *some}, {port: 65536, sources: *some}]
 ids are of another kind, or are names:
   with: {vpc_id: subnet-0123456789abcdef0, subnet_id: public}
 a new network lacks parts:

@@ -474,5 +474,8 @@ def test_the_policies_of_the_hosts_roles_are_told(aws: Account, play: Play) -> N
     for name in ("first", "second"):
         arn = aws.iam.create_policy(PolicyName=name, PolicyDocument=json.dumps(document))["Policy"]["Arn"]
         aws.iam.attach_role_policy(RoleName="b", PolicyArn=arn)
+    mark = aws.aws.calls.mark()
+    play({"nat_pair_info": {}})
+    assert "iam" not in {call.service for call in aws.aws.calls.since(mark)}  # only those who ask need its rights
     (told,) = play({"nat_pair_info": {"policies": True}})
     assert told["pairs"][0]["policies"] == dict.fromkeys(("p", "first", "second"), document)

@@ -80,3 +80,12 @@ def test_the_replicas_commit_knows_the_command_of_the_data_path(monkeypatch: pyt
     monkeypatch.setattr(tools, "Commit", dict)
     settings.data_path = "/usr/local/sbin/evernat-router"
     assert tools.Tools(settings).commit() == {"data_path": settings.data_path}
+
+
+@pytest.mark.parametrize("question", ["is_alone", "has_lost_a_host", "sees_others"])
+def test_each_question_about_the_cluster_is_pacemakers_own(
+    monkeypatch: pytest.MonkeyPatch, settings: Any, question: str
+) -> None:
+    """With two hosts they have one answer, but not in a ring."""
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    assert getattr(tools.Tools(settings), question) is getattr(commands, question)
