@@ -45,7 +45,7 @@ def test_a_third_host_joins_and_no_packet_is_lost(built: Services) -> None:
     """Its own clients have no way yet, so those of the first two zones alone are heard."""
     lab = built.lab
     seen = built.play(lambda: built.pair.playbook("site"), lab.account.zones[:2])
-    assert harmed(seen) == {}
+    assert (len(seen), harmed(seen)) == (2, {})
     assert len(built.holders()) == 3
 
 
@@ -116,7 +116,7 @@ def test_all_hosts_boot_in_turns_and_no_connection_dies(services: Services) -> N
     hosts = services.lab.pair()
     boots = {services.pair.boot_id(host) for host in hosts}
     seen = services.play(lambda: services.pair.playbook("upgrade", "-e", "cluster_boot=always"))
-    assert harmed(seen, 100) == {}
+    assert (len(seen), harmed(seen, 100)) == (3, {})
     assert boots.isdisjoint(services.pair.boot_id(host) for host in hosts)
     assert services.holders() == dict(zip(HOSTS, HOSTS, strict=True))
 
@@ -127,11 +127,11 @@ def test_a_host_leaves_and_no_connection_dies(services: Services) -> None:
     hosts = json.loads(lab.pair_file.read_text())["provision_hosts"]
     pair.set_variables({"provision_hosts": [*hosts[:2], {**hosts[2], "state": "absent"}]})
     seen = services.play(lambda: pair.playbook("site"))
-    assert harmed(seen, 100) == {}
+    assert (len(seen), harmed(seen, 100)) == (3, {})
     assert services.holders() == {"nat-a": "nat-a", "nat-b": "nat-b", "nat-c": "nat-a"}
     assert pair.playbook("site").changed == 0
     pair.set_variables({"provision_hosts": hosts})
     seen = services.play(lambda: pair.playbook("site"))
-    assert harmed(seen, 100) == {}
+    assert (len(seen), harmed(seen, 100)) == (3, {})
     services.bring_home()
     assert services.holders() == dict(zip(HOSTS, HOSTS, strict=True))

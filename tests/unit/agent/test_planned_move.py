@@ -16,7 +16,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 PROGRAM = runpy.run_path(str(LIBRARY.parents[2] / "planned_move.py"))
-FAILED = None  # as a holder: nobody serves, for a start has failed
+FAILED = None  # as a holder: nobody serves, because a start has failed
 
 
 def told(holder: str | None, name: str = "", is_ready: bool = True) -> dict[str, Any]:
