@@ -242,6 +242,9 @@ def test_a_start_that_fails_again_and_again_is_no_reason_to_wait() -> None:
     first = troubles.find(found)[0]
     assert first.text.endswith("yet: nat-b is taking it. The last try on nat-b failed: UnauthorizedOperation: no")
     assert first.remedy.startswith("fix this reason")
+    found.cluster.step, found.cluster.takers = None, {"nat-a": True, "nat-b": True}
+    found.cluster.hosts["nat-a"].online = True
+    assert "nat-a or nat-b will take it. The last try on nat-b failed" in troubles.find(found)[0].text
 
 
 @pytest.mark.parametrize("why", survey.SERVED_ELSEWHERE)

@@ -137,6 +137,7 @@ def test_a_service_that_nobody_serves_is_named() -> None:
     assert told['evernat_trouble{home="nat-b",kind="unserved",level="critical"}'] == 1
     assert told['evernat_clients_without_nat{home="nat-a"}'] == 0
     assert told['evernat_clients_without_nat{home="nat-b"}'] == 1
+    assert told['evernat_home_ready{home="nat-b"}'] == 1  # it could
     data = status.as_data(surveys, troubles.find_all(surveys))
     assert data["served"] is False
     assert [trouble["service"] for trouble in data["troubles"]] == ["nat-b"]
@@ -153,12 +154,16 @@ def test_a_remedy_names_the_service_and_does_not_restart_it() -> None:
 def test_moves_are_counted_for_the_host_and_told_for_each_service() -> None:
     surveys = seen_in_zones()
     surveys[0].moves = [{"number": 3, "at": 50.0, "phases": {"routes": 0.5}}]
-    surveys[1].moves = [{"number": 4, "at": 60.0, "phases": {}}]
+    surveys[1].moves = [{"number": 4, "at": 60.0, "phases": {}, "seconds": 0.7, "why": "a planned move"}]
     told = samples(surveys)
     assert told["evernat_moves_total{}"] == 4
     assert told['evernat_last_move_timestamp_seconds{home="nat-a"}'] == 50
     assert told['evernat_last_move_timestamp_seconds{home="nat-b"}'] == 60
     assert told['evernat_last_move_phase_seconds{home="nat-a",phase="routes"}'] == 0.5
+    text = list(status.as_text(surveys, [], NOW))
+    assert text[text.index("Last moves of the Elastic IP of nat-b to this host:") + 1].endswith(
+        "  0.7 s: a planned move"
+    )
 
 
 def without_pacemaker(here: str) -> list[Survey]:

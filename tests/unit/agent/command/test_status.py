@@ -238,6 +238,8 @@ def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str
     assert f"  {host:12} {said} the interface\n" in text
     assert "    wait: it takes some seconds" in text
     assert status.as_data([found], [])["under_way"] == {"task": task, "host": host, "since": 1797549998}
+    found.cluster.step.since = None
+    assert status.headline(found, NOW).endswith(f"{said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100).")
 
 
 def test_a_holder_serves_until_the_interface_leaves_and_from_its_first_monitor_on() -> None:
@@ -278,6 +280,7 @@ def test_the_first_line_is_a_sentence_where_the_time_is_not_known() -> None:
     found = seen("nat-a")
     assert found.cluster is not None
     assert ") since 20" in status.headline(found, NOW)
+    assert status.headline(found, found.cluster.since + 330).endswith(" (5 min).")
     found.cluster.since = None
     assert status.headline(found, NOW).endswith(
         ": nat-a, this host, serves the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100)."
@@ -293,6 +296,17 @@ def test_without_pacemaker_it_says_so_and_goes_on() -> None:
     assert status.exit_code(found, [trouble]) == 3
     assert status.as_data([found], [trouble])["holder"] is None
     assert "not known" in next(status.as_text([found], [trouble], NOW))
+    assert status.headline(found, NOW).endswith("Pacemaker does not answer here.")
+
+
+def test_the_screen_says_how_full_the_table_of_connections_is() -> None:
+    found = seen("nat-b")
+    found.connections, found.makes_way = 49152, ["ip filter FORWARD"]  # a standby misses no fast path
+    assert list(status.connections(found)) == ["49152 connections here, 75 % of what the kernel can track.", ""]
+    found.connections = 0
+    assert next(status.connections(found)).startswith("0 connections here, 0 %")
+    for found.connections, found.connections_max in ((None, 65536), (120, None)):
+        assert list(status.connections(found)) == []
 
 
 def test_a_daemon_of_pacemakers_that_is_not_started_again_is_told(
@@ -355,6 +369,10 @@ def test_numbers_for_prometheus() -> None:
     assert told == set(troubles.KINDS) - {troubles.ELSEWHERE}
     names = [line.split()[2] for line in lines if line.startswith("# TYPE")]
     assert len(names) == len(set(names))
+
+
+def test_errors_of_ec2_are_counted_from_zero_so_that_the_first_is_an_increase() -> None:
+    assert 'evernat_api_errors_total{pair="nat",code="other"} 0\n' in metrics.lines([seen()])
 
 
 def test_a_file_of_numbers_is_whole_or_not_there(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -446,12 +464,13 @@ def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_pat
 
 
 def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]
     monkeypatch.setattr(survey, "take", lambda is_root: found if is_root else [])
     monkeypatch.setattr(look.spool, "read_settings", lambda: {"pair": "nat"})
     monkeypatch.setattr(look.lasting, "tell", tell)
     assert (look.main([]), tell.call_args.args) == (1, (found,))
+    assert "could not be told: the disk is full" in capsys.readouterr().err
     tell.side_effect = None  # they are told also where the metrics cannot be written
     assert (look.main([str(tmp_path / "missing/evernat.prom")]), tell.call_count) == (1, 2)

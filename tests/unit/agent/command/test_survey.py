@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
@@ -20,11 +21,14 @@ from kernel import data_path, host, obstacles, tracking
 from memory import api_errors, findings, moves, restarts, throttled
 from pacemaker import commands, daemons
 from watcher import fast_path
-from watcher.heartbeat import Beat
+from watcher.heartbeat import FILE, Beat
 
 STATISTICS = "cache external:\ncurrent active connections: 21\nUDP traffic\n80 Pckts sent 79 Pckts recv\n2 Error send"
 TAKES = '<r><actions><rsc_action action="move" resource="eni" dest="nat-b"/></actions></r>'
 LINKS = "nodeid: 2 reachable\n   LINK: 0 udp (10.0.1.4->10.0.1.5) enabled {} mtu: 1397\n"
+INTERFACE_ID = "eni-4a2eee8d5d4b30a4f"
+BOTH_WAYS = {obstacles.INPUT, obstacles.OUTPUT}
+ZONES = {" ".join(commands.MONITOR): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)}
 
 
 class Host:
@@ -47,19 +51,26 @@ class Host:
         self.watcher: int | None = 4711
         self.beat: Beat | None = Beat(time.monotonic() + 1, 0, 1, None, "it is here")
         self.is_outdated = False
+        self.is_as_it_was = False
+        self.files: list[str] = []  # of the watchers that were asked for
+        self.paths: list[tuple[str | None, str]] = []  # the command and the memory of each data path that was checked
         for name in ("UPDATES", "ELASTIC_IP", "INSTANCE_TYPE", "MACHINES", "STORED_CIB"):
             patch.setattr(survey, name, str(folder / name))
-        patch.setattr(findings, "FILE", f"{folder}/{{1}}")
+        patch.setattr(findings, "FILE", f"{folder}/{{0}}.{{1}}")
         stand_ins: dict[Any, dict[str, Any]] = {
             commands: {"begin": self.begin, "end": lambda asked, *more: self.said[asked]},
-            host: {"look": self.look, "is_stopped": lambda *seen: not self.serves, "faults": lambda *seen: self.faults},
+            host: {
+                "look": self.look,
+                "is_stopped": lambda view, config: not (view.of is config and self.serves),
+                "faults": lambda view, config: self.faults if view.of is config else [],
+            },
             data_path.DataPath: {
-                "is_as_it_was": lambda path: False,
-                "missing": self.check,
+                "is_as_it_was": lambda path: self.is_as_it_was,
+                "missing": lambda path, deadline: self.check(path),
                 "complaints": lambda path: ["repaired 3 times"],
             },
             survey: {
-                "lock_holder": lambda file: self.watcher,
+                "lock_holder": lambda file: self.files.append(file) or self.watcher,
                 "read_beat": lambda file: self.beat,
                 "is_outdated": lambda file: self.is_outdated,
                 "_own_macs": lambda: ["02:00:00:26:61:18"],
@@ -74,7 +85,7 @@ class Host:
             outdated: {"reasons": lambda: ["a new kernel"]},
             restarts: {"waiting": lambda: ["corosync.service"]},
             replaced: {"are_replaced": lambda: False},
-            obstacles: {"droppers": lambda hooks: ["a chain of others"]},
+            obstacles: {"droppers": lambda hooks: ["a chain of others"] * ({*hooks} == BOTH_WAYS)},
         }
         for owner, functions in stand_ins.items():
             for name, function in functions.items():
@@ -84,11 +95,13 @@ class Host:
         assert takes_input == (argv == commands.SIMULATE)
         return " ".join(argv)
 
-    def look(self, config: host.LinkConfig) -> None:
+    def look(self, config: host.LinkConfig) -> Any:
         if self.faults == ["unreadable"]:
             raise host.HostError("the kernel's state could not be read")
+        return SimpleNamespace(of=config)
 
-    def check(self, deadline: Any) -> list[str]:
+    def check(self, path: data_path.DataPath) -> list[str]:
+        self.paths.append((path.command, path.file))
         if self.missing == ["unknown"]:
             raise data_path.PathError("no answer within 5 s")
         return self.missing
@@ -112,7 +125,7 @@ def test_each_source_has_its_field(here: Host) -> None:
     here.write("UPDATES", "corosync\npacemaker\n")
     here.write("MACHINES", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
     for kind in ("drift", "ec2", "clock", "rights", "not-forwarding"):
-        here.write(kind, f"of {kind}\n")
+        here.write(f"{INTERFACE_ID}.{kind}", f"of {kind}\n")
     api_errors.count("Timeout")
     moves.note({"at": 1.0, "eni": "eni-1"})
     moves.note({"at": 2.0, "eip": "eipalloc-of-another-service"})
@@ -143,10 +156,12 @@ def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.M
 
 def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
     here.faults, here.watcher = ["link ens6 is down"], None
-    here.write("drift", "of drift\n")
+    here.write(f"{INTERFACE_ID}.drift", "of drift\n")
     *nothing, unseen = here.seen("faults", "watcher", "drift", "replication", "outdated", "unseen", is_root=False)
     assert not any(nothing)
     assert "because that needs root" in unseen[0]
+    here.faults = ["unreadable"]
+    assert here.seen("faults", is_root=False) == ([],)
 
 
 @pytest.mark.parametrize(("serves", "faults"), [(True, ["link ens6 is down", "no SNAT"]), (False, ["no SNAT"])])
@@ -154,6 +169,13 @@ def test_the_standby_is_judged_by_its_data_path_alone(here: Host, serves: bool, 
     here.serves, here.faults, here.missing = serves, ["link ens6 is down"], ["no SNAT"]
     here.write("UPDATES", "corosync\n")
     assert here.seen("here", "faults", "updates") == (serves, faults, ["corosync"] * serves)
+
+
+def test_the_data_path_is_checked_by_its_command_unless_the_kernel_is_as_it_was(here: Host) -> None:
+    (settings,) = here.seen("settings")
+    here.is_as_it_was, here.missing = True, ["no SNAT"]
+    assert here.seen("faults") == ([],)
+    assert here.paths == [(settings.data_path, data_path.FILE.format(INTERFACE_ID))]
 
 
 def test_what_cannot_be_read_is_no_health(here: Host) -> None:
@@ -183,6 +205,7 @@ def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
     for command in (commands.MONITOR, commands.CIB, commands.OWN_NAME):
         here.said[" ".join(command)] = (102, "<status><error>Connection refused</error></status>")
     assert here.seen("cluster", "no_cluster", "settings") == (None, "Connection refused", None)
+    assert list(survey.settings_here()) == []
     here.write("STORED_CIB", CIB)
     pair, serves, settings = here.seen("pair", "here", "settings")
     assert (pair, serves, settings.private_ip) == ("nat", True, "10.0.1.100")
@@ -211,11 +234,19 @@ def test_half_an_answer_of_pacemaker_is_none(here: Host, command: Any, answer: A
     assert (found, why in told, name) == (None, True, "nat-a")
 
 
+@pytest.mark.parametrize("answer", ['<status code="102" message="Not connected"/>', "Not connected\n"])
+def test_pacemakers_error_is_told_in_its_own_words(here: Host, answer: str) -> None:
+    here.said[" ".join(commands.MONITOR)] = (102, answer)
+    assert here.seen("no_cluster") == ("Not connected",)
+
+
 def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     here.said.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB, commands.OWN_NAME)})
     here.write("STORED_CIB", ZONES_CIB)
     monkeypatch.setattr(survey, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
     assert [each.name for each in survey.take(True)] == ["nat-b", "nat-b"]
+    served = [(service.name, settings.mac_address) for service, settings in survey.settings_here()]
+    assert served == [("nat-a", "02:00:00:aa:f9:38"), ("nat-b", "02:00:00:aa:f9:38")]
 
 
 def test_a_second_conntrackd_is_asked_itself(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -243,12 +274,18 @@ def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], wh
     assert (replication, told[: len(why)]) == (None, why)
 
 
-def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(here: Host) -> None:
+def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
+    here: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
     here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"', 1))
     assert here.seen("closed_by") == (["a chain of others"],)
+    monkeypatch.setattr(obstacles, "droppers", Mock(side_effect=OSError("no nftables")))
+    assert here.seen("closed_by") == ([],)
 
 
-@pytest.mark.parametrize(("product", "told"), [("t4g.small\n", "t4g.small"), ("HVM domU 4.2", ""), ("", "")])
+@pytest.mark.parametrize(
+    ("product", "told"), [("t4g.small\n", "t4g.small"), ("HVM domU 4.2", ""), ("KVM", ""), ("", "")]
+)
 def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
     held_back = SimpleNamespace(totals={"pps": 7}, lately=lambda now: ["pps"])
     monkeypatch.setattr(throttled, "recall", lambda: held_back)
@@ -266,12 +303,32 @@ def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) ->
     assert here.seen("machines", "gone") == ({"nat-a": {"name": "nat-a", "instance_id": "i-new"}}, {"nat-b": True})
 
 
+def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
+    here: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(replaced, "are_replaced", lambda: True)
+    monkeypatch.setattr(replaced, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
+    monkeypatch.setattr(replaced, "gone_since", lambda away, now, booted: dict.fromkeys(away, (now, booted)))
+    monkeypatch.setattr(survey, "_uptime", lambda: 100.0)
+    monkeypatch.setattr(time, "time", lambda: 5000.0)
+    here.write("MACHINES", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
+    here.said.update(ZONES)
+    here.said[" ".join(commands.MONITOR)] = (0, ZONES_MONITOR.replace('id="2" online="true"', 'id="2" online="false"'))
+    told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in survey.take(True)]
+    assert told == [("i-2", {"nat-b": (5000.0, 4900.0)})] * 2
+    here.said[" ".join(commands.MONITOR)] = (102, "")  # then nobody knows who is there
+    assert [each.gone for each in survey.take(True)] == [{}, {}]
+
+
 def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) -> None:
-    here.said.update({" ".join(commands.MONITOR): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)})
+    here.said.update(ZONES)
     surveys = survey.take(True)
     assert [each.service.name for each in surveys] == ["nat-a", "nat-b"]
     assert [each.elastic_ip for each in surveys] == [each.settings.public_ip for each in surveys]
+    assert here.files == [FILE.format("barred-nat-a"), FILE.format("barred-nat-b")]
     assert survey.by_link(surveys) == surveys[:1]
+    surveys[0].replication = surveys[1].cluster = None
+    assert survey.by_link(surveys) == surveys[1:]
 
 
 def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -7,9 +7,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from recorded import seen
+from recorded import seen, seen_in_zones
 
-from command import troubles, unserved
+from command import status, troubles, unserved
 from command.survey import Survey
 from pacemaker.cluster import Step
 
@@ -58,10 +58,31 @@ CHECK, ACL = "cut-off: the source/dest check is on", "cut-off: the network ACL a
         ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, []),  # a stop serves until the interface leaves
         ({"pair": {**NOBODY, "step": Step("start", "nat-a", NOW)}}, ["unserved "]),
         ({"here": "nat-b", "pair": NOBODY, "barred_why": "", "b": {"attributes": {"replica": "0"}}}, ["unserved "]),
+        ({"a": STANDBY, "b": STANDBY}, ["host-standby nat-a", "host-standby nat-b"]),
+        ({"pair": {"banned": {"nat-a": "my-own", "nat-b": "my-other"}}}, ["by-hand nat-a", "by-hand nat-b"]),
+        ({"pair": {"fencing": ["nat-a", "nat-b"]}}, ["fencing nat-a", "fencing nat-b"]),
+        ({"b": {"complaint": "so"}}, ["elsewhere nat-b"]),
+        ({"clock": ["10 min behind"]}, ["clock nat-a"]),
+        ({"fast_path": "it lost packets"}, ["fast-path nat-a"]),
+        ({"here": "nat-b", "barred": 0, "barred_why": "it is silent, and the EC2 endpoint can be reached"}, []),
     ],
 )
 def test_what_is_a_trouble(facts: dict[str, Any], told: list[str]) -> None:
+    assert [f"{each.kind} {each.host}" for each in troubles.find_all([changed(**facts)])] == told
     assert [f"{each.kind} {each.host}" for each in troubles.find(changed(**facts))] == told
+
+
+def test_of_all_services_each_trouble_is_told_and_the_worst_first() -> None:
+    first, second = seen_in_zones("nat-a")
+    first.drift, second.drift = ["a security group is missing"], ["a route table is missing", CHECK]
+    told = [(each.kind, each.service) for each in troubles.find_all([first, second])]
+    assert told == [("cut-off", "nat-b"), ("drift", "nat-a"), ("drift", "nat-b")]
+
+
+def test_without_pacemaker_a_host_still_tells_its_own_troubles() -> None:
+    found = changed(faults=["link ens6 is down"], watcher="it hangs", no_replication="it does not run")
+    found.cluster = None
+    assert [each.kind for each in troubles.find(found)] == ["broken", "watcher", "no-cluster"]
 
 
 @pytest.mark.parametrize(
@@ -75,10 +96,26 @@ def test_what_is_a_trouble(facts: dict[str, Any], told: list[str]) -> None:
         ({"b": {"leaves": True, "joins": True, "online": False}}, "nat-b is not in the cluster"),
         ({"b": {"online": False}}, "nat-b is not in the cluster: nobody could take over the interface"),
         ({"b": {"joins": True, "online": False}}, "nat-b is joining the cluster: it could not take over yet"),
+        ({"pair": {"is_maintained": True}}, "maintenance mode: the standby would not take over"),
+        ({"b": STANDBY}, "nat-b is in Pacemaker's standby mode: it would not take over"),
+        ({"fast_path": "it lost packets"}, "nat-a: it lost packets"),
+        ({"b": {"watches": False}}, "no watcher runs on nat-b: it would not take over"),
+        ({"b": {"attributes": {"barred": "1", "replica": "0"}}}, "some connections: a failover would lose them"),
     ],
 )
 def test_what_a_trouble_says(facts: dict[str, Any], words: str) -> None:
     assert words in troubles.find(changed(**facts))[0].text
+
+
+@pytest.mark.parametrize(
+    ("facts", "text"),
+    [
+        ({"a": {"leaves": True}}, "nat-a is shutting down"),  # it serves, and nat-b will take over
+        ({"b": {"failed": "start eni: no link came"}}, "an operation failed on nat-b: start eni: no link came"),
+    ],
+)
+def test_a_trouble_claims_no_harm_that_it_does_not_do(facts: dict[str, Any], text: str) -> None:
+    assert [each.text for each in troubles.find(changed(**facts))] == [text]
 
 
 @pytest.mark.parametrize(
@@ -93,10 +130,19 @@ def test_what_a_trouble_says(facts: dict[str, Any], words: str) -> None:
         ({"uptime": 5.0, "b": STANDBY}, False),
         ({"b": {"joined": NOW - 1, **UNBARRED}}, True),
         ({"b": {"joined": NOW - 1}, "pair": NO_TAKER}, True),
+        ({"b": {"joined": None, "watches": False}}, False),
     ],
 )
 def test_nobody_is_told_to_wait_for_what_does_not_end_by_itself(facts: dict[str, Any], waits: bool) -> None:
     assert troubles.find(changed(**facts))[0].remedy.startswith("wait") == waits
+
+
+@pytest.mark.parametrize(
+    ("facts", "role"), [({"leaves": True}, "is shutting down"), ({"online": False}, "could NOT take over {}")]
+)
+def test_a_host_that_leaves_right_after_it_came_is_not_joining(facts: dict[str, Any], role: str) -> None:
+    found = changed(pair=NO_TAKER, b={"joined": NOW - 1, **facts})
+    assert (troubles.is_joining(found, "nat-b"), status.role(found, "nat-b")) == (False, role)
 
 
 @pytest.mark.parametrize("facts", [{"b": {"taken_back": NOW + 90}}, {"b": {"online": False}, "gone": {"nat-b": NOW}}])
@@ -140,6 +186,7 @@ def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
         ({"pair": {**NOBODY, "step": Step("start", "nat-b", NOW)}}, " yet: nat-b is taking it", True),
         ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, ": no host may take it", True),
         ({"pair": {**NOBODY, "preferred": ["nat-a"]}}, ": no host may take it", True),
+        ({"pair": {**NOBODY, "takers": {"nat-b": True}, "idle_fences": ["gone"]}}, " yet: nat-b will take it", True),
         ({"pair": NOBODY, "a": STANDBY}, ", because nat-a is in Pacemaker's standby mode", False),
     ],
 )

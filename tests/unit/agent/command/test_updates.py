@@ -5,8 +5,10 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from recorded import seen, seen_in_zones
@@ -65,7 +67,7 @@ def test_one_service_that_is_here_holds_the_clusters_packages_back(
     own, other = seen_in_zones("nat-a")
     own.cluster.holder, own.here = holder, holder == "nat-a"
     monkeypatch.setattr(updates, "SETTINGS", str(tmp_path / "apt.conf"))
-    monkeypatch.setattr(survey, "take", lambda _is_root: [own, other])
+    monkeypatch.setattr(survey, "take", lambda is_root: [own, other] if is_root else [])
     assert updates.main(["hold"]) == 0
     assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
 
@@ -175,3 +177,14 @@ def test_what_waits_is_not_forgotten_when_apt_fails(
         monkeypatch.setattr(updates, "UPGRADABLE", ["sh", "-c", apt])
         assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (code, "corosync\n")
     assert "exit status 100" in capsys.readouterr().err
+    monkeypatch.setattr(updates, "UPGRADABLE", [str(host / "no-apt-get")])
+    assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (1, "corosync\n")
+
+
+def test_apt_has_the_hosts_environment_and_cannot_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+    run = Mock()
+    monkeypatch.setattr(subprocess, "run", run)
+    updates._simulated()
+    given = run.call_args.kwargs
+    assert (given["stdin"], given["timeout"]) == (subprocess.DEVNULL, updates.LIST_SECONDS)
+    assert given["env"]["PATH"] == os.environ["PATH"]

@@ -8,6 +8,7 @@ import json
 import re
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from recorded import seen
@@ -77,7 +78,9 @@ def test_each_command_is_completed() -> None:
     assert set(words.split()) == {*usage.COMMANDS, "help"}
 
 
-def test_critical_is_red_on_a_terminal_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_critical_is_red_on_a_terminal_alone(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     found = seen()
     found.faults, found.crowding = ["link ens6 is down"], ["nearly full"]
     named = troubles.find(found)
@@ -85,12 +88,14 @@ def test_critical_is_red_on_a_terminal_alone(monkeypatch: pytest.MonkeyPatch) ->
     assert "\033[31mCRITICAL\033[0m broken: " in red
     assert "\nWARNING crowded" in red
     assert "\033" not in "\n".join(status.as_text([found], named, 0.0))
+    monkeypatch.setattr(survey, "take", lambda is_root: [found])
     for terminal, environment, likes in (
         (True, {}, True), (False, {}, False), (True, {"NO_COLOR": "1"}, False), (True, {"TERM": "dumb"}, False),
     ):  # fmt: skip
         monkeypatch.setattr(status.sys.stdout, "isatty", lambda terminal=terminal: terminal, raising=False)
         monkeypatch.setattr(status.os, "environ", environment)
         assert status._likes_colour() == likes
+        assert (status.main(["status"]), status.RED in capsys.readouterr().out) == (2, likes)
 
 
 def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -151,6 +156,11 @@ def test_a_test_event_tells_whether_it_came(
     assert told.out == "The SNS topic has taken the test event.\n"
     assert told.err == "The webhook did not take the test event: the webhook answered HTTP 404\n"
     assert (sent[0]["event"], sent[0]["pair"], sent[0]["host"]) == ("test", "nat", "nat-a")
+    assert (type(sent[0]["at"]), sent[0]["text"]) == (int, "This is a test by nat-a. Nothing is wrong")
+    for error in (ApiError("Timeout"), OSError("no route to host")):
+        monkeypatch.setitem(delivery.SENDERS, spool.WEBHOOK, Mock(side_effect=error))
+        assert events.main(["--test"]) == 1
+        assert capsys.readouterr().err == f"The webhook did not take the test event: {error}\n"
     monkeypatch.setitem(delivery.SENDERS, spool.WEBHOOK, lambda event, known: sent.append(event))
     assert events.main(["--test"]) == 0
     assert events.main([]) == 0
