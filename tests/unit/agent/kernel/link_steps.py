@@ -54,6 +54,7 @@ def shown(config: host.LinkConfig) -> dict[str, object]:
         "rules": [" ".join(line.split()) for line in ip("-details", "rule", "show", "priority", "90").splitlines()],
         "is_stopped": host.is_stopped(view, config),
         "faults": host.faults(view, config),
+        "switches": view.link.switches,
     }
 
 

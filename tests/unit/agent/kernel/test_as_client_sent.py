@@ -17,6 +17,7 @@ from kernel.netlink import Link
 
 MAC, CLIENT, SERVER = "02:00:00:00:00:01", "10.0.2.1", "192.0.2.10"
 ANSWER = as_client.packet(SERVER, (CLIENT, 40000), 443, 1, SYN | ACK)
+ASKED, TRANSLATED = (as_client.packet(each, (SERVER, 443), 40000, 0, SYN) for each in (CLIENT, "10.0.1.100"))
 LEAVES, ARRIVES, SILENCE = ("ens6", 0, socket.PACKET_OUTGOING), ("ens6", 0, socket.PACKET_HOST), socket.timeout()
 
 
@@ -32,6 +33,7 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Mock:
     for name in ("Netlink", "_watch"):
         monkeypatch.setattr(as_client, name, lambda *_unused: made)
     monkeypatch.setattr(as_client, "run", made.run)
+    monkeypatch.setattr(as_client, "random", Mock(getrandbits=lambda bits: 7000, randint=lambda *ports: 40000))
     return made
 
 
@@ -41,6 +43,13 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Mock:
         ([SILENCE, (ANSWER, LEAVES)], as_client.PASSED, [1.0, 2.0]),
         ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], as_client.KEPT_BACK, [1.0, 2.0, 3.5, 3.5]),
         ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], as_client.STAYED, [1.0, 1.0, 2.0, 3.5]),
+        ([(ANSWER[:30], LEAVES), *[SILENCE] * 3], as_client.STAYED, [1.0, 1.0, 2.0, 3.5]),
+        ([(ASKED, LEAVES), *[SILENCE] * 3], as_client.UNTRANSLATED, [1.0, 1.0, 2.0, 3.5]),
+        (
+            [(ANSWER[:19] + b"\x09" + ANSWER[20:], LEAVES), SILENCE, (TRANSLATED, LEAVES), SILENCE, SILENCE],
+            as_client.KEPT_BACK,  # it left for another address, and the SYN that is sent again changes nothing
+            [1.0, 1.0, 2.0, 2.0, 3.5],
+        ),
     ],
 )
 def test_a_connection_is_tried_until_its_answer_is_back_and_then_ended(
@@ -51,6 +60,8 @@ def test_a_connection_is_tried_until_its_answer_is_back_and_then_ended(
     assert [each.args[0] for each in machine.settimeout.call_args_list] == waits
     sent = [struct.unpack_from("!22xH9xB", each.args[1]) for each in machine.write.call_args_list]
     assert sent == [(443, SYN)] * len({*waits}) + [(443, RST)]
+    numbers = [struct.unpack_from("!20xH2xI", each.args[1]) for each in machine.write.call_args_list]
+    assert numbers == [(40000, 7000)] * len({*waits}) + [(40000, 7001)]  # the server takes no other reset
     machine.bind.assert_called_once_with(("ens6", 3))
     machine.set_link.assert_called_once_with(9, up=True)
     machine.close.assert_called_once_with(machine.open.return_value)
@@ -62,3 +73,14 @@ def test_what_this_host_lacks_for_a_try_is_no_fault_of_its_forwarding(machine: M
     with pytest.raises(as_client.CannotTry, match=said):
         as_client.connect(mac, CLIENT, (SERVER, 443))
     assert machine.close.call_count == machine.open.call_count
+
+
+def test_a_host_without_tun_devices_cannot_try(machine: Mock) -> None:
+    machine.open.side_effect = FileNotFoundError("no /dev/net/tun")
+    with pytest.raises(as_client.CannotTry, match="no /dev/net/tun"):
+        as_client.connect(MAC, CLIENT, (SERVER, 443))
+
+
+def test_the_kernel_leaves_out_the_packets_of_others(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(socket, "socket", Mock())
+    assert as_client._watch(7000).setsockopt.call_args.args[:2] == (socket.SOL_SOCKET, as_client.SO_ATTACH_FILTER)

@@ -4,12 +4,16 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
+import programs
+from deadline import Deadline
 from kernel import data_path, netlink
-from kernel.data_path import DataPath
+from kernel.data_path import DataPath, Memory
 
 
 def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -> None:
@@ -20,6 +24,23 @@ def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -
     assert DataPath(None, "eni-1").tell("clients") == []
 
 
+@pytest.mark.parametrize(("left", "seconds"), [(60.0, data_path.APPLY_SECONDS), (2.0, 2.0)])
+def test_a_repair_ends_by_the_deadline(monkeypatch: pytest.MonkeyPatch, left: float, seconds: float) -> None:
+    run = Mock(return_value=Mock(returncode=0))
+    monkeypatch.setattr(programs, "run", run)
+    DataPath("router", "eni-1").apply(Deadline(left, lambda: 0.0))
+    run.assert_called_once_with(["router", "apply"], seconds)
+
+
+def test_repairs_count_for_a_quarter_of_an_hour_or_until_they_were_seen(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(data_path, "time", Mock(monotonic=lambda: 1000.0))
+    path = DataPath("router", "eni-1")
+    path.remember(Memory("", [99, 100, 500, 1000]))
+    assert (path.recall().repairs, len(path.complaints())) == ([100, 500, 1000], 1)
+    path.forget_repairs()
+    assert path.complaints() == []
+
+
 @pytest.mark.parametrize("name", ["forwarding", "rp_filter", "send_redirects"])
 def test_a_links_switch_that_is_changed_is_noticed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, name: str) -> None:
     monkeypatch.setattr(data_path, "IPV4", str(tmp_path))
@@ -28,3 +49,11 @@ def test_a_links_switch_that_is_changed_is_noticed(monkeypatch: pytest.MonkeyPat
     switch.parent.mkdir(parents=True)
     switch.write_text("0\n")
     assert f"{switch} 0" in data_path.fingerprint().splitlines()
+
+
+def test_a_fingerprint_is_of_one_namespace_and_needs_no_tracking(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr(data_path, "CONNTRACK", str(tmp_path / "missing"))
+    monkeypatch.setattr(netlink, "ruleset_generation", lambda: 1)
+    assert f"net {os.stat('/proc/self/ns/net').st_ino}" in data_path.fingerprint().splitlines()

@@ -75,6 +75,10 @@ def test_a_host_in_service_has_no_faults(wanted: LinkConfig) -> None:
             {"sysctls": {**SYSCTLS, "conf/ens6/rp_filter": "0", "conf/all/rp_filter": "1"}},
             "rp_filter is strict on ens6",
         ),
+        ({"sysctls": {**SYSCTLS, "conf/ens6/rp_filter": "1", "conf/all/rp_filter": "0"}}, "rp_filter is strict"),
+        ({"rules": [Rule(100, 100, source="10.0.1.100"), Rule(200, 100, link="ens6")]}, "iif ens6 lookup 100"),
+        ({"rules": [Rule(100, 100, source="10.0.1.100"), Rule(100, 100, link="ens6", mark=7)]}, "iif ens6"),
+        ({"rules": [Rule(100, 100, source="10.0.1.101"), Rule(100, 100, link="ens6")]}, "from 10.0.1.100"),
         ({"snat": False}, "no SNAT rule to 10.0.1.100"),
     ],
 )
@@ -91,6 +95,7 @@ def test_each_thing_that_is_missing_is_a_fault(wanted: LinkConfig, changes: dict
         ({"link": Link(3, "ens6", MAC, up=False, carrier=False), "addresses": []}, True),
         ({"link": Link(3, "ens6", MAC, up=False, carrier=False)}, False),
         ({"addresses": []}, False),
+        ({"link": Link(3, "ens6", MAC, up=True, carrier=False), "addresses": []}, False),
     ],
 )
 def test_stopped_means_no_link_or_down_without_address(
@@ -112,6 +117,8 @@ def test_only_a_link_that_is_up_can_lack_its_other_end() -> None:
 
 def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(tracking, "STATISTICS", str(tmp_path / "counted"))
+    assert tracking.dropped() == {}
+    (tmp_path / "counted").touch()
     assert tracking.dropped() == {}
     (tmp_path / "counted").write_text(
         "entries insert_failed drop early_drop\n00ff 0010 000a 0000\n00ff 0001 0001 0002\n"
@@ -159,19 +166,27 @@ def test_the_primary_is_the_best_default_route_without_the_eni() -> None:
         Route(254, "0.0.0.0", 0, index=4, metric=200),
         Route(254, "0.0.0.0", 0, index=2, metric=100),
         Route(254, "10.0.1.0", 24, index=2),
+        Route(254, "10.0.9.0", 24, index=4),
     ]
     found = host.primary(links, addresses, routes, MAC)
     assert found is not None
     assert (found.link, found.ip) == ("ens5", "10.0.1.11")
     assert host.primary(links, addresses, routes[:1], MAC) is None
+    assert vars(host.primary(links, addresses[::2], routes, MAC)) == {"link": "ens7", "ip": "10.0.9.9"}  # ens5 has none
+    routes[1].metric = 50
+    assert vars(host.primary(links, addresses, routes, MAC))["link"] == "ens7"
 
 
 def test_an_unreadable_kernel_is_no_evidence(wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch) -> None:
-    def broken(self: object) -> list[Link]:
+    def broken(*asked: object) -> list[Link]:
         raise OSError(12, "Cannot allocate memory")
 
     monkeypatch.setattr(netlink.Netlink, "links", broken)
-    for read in (host.look, host.configure, host.tear_down):
+    monkeypatch.setattr(netlink.Netlink, "replace_route", broken)
+    monkeypatch.setattr(netlink, "has_snat_to", broken)
+    with pytest.raises(host.HostError, match="Cannot allocate memory"):
+        host.wait_until_gone(MAC, Deadline(0.0))
+    for read in (host.look, host.configure, host.tear_down, host.prepare, host.missing_for_start):
         with pytest.raises(host.HostError, match="Cannot allocate memory"):
             read(wanted)
 
@@ -414,6 +429,7 @@ def test_a_monitor_judges_the_links_own_address_and_switches(wanted: LinkConfig,
     found = host.faults(host.look(wanted), wanted)
     assert {"address 10.0.1.100 is not on ens6", "net.ipv4.conf/ens6/forwarding is 0"} <= {*found}
     assert host.look(wanted).sysctls["ip_forward"] == "1"
+    assert host.look(wanted).sysctls["conf/all/rp_filter"] == "0"
     assert wanted.is_up(kernel)
 
 
@@ -442,6 +458,38 @@ def test_a_hosts_own_link_keeps_an_address_and_the_mark_of_its_first_service(
     assert ([each.ip for each in added], kernel.set_group.call_args_list) == (["169.254.69.69", "10.0.1.100"], marked)
     kernel.addresses.side_effect = [added, added[:1]]
     assert [own.is_up(kernel), own.is_up(kernel)] == [True, False]
+
+
+@pytest.mark.parametrize(("mark", "groups", "rules"), [(7, [0, 8], 2), (None, [0], 0)])
+def test_a_stop_leaves_alone_what_is_not_the_services_on_a_hosts_own_link(
+    kernel: Mock, mark: int | None, groups: list[int], rules: int
+) -> None:
+    own = host.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=mark, nat_ip="198.51.100.7")
+    kernel.addresses.return_value = held = [Address(index, "10.0.1.100", 32) for index in (2, 3)]
+    for group in groups:
+        kernel.links()[0].group = group
+        assert host.tear_down(own)
+    assert (kernel.set_group.call_count, kernel.delete_rule.call_count) == (0, rules)
+    kernel.links.return_value = []
+    assert host.tear_down(own)
+    assert kernel.delete_address.call_args_list[-2:] == [call(each) for each in held]
+
+
+def test_the_marks_of_services_keep_their_rules_at_a_start(wanted: LinkConfig, kernel: Mock) -> None:
+    kernel.rules.return_value = [Rule(100, 100, mark=7), Rule(100, 100, source="10.0.1.101", link="wg0")]
+    host.configure(wanted)
+    kernel.delete_rule.assert_not_called()
+
+
+def test_a_hosts_own_link_needs_nat_to_the_public_address(kernel: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    own = host.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
+    monkeypatch.setattr(netlink, "has_snat_to", lambda ip: ip == "198.51.100.7")
+    assert (host.missing_for_start(own), host.look(own).snat) == ([], True)
+
+
+def test_the_primary_is_read_from_the_main_table(kernel: Mock) -> None:
+    kernel.routes.side_effect = {254: [Route(254, "0.0.0.0", 0, index=3, source="10.0.1.4")]}.get
+    assert vars(host.read_primary("02:aa")) == {"link": "ens6", "ip": "10.0.1.4"}
 
 
 def test_a_link_is_waited_for_until_it_has_its_name(kernel: Mock, monkeypatch: pytest.MonkeyPatch) -> None:

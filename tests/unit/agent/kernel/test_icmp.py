@@ -8,6 +8,7 @@ import errno
 import socket
 import struct
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -29,6 +30,7 @@ class Wire:
         self.ends: list[str] = []
         self.has_address = True
         self.is_closed = False
+        self.timeout: float | None = None
 
     def setsockopt(self, level: int, name: int, value: bytes) -> None:
         self.options[level, name] = value
@@ -36,12 +38,14 @@ class Wire:
     def bind(self, place: tuple[str, int]) -> None:
         if not self.has_address:
             raise OSError(errno.EADDRNOTAVAIL, "Cannot assign requested address")
+        assert place[1] == 0
         self.ends.append(place[0])
 
     connect = bind
 
     def settimeout(self, seconds: float) -> None:
         assert 0 <= seconds <= 1
+        self.timeout = seconds
 
     def send(self, packet: bytes) -> None:
         self.sent.append(packet)
@@ -49,7 +53,8 @@ class Wire:
             self.queue.append(IP_HEADER + b"\0" + packet[1:])
 
     def recv(self, size: int) -> bytes:
-        found = self.queue.pop(0) if self.queue else socket.timeout()
+        assert self.timeout is not None, "it would wait for ever"
+        found = self.queue.pop(0) if self.queue else socket.timeout() if self.timeout else BlockingIOError()
         if isinstance(found, OSError):
             raise found
         return found
@@ -83,13 +88,32 @@ def test_one_reply_is_enough(wire: Wire, settings: Any, number: int) -> None:
 
 
 def test_a_reply_to_somebody_else_is_none(wire: Wire, settings: Any) -> None:
-    wire.queue = [IP_HEADER + bytes(8) + b"a cookie"]
+    wire.queue = [IP_HEADER, IP_HEADER + bytes(8) + b"a cookie"]
     assert not guard.answers(settings)
 
 
 def test_an_error_of_an_earlier_request_hides_no_reply(wire: Wire) -> None:
     wire.answered, wire.queue = [1], [OSError(errno.EHOSTUNREACH, "No route to host")]
     assert icmp.answers(PRIMARY, "10.0.1.100", 1, 1.0)
+
+
+def test_errors_do_not_draw_the_wait_out(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(icmp, "time", Mock(monotonic=Mock(side_effect=[0.0, 0.0, 1.0])))
+    wire.answered, wire.queue = [1], [OSError(errno.EHOSTUNREACH, "No route to host")]
+    assert not icmp.answers(PRIMARY, "10.0.1.100", 1, 1.0)
+
+
+def test_requests_stay_valid_for_ever_and_with_any_process_id(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(icmp, "os", Mock(getpid=lambda: 4_000_000, urandom=bytes))
+    echo = icmp.Echo(PRIMARY, "10.0.1.100")
+    echo._sequence = 0xFFFF
+    echo.send()
+    assert (wire.sent[0][6:8], icmp.checksum(wire.sent[0])) == (b"\0\0", 0)
+
+
+@pytest.mark.parametrize(("data", "total"), [("0001f203f4f5f6f7", 0x220D), ("ffffffff0001", 0xFFFE)])
+def test_a_checksum_takes_each_carry(data: str, total: int) -> None:
+    assert icmp.checksum(bytes.fromhex(data)) == total
 
 
 def test_late_replies_count_once(wire: Wire) -> None:

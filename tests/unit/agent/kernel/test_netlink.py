@@ -57,6 +57,7 @@ def iptables_rule(target: str, address: str) -> bytes:
         (expression("cmp", socket.inet_aton("10.0.1.100")) + iptables_rule("SNAT", "10.0.1.10"), False),
         (expression("cmp", socket.inet_aton("10.0.1.100")) + nft_rule("10.0.1.101", 0), False),
         (expression("immediate", socket.inet_aton("10.0.1.100")) + nft_rule("0.0.0.80", 0), True),  # then a port
+        (expression("immediate", socket.inet_aton("10.0.1.100")) + expression("payload", b""), False),
         (b"", False),
     ],
 )
@@ -66,6 +67,10 @@ def test_snat_rules_are_told_from_others(expressions: bytes, found: bool) -> Non
 
 def test_attributes_end_at_garbage() -> None:
     assert netlink.attributes(attribute(5, b"abc") + b"\0" * 8, 0) == {5: b"abc"}
+
+
+def test_an_attribute_is_known_whatever_its_flags() -> None:
+    assert netlink.attributes(attribute(0x8005, b"abc"), 0) == {5: b"abc"}
 
 
 def test_a_route_is_read() -> None:
@@ -202,6 +207,12 @@ def test_a_rule_that_selects_other_packets_is_not_taken_for_ours(body: bytes) ->
     assert not vars(netlink._rule(body))["plain"]
 
 
+def test_only_rules_that_lead_to_a_table_are_read_also_while_their_link_is_away() -> None:
+    blackhole, detached = HEAD[:7] + b"\6" + HEAD[8:], HEAD[:8] + struct.pack("=I", 8)
+    told = Netfilter([(32, 0, blackhole), (32, 0, detached), (netlink.NLMSG_DONE, 0, b"")])
+    assert [rule.plain for rule in told.rules()] == [True]
+
+
 @pytest.mark.parametrize(
     ("route", "scope", "flags"),
     [
@@ -217,7 +228,9 @@ def test_a_route_is_read_as_it_was_written(route: netlink.Route, scope: int, fla
     assert (vars(netlink._route(body)), *struct.unpack_from("=6xBxI", body)) == (vars(route), scope, flags)
 
 
-@pytest.mark.parametrize(("flags", "state"), [(0, (False, False)), (1, (True, False)), (0x10001, (True, True))])
+@pytest.mark.parametrize(
+    ("flags", "state"), [(0, (False, False)), (0x1002, (False, False)), (1, (True, False)), (0x10001, (True, True))]
+)
 def test_a_link_is_read(flags: int, state: tuple[bool, bool]) -> None:
     switches = attribute(26, attribute(socket.AF_INET, attribute(1, struct.pack("=8I", *range(11, 19)))))
     link = netlink._link(struct.pack("=BxHiII", 0, 0, 3, flags, 0) + attribute(3, b"ens6\0") + switches)
@@ -247,3 +260,56 @@ def test_the_first_filter_that_counts_tells_how_many_packets_were_seen(monkeypat
         told = Netfilter([(44, 0, bytes(20)), *filters, (netlink.NLMSG_DONE, 0, b"")])
         monkeypatch.setattr(netlink, "Netlink", Mock(return_value=told))
         assert netlink.seen_by_filters("lo", netlink.INGRESS) == seen
+        assert told.sent == [netlink.RTM_GETTFILTER]
+
+
+def test_the_counters_of_other_tables_are_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    counted = attribute(4, attribute(2, struct.pack("!Q", 7)))
+    named = [attribute(1, table) + attribute(2, name) for table, name in ((b"evernat", b"left"), (b"other", b"web"))]
+    told = Netfilter([*((0, 0, bytes(4) + each + counted) for each in named), (netlink.NLMSG_DONE, 0, b"")])
+    monkeypatch.setattr(netlink, "Netlink", lambda protocol: told)
+    assert netlink.counters("evernat") == {"left": 7}
+
+
+@pytest.fixture
+def wire(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Stands for each socket. No time passes."""
+    made = Mock()
+    monkeypatch.setattr(socket, "socket", lambda *kind: made)
+    monkeypatch.setattr(netlink, "time", Mock(monotonic=lambda: 100.0))
+    return made
+
+
+def result(sequence: int, code: int, kind: int = netlink.NLMSG_ERROR) -> bytes:
+    return struct.pack("=IHHIIi", 20, kind, 0, sequence, 0, -code)
+
+
+def test_a_socket_hears_its_groups_until_it_is_closed(wire: Mock) -> None:
+    with Netlink(groups=netlink.RTMGRP_LINK):
+        wire.bind.assert_called_once_with((0, netlink.RTMGRP_LINK))
+    wire.close.assert_called_once()
+
+
+def test_the_routes_of_one_table_are_asked_for_and_no_others_are_taken(wire: Mock) -> None:
+    routes = [struct.pack("=IHHII", 36, 24, 0, 1, 0) + HEAD + number(netlink.RTA_TABLE, each) for each in (254, 100)]
+    wire.recv.side_effect = [*routes, result(1, 0, netlink.NLMSG_DONE)]
+    assert [route.table for route in Netlink().routes(100)] == [100]
+    wire.setsockopt.assert_called_once_with(netlink.SOL_NETLINK, netlink.NETLINK_GET_STRICT_CHK, 1)
+    assert wire.send.call_args.args[0].endswith(number(netlink.RTA_TABLE, 100))
+
+
+def test_a_rule_is_added_once_and_each_request_gets_its_own_answer(wire: Mock) -> None:
+    late, news = result(1, 0), result(2, 0, netlink.RTM_NEWRULE)
+    wire.recv.side_effect = [result(1, errno.EEXIST), late + news + result(2, errno.EPERM)]
+    kernel = Netlink()
+    kernel.add_rule(netlink.Rule(100, 90, mark=7))
+    assert struct.unpack_from("=4xHH", wire.send.call_args.args[0]) == (netlink.RTM_NEWRULE, 0x605)  # not twice
+    with pytest.raises(PermissionError):
+        kernel.delete_rule(netlink.Rule(100, 90, mark=7))
+
+
+def test_a_request_without_an_answer_is_not_taken_for_done(wire: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    wire.recv.return_value = result(99, 0)
+    monkeypatch.setattr(netlink.time, "monotonic", Mock(side_effect=[0.0, 1.0, 60.0]))
+    with pytest.raises(TimeoutError):
+        Netlink().set_link(3, up=False)

@@ -23,9 +23,10 @@ def chain(family: int, name: bytes, policy: int | None = None) -> bytes:
     return bytes([family, 0, 0, 0]) + attribute(1, b"filter\0") + attribute(3, name + b"\0") + called
 
 
-def rule(name: bytes, data: bytes = b"", family: int = IP) -> bytes:
-    does = attribute(4, attribute(1, attribute(1, name + b"\0") + attribute(2, data)))
-    return bytes([family, 0, 0, 0]) + attribute(1, b"filter\0") + attribute(2, b"FORWARD\0") + does
+def rule(name: bytes, data: bytes = b"", family: int = IP, place: bytes = b"FORWARD") -> bytes:
+    counts = attribute(1, attribute(1, b"counter\0"))
+    does = attribute(4, counts + attribute(1, attribute(1, name + b"\0") + attribute(2, data)))
+    return bytes([family, 0, 0, 0]) + attribute(1, b"filter\0") + attribute(2, place + b"\0") + does
 
 
 def verdict(code: int, to: bytes = b"") -> bytes:
@@ -45,6 +46,8 @@ def verdict(code: int, to: bytes = b"") -> bytes:
         (1, [rule(b"target", attribute(1, b"LOG\0"))], False),
         (1, [rule(b"match", attribute(3, b"REJECT\0"))], False),  # a comment
         (1, [verdict(-3, b"harmless")], False),
+        (1, [verdict(-3, b"unknown")], False),  # made between the two readings
+        (1, [verdict(-3, b"evernat-nat"), rule(b"reject", place=b"evernat-nat")], False),  # the pair's own
         (1, [verdict(-3, b"inner"), rule(b"reject").replace(b"FORWARD\0", b"inner\0\0\0")], True),
     ],
 )
@@ -52,6 +55,7 @@ def test_a_chain_drops_by_its_policy_by_a_rule_or_by_another_chain(
     monkeypatch: pytest.MonkeyPatch, policy: int, rules: list[bytes], drops: bool
 ) -> None:
     chains = [chain(IP, b"FORWARD", policy), chain(IP, b"inner"), chain(IP, b"harmless"), chain(IP6, b"FORWARD", 0)]
+    chains.append(chain(IP, b"evernat-nat"))
     told = {obstacles.NFT_MSG_GETCHAIN: [*chains, chain(INET, b"FORWARD", 1)], obstacles.NFT_MSG_GETRULE: rules}
     kernel = MagicMock(**{"__enter__.return_value._dump": lambda kind, body: told[kind]})
     monkeypatch.setattr(obstacles, "Netlink", lambda protocol: kernel)

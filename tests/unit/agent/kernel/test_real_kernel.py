@@ -44,6 +44,7 @@ def played(kind: str) -> dict[str, Any]:
     assert (told["again"], told["changed"], told["is_gone"]) == (told["serves"], [True, False], [False, True])
     assert [told["prepared"][key] for key in ("routes", "rules", "is_stopped")] == [[BLACKHOLE], [FROM_ADDRESS], True]
     assert [told[step]["is_stopped"] for step in ("serves", "stopped")] == [False, True]
+    assert told["serves"]["switches"] == {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}
     assert told["plain"] == [True] * 2 + [False] * 6
     return told
 

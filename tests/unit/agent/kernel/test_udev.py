@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 import socket
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -26,7 +27,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "data").mkdir()
     monkeypatch.setattr(udev, "RUN", str(tmp_path))
     monkeypatch.setattr(udev, "FIRST_PROCESS", f"/proc/{os.getpid()}")
-    monkeypatch.setattr(socket, "if_indextoname", lambda index: "eth0")
+    monkeypatch.setattr(socket, "if_indextoname", {3: "eth0"}.get)
     return tmp_path
 
 
@@ -37,6 +38,12 @@ def test_its_record_tells_whether_udev_is_done(run: Path, record: str | None, na
     if record is not None:
         (run / "data/n3").write_text(record)
     assert udev.wait_until_named(LINK, Deadline(0.01)) is named
+
+
+def test_udev_is_waited_for_until_it_is_done(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    records = iter([RENAMING, DONE])
+    monkeypatch.setattr(udev, "time", Mock(sleep=lambda seconds: (run / "data/n3").write_text(next(records))))
+    assert udev.wait_until_named(LINK, Deadline(5.0, Mock(side_effect=range(10))))
 
 
 def test_a_link_that_has_its_new_name_is_waited_for_no_longer(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -51,6 +58,13 @@ def test_nobody_waits_where_no_udev_serves(run: Path, monkeypatch: pytest.Monkey
     assert udev.wait_until_named(LINK, Deadline(0.0))
     (run / "control").touch()
     monkeypatch.setattr(os.path, "samestat", lambda own, first: False)  # a network namespace of one's own
+    assert udev.wait_until_named(LINK, Deadline(0.0))
+
+
+def test_nobody_waits_outside_the_network_of_the_first_process(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(udev, "FIRST_PROCESS", str(run))
+    assert udev.wait_until_named(LINK, Deadline(0.0))  # it cannot be seen
+    (run / "ns/net").mkdir(parents=True)
     assert udev.wait_until_named(LINK, Deadline(0.0))
 
 

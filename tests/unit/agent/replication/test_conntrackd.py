@@ -23,6 +23,11 @@ def test_it_is_asked_for_one_thing_after_the_other(monkeypatch: pytest.MonkeyPat
     conntrackd.run_in_background(["-R", "-B"], number)
     assert started.call_args.args == (["sh", "-c", f"{command} -R; {command} -B"],)
     assert started.call_args.kwargs["start_new_session"]
+    # Pacemaker would wait for the end of the agent's output.
+    assert {started.call_args.kwargs[name] for name in ("stdin", "stdout", "stderr")} == {subprocess.DEVNULL}
+    started.side_effect = OSError("no memory")
+    with pytest.raises(conntrackd.ReplicaError, match="sh: no memory"):
+        conntrackd.run_in_background(["-R"], number)
 
 
 def test_other_programs_are_run_as_they_are(monkeypatch: pytest.MonkeyPatch) -> None:

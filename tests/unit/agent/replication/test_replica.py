@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 from unittest.mock import Mock, call
 
 import pytest
@@ -21,7 +22,7 @@ from hypothesis import given
 
 from deadline import Deadline
 from replication import conntrackd, notes
-from replication.commit import COMMIT_SECONDS, REFUSED_SECONDS, Commit
+from replication.commit import COMMIT_SECONDS, COMPARE_SECONDS, REFUSED_SECONDS, Commit
 from replication.follower import Follower, OneOfSeveral, is_whole
 from watcher.attribute import Attribute, Replica
 
@@ -78,6 +79,7 @@ class Conntrackd:
     def __call__(self, argv: Sequence[str], seconds: float) -> str:
         assert argv[0] == "conntrackd"
         option = argv[1]
+        assert list(argv[2:]) == (["external"] if option == "-f" else [])  # the internal cache is this host's own
         if option in self.errors:
             raise conntrackd.ReplicaError(self.errors[option])
         if option == "-s":
@@ -107,6 +109,13 @@ def daemon(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Conntrackd:
 def test_the_cache_and_the_traffic_are_read() -> None:
     found = conntrackd.parse_statistics(STATISTICS.format(flows=20480, received=79), 5.0)
     assert (found.at, found.flows, found.received) == (5.0, 20480, 79)
+
+
+def test_errors_of_all_kinds_are_added_up() -> None:
+    text = STATISTICS.format(flows=7, received=79)
+    for count, name in ((1, "Error send"), (20, "Error recv"), (300, "Malformed"), (4000, "Lost")):
+        text = text.replace(f"0 {name}", f"{count} {name}")
+    assert conntrackd.read_statistics(text).errors == 4321
 
 
 @pytest.mark.parametrize(
@@ -175,6 +184,9 @@ def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: s
         (sample(0, 500), sample(3, 600, 2000), sample(4, 710, 2110), False),
         (sample(0, 300_000), sample(3, 300_000, 2000), sample(4, 302_000, 4000), True),
         (sample(0, 300_000), sample(3, 300_000, 2000), sample(4, 290_000, 4000), True),
+        (sample(0, 0), sample(3, 300_000, 2000), sample(4, 302_000, 4000), True),
+        (sample(0, 500), sample(3, 600, 2000), sample(6, 870, 2270), True),  # a step that came late
+        (sample(0, 0, 10), sample(2, 0, 10), sample(3, 0, 11), True),
         # A table that grows for a minute grows by itself.
         (sample(0, 0), sample(59, 59_000, 59_000), sample(60, 60_000, 60_000), False),
         (sample(0, 0), sample(60, 60_000, 60_000), sample(61, 61_000, 61_000), True),
@@ -263,6 +275,28 @@ def test_it_follows_in_the_background_each_second_and_at_a_change(
     assert daemon.asked == ["-n"]
 
 
+def test_each_change_wakes_it_and_nothing_else(monkeypatch: pytest.MonkeyPatch) -> None:
+    threads = Mock()
+    monkeypatch.setattr("replication.follower.threading", threads)
+    follower = Follower()
+    for here, answers in ((False, True), (False, True), (False, False), (True, False)):
+        follower.observe(here, answers)
+    assert threads.Event.return_value.set.call_count == 3
+
+
+def test_a_peer_that_is_heard_again_is_asked_at_once_for_what_is_forgotten(daemon: Conntrackd) -> None:
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(5)
+    for silence, asked in ((5, ["-n"]), (13, ["-n", "-n", "-f", "-n"])):
+        daemon.peer_runs = False
+        daemon.steps(silence)
+        daemon.peer_runs = True
+        daemon.steps(1)
+        assert daemon.asked == asked
+    daemon.steps(5)
+    assert (daemon.asked, daemon.follower.whole) == (asked, True)
+
+
 def test_a_peer_that_falls_silent_is_noticed_and_asked_again_when_it_is_back(daemon: Conntrackd) -> None:
     daemon.steps(5)
     daemon.peer_runs = False
@@ -302,6 +336,11 @@ def test_the_holder_is_whole_and_sends_all_after_a_restart_of_its_daemon(daemon:
     daemon.number = 2
     daemon.steps(2)
     assert daemon.asked == ["-n", "-B"]
+    daemon.number = None
+    daemon.steps(1)
+    daemon.number, daemon.errors = 3, {"-B": "can't connect"}
+    daemon.steps(1)
+    assert (daemon.asked, daemon.follower.whole) == (["-n", "-B"], True)
 
 
 def test_who_has_lost_the_interface_asks_at_once(daemon: Conntrackd) -> None:
@@ -345,6 +384,13 @@ def test_the_connections_of_a_holder_are_forgotten_only_if_it_may_have_booted(
     assert daemon.follower.whole
 
 
+def test_the_time_as_holder_is_no_silence_of_the_other_host(daemon: Conntrackd) -> None:
+    for here, answers in ((False, True), (False, False), (True, False), (False, True)):
+        daemon.follower.observe(here, answers)
+        daemon.steps(5)
+    assert "-f" not in daemon.asked
+
+
 def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(daemon: Conntrackd) -> None:
     Path(notes.MARK).write_text("50.0")
     daemon.steps(5)
@@ -381,6 +427,31 @@ def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleare
     daemon.steps(10)
     others = [each.args[0] for each in run.call_args_list if each.args[0][:-1] != conntrackd.command(2)]
     assert others == [["conntrack", "-D", "-f", "ipv4", "--reply-dst", "198.51.100.1"]]
+
+
+@pytest.mark.parametrize(
+    ("service", "began", "times"),
+    [("eipalloc-1", 50.0, 1), ("eipalloc-1", 102.0, 0), ("eipalloc-2", 102.0, 1), ("", "", 1)],
+)
+def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has_just_begun(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, service: str, began: Any, times: int
+) -> None:
+    """conntrack fails where there is nothing to delete."""
+    delete = Mock(side_effect=conntrackd.ReplicaError("0 flow entries have been deleted"))
+    monkeypatch.setattr(conntrackd, "identity", lambda link: link)
+    daemon.follower = OneOfSeveral(
+        "eipalloc-1",
+        "198.51.100.1",
+        daemon.alone,
+        lambda argv, seconds: {"conntrack": delete}.get(argv[0], daemon)(argv, seconds),
+    )
+    monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
+    notes.mark(began, service)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(3)
+    assert (delete.call_count, daemon.follower.why) == (times, "the other host was asked for its connections")
+    daemon.steps(1)
+    assert (notes.read_state("eipalloc-1"), notes.read_state()) == (True, False)
 
 
 def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
@@ -512,6 +583,13 @@ def test_a_full_run_keeps_no_connection_from_the_commit(daemon: Conntrackd, monk
     assert not Path(notes.MARK).exists()
 
 
+@pytest.mark.usefixtures("daemon")
+def test_a_mark_that_cannot_even_be_made_fails_no_start(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(notes, "write", _no_room)
+    notes.mark(50.0)
+    assert notes.marked() is None
+
+
 def test_the_internal_cache_is_compared_with_the_kernel_after_the_commit_and_only_once(daemon: Conntrackd) -> None:
     """The other host asks for the internal cache, and a large commit is mostly missing in it."""
     slow = threading.Event()
@@ -591,6 +669,9 @@ def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatc
     threads.Thread.call_args.kwargs["target"]()
     assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(REFUSED_SECONDS, abs=0.3))
     assert {each.args[0][1] for each in run.call_args_list} == {"-s"}
+    threads.Event.return_value.wait.return_value = False
+    commit.join(Deadline(0.0))
+    assert commit.error == "busy"  # a deadline does not hide the reason
 
 
 @pytest.mark.parametrize(("command", "fast_path"), [(None, ""), ("router", "missing")])
@@ -604,6 +685,18 @@ def test_without_a_fast_path_only_conntrackd_is_asked(
     threads.Thread.call_args.kwargs["target"]()
     assert (daemon.asked, commit.seconds) == (["-c", "-R"], 0.5)
     assert Commit(service="eipalloc-1").afterwards() == ["-f external", "-R", "-n"]  # the other host serves another one
+
+
+def test_what_fails_after_a_commit_is_left_for_afterwards(
+    daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr("replication.commit.FAST_PATH", str(tmp_path))
+    run = Mock(side_effect=[STATISTICS.format(flows=1, received=1), "", *[conntrackd.ReplicaError("busy")] * 2])
+    commit = Commit(run, lambda: daemon.now, data_path="router")
+    threads.Thread.call_args.kwargs["target"]()
+    assert (commit.error, commit.afterwards()) == ("", ["-f external", "-R"])
+    limits = [conntrackd.STATISTICS_SECONDS, COMMIT_SECONDS, COMPARE_SECONDS, COMPARE_SECONDS]
+    assert [each.args[1] for each in run.call_args_list] == limits
 
 
 def test_a_commit_holds_a_start_up_for_some_seconds_at_most(daemon: Conntrackd, threads: Mock) -> None:
