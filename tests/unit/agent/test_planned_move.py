@@ -36,6 +36,8 @@ def in_zones(*holders: str) -> dict[str, Any]:
         (told("nat-a", is_ready=False), "", "", [("", "nat-a", "nat-b")], "nat-b could not take over"),
         (told(""), "", "", [], "a service has no host"),
         ({**told("nat-a"), "troubles": [{"kind": "by-hand", "text": "a ban"}]}, "nat-b", "", [], "a ban"),
+        ({**told("nat-a"), "troubles": [{"kind": "failed", "text": "a start"}]}, "nat-b", "", [], "a start"),
+        ({**told("nat-a"), "troubles": [{"kind": "drift", "text": "a route"}]}, "nat-b", "", [], ""),
         (in_zones("nat-a", "nat-b"), "", "", [], ""),
         (in_zones("nat-b", "nat-b"), "", "", [("nat-a", "nat-b", "nat-a")], ""),
         (in_zones("nat-a", "nat-b"), "nat-b", "", [("nat-b", "nat-b", "nat-a")], ""),
@@ -71,6 +73,7 @@ def test_the_constraint_goes_however_the_move_ends(
     text: str,
 ) -> None:
     clock, changes, holders = VirtualClock(), [], list(holders)
+    is_late = holders == ["nat-a"] and not options  # else nothing is left to wait for
 
     def run(argv: tuple[str, ...], **how: Any) -> Any:
         if argv[0] == "cibadmin":
@@ -84,10 +87,68 @@ def test_the_constraint_goes_however_the_move_ends(
     monkeypatch.setattr(time, "sleep", clock.sleep)
     assert PROGRAM["main"](["--timeout=30", *options]) == code
     assert json.loads(capsys.readouterr().out)["text"] == text
+    assert (clock.now() - VirtualClock().now() >= 30) == is_late
     if options:
         assert changes == []
     else:
         ban, end = changes
+        assert ban.startswith("cibadmin -C -o constraints -X <rsc_location ")
         assert 'score="-INFINITY"' in ban
         assert 'attribute="#uname" operation="eq" value="nat-a"' in ban
         assert end == "cibadmin --delete-all --force --xpath //rsc_location[@id='eni-planned-move']"
+
+
+def play(patch: pytest.MonkeyPatch, capsys: Any, typed: str, *said: Any) -> tuple[int, Any, list[str]]:
+    """The exit code, the answer and Pacemaker's commands. said: by `evernat status` in turn, the last one for ever."""
+    clock, asked, left = VirtualClock(), [], list(said)
+
+    def run(argv: tuple[str, ...], **how: Any) -> Any:
+        assert how == {"stdout": subprocess.PIPE, "text": True, "timeout": 60, "check": False}  # troubles: exit code 1
+        clock.sleep(1)
+        assert clock.now() - VirtualClock().now() < 100
+        if argv != ("evernat", "status", "--json"):
+            asked.append(" ".join(argv))
+            return SimpleNamespace(stdout="")
+        return SimpleNamespace(stdout=json.dumps(left.pop(0) if left[1:] else left[0]))
+
+    patch.setattr(subprocess, "run", run)
+    patch.setattr(time, "time", clock.now)
+    patch.setattr(time, "sleep", clock.sleep)
+    code = PROGRAM["main"](["--json", "--timeout=30", *typed.split()])
+    assert left[1:] == []
+    return code, json.loads(capsys.readouterr().out), asked
+
+
+def test_the_new_host_is_wanted_for_each_service_in_turn(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    """A trouble that is no failure does not end the wait."""
+    before = {**in_zones("nat-a", "nat-a"), "troubles": [{"kind": "drift"}]}
+    half, after = in_zones("nat-b", "nat-a"), in_zones("nat-b", "nat-b")
+    code, answer, asked = play(monkeypatch, capsys, "--from nat-a", before, before, *[half] * 3, after)
+    names, changes = ("nat-a", "nat-b"), ("--update 1", "--delete")
+    wishes = [f"attrd_updater --name wanted-{name} --node nat-b {change}" for name in names for change in changes]
+    assert (code, asked) == (0, ["crm_resource --wait --timeout 30s", *wishes])
+    assert answer == {
+        "moves": [{"service": name, "from": "nat-a", "to": "nat-b", "holder": "nat-b"} for name in names],
+        "refused": "",
+        "text": "The clients of nat-a went from nat-a to nat-b. The clients of nat-b went from nat-a to nat-b.",
+    }
+
+
+@pytest.mark.parametrize(
+    ("typed", "said", "code", "text"),
+    [
+        ("", in_zones("nat-a", "nat-b"), 0, "There is nothing to move."),
+        ("", told("nat-a", is_ready=False), 1, "Nothing was changed: nat-b could not take over."),
+        ("--check", in_zones("nat-b", "nat-a"), 0, "The clients of nat-b would go from nat-a to nat-b."),
+    ],
+)
+def test_it_says_why_nothing_moves(monkeypatch: Any, capsys: Any, typed: str, said: Any, code: int, text: str) -> None:
+    ended, answer, asked = play(monkeypatch, capsys, typed, said)
+    assert (ended, asked[1:], answer["refused"]) == (code, [], text if code else "")
+    assert answer["text"].endswith(text)
+    assert all(each["holder"] == each["from"] for each in answer["moves"])
+
+
+def test_it_ends_in_time_where_no_host_serves_any_more(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    code, answer, _asked = play(monkeypatch, capsys, "", told("nat-a"), told(FAILED))
+    assert (code, answer["refused"]) == (1, "The interface did not go to nat-b: see its journal. Served by no host.")

@@ -5,8 +5,10 @@
 from __future__ import annotations
 
 import runpy
+import socket
+import struct
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
@@ -45,3 +47,27 @@ def test_the_hosts_own_time_comes_back_after_a_burst(tmp_path: Path) -> None:
     with pytest.raises(IndexError):
         main()
     assert seen == [("90", 0), ("55", 1), ("55", 2), ("90", 2)]
+
+
+def test_after_a_restart_in_a_burst_it_sweeps_with_a_hundredth_of_a_core(tmp_path: Path) -> None:
+    main, sweep = runpy.run_path(str(PROGRAM))["main"], Mock()
+    (tmp_path / "nf_conntrack_tcp_timeout_time_wait").write_text("55\n")
+    (tmp_path / "nf_conntrack_count").write_text("20000\n")
+    clock = Mock(**{"process_time.side_effect": [1.0, 1.5, 2.0, 2.01], "sleep.side_effect": [None, InterruptedError]})
+    main.__globals__.update(SWITCHES=str(tmp_path), sweep=sweep, time=clock)
+    with pytest.raises(InterruptedError):
+        main()
+    assert ([each.args[0] for each in clock.sleep.call_args_list], sweep.call_count) == ([50, 5], 2)
+
+
+@pytest.mark.parametrize("last", [2, 3], ids=["NLMSG_ERROR", "NLMSG_DONE"])
+def test_a_sweep_has_the_kernel_tell_its_table_to_the_end(monkeypatch: pytest.MonkeyPatch, last: int) -> None:
+    sweep, opened, kinds = runpy.run_path(str(PROGRAM))["sweep"], MagicMock(), [0x100, 0x100, last]
+    kernel = opened.return_value.__enter__.return_value
+    kernel.recv_into.side_effect = lambda room: struct.pack_into("=IH", room, 0, 20, kinds.pop(0))
+    monkeypatch.setattr(socket, "socket", opened)
+    sweep()
+    opened.assert_called_once_with(socket.AF_NETLINK, socket.SOCK_RAW, 12)
+    kernel.settimeout.assert_called_once_with(10.0)
+    kernel.send.assert_called_once_with(struct.pack("=IHHIIB3x", 20, 0x101, 0x301, 1, 0, socket.AF_INET))
+    assert kinds == []

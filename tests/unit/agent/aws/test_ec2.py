@@ -91,11 +91,13 @@ class FakeServer:
         self.bodies: list[str] = []
         self.headers: list[dict[str, str]] = []
         self.timeouts: list[float] = []
+        self.paths: list[str] = []
 
     def request(self, method: str, path: str, headers: dict[str, str], body: bytes, timeout: float) -> Answer:
         self.bodies.append(body.decode())
         self.headers.append(headers)
         self.timeouts.append(timeout)
+        self.paths.append(path)
         answer = self.answers.pop(0)
         if isinstance(answer, Exception):
             raise answer
@@ -129,6 +131,8 @@ def test_describe_reads_the_interface_by_a_filter() -> None:
     assert (interface.held.attachment_id, interface.holder) == ("eni-attach-1", "i-0aaaaaaaaaaaaaaaa")
     assert (interface.held.device_index, interface.held.status) == (1, "attached")
     assert interface.held.delete_on_termination
+    assert (interface.subnet_id, interface.availability_zone) == ("subnet-1", "eu-west-1a")
+    assert "Filter.2" not in server.bodies[0]
     assert client.attached_for("eni-attach-1") == pytest.approx(60.0, abs=1.0)
     assert client.attached_for("eni-attach-2") is None
 
@@ -154,17 +158,41 @@ def test_an_empty_attachment_is_none() -> None:
     assert client_of((200, text))[0].describe("eni-0123456789abcdef0", 3.0).attachment is None
 
 
+def test_an_interface_that_is_free_has_no_attachment() -> None:
+    text = DESCRIBED.partition(b"<attachment>")[0] + DESCRIBED.partition(b"</attachment>")[2]
+    assert client_of((200, text))[0].describe("eni-0123456789abcdef0", 3.0).attachment is None
+
+
+def test_an_interfaces_switches_are_read_either_way_and_may_be_left_out() -> None:
+    text = DESCRIBED.replace(b"<sourceDestCheck>false</sourceDestCheck>", b"").replace(b">true<", b">false<")
+    text = text.replace(b"Managed>false", b"Managed>true")
+    found = client_of((200, text))[0].describe("eni-0123456789abcdef0", 3.0)
+    assert (found.source_dest_check, found.requester_managed, found.held.delete_on_termination) == (None, True, False)
+
+
 def test_an_answer_without_a_date_is_dated_by_our_clock() -> None:
     client, _unused, _unused = client_of((200, DESCRIBED), now=None)  # type: ignore[arg-type]
     client.describe("eni-0123456789abcdef0", 3.0)
     assert client.attached_for("eni-attach-1") >= 60.0
 
 
-def test_each_request_of_a_call_has_only_what_is_left_of_its_time() -> None:
+def test_each_request_of_a_call_has_only_what_is_left_of_its_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(time, "monotonic", lambda: 1000.0)
     metadata, asked = metadata_of((200, b"T"), (200, b"role"), (200, CREDENTIALS))
     server = FakeServer((200, b"<r/>"))
     ec2.Ec2("eu-west-1", server, metadata.credentials).detach("eni-attach-1", False, 3.0)  # type: ignore[arg-type]
     assert max(asked.timeouts + server.timeouts) <= 3.0
+    assert min(asked.timeouts + server.timeouts) > 0
+
+
+def test_what_is_sent_to_the_endpoints_path_is_what_was_signed() -> None:
+    client, server, _unused = client_of((200, b"<r/>"))
+    server.path = "/ec2"
+    client.ask({"Message": "a b"}, 3.0)
+    headers = {name: server.headers[0][name] for name in ("Host", "Content-Type")}
+    signed = sign("POST", "/ec2", "", headers, server.bodies[0].encode(), Fetches()(3.0), "eu-west-1", "ec2", NOW)
+    assert (server.paths, server.headers) == (["/ec2"], [signed])
+    assert server.bodies[0].startswith("Message=a%20b&")
 
 
 def test_only_ec2s_own_errors_are_counted_and_a_yes_to_a_dry_run_is_none() -> None:

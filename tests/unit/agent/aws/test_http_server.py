@@ -16,6 +16,7 @@ import pytest
 from broken import broken, outcome
 from hypothesis import given
 
+from aws import addresses, http_server
 from aws.http_server import Answer, HttpServer
 from module_utils._call import ApiError
 
@@ -63,6 +64,7 @@ def test_a_connection_that_has_failed_is_broken_off_and_not_used_again(
 ) -> None:
     """A late answer to one request would be taken for that of the next."""
     made = [Mock(**{"request.side_effect": error}) for _unused in range(2)]
+    made[1].sock.shutdown.side_effect = OSError("not connected")
     server = HttpServer("http://127.0.0.1:9", "the server")
     monkeypatch.setattr(server, "_connect", Mock(side_effect=made))
     for connection in made:
@@ -103,7 +105,21 @@ def test_a_server_that_hangs_keeps_no_action_from_ending(monkeypatch: pytest.Mon
 
     server = HttpServer("http://127.0.0.1:9", "the server")
     monkeypatch.setattr(server, "_connect", connect)
+    monkeypatch.setattr(threading, "excepthook", daemons.append)  # no traceback comes into the agent's output
     server.open_early(30.0)
-    with pytest.raises(ApiError, match="ConnectionRefusedError"):
+    with pytest.raises(ApiError, match="ConnectionRefusedError") as caught:
         server.request("GET", "/", {}, b"", 30.0)
+    assert caught.value.message.startswith("the server (")
     assert daemons == [True, True]
+
+
+def test_a_secure_connection_has_its_time_and_is_closed_if_tls_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+    connect = Mock()
+    monkeypatch.setattr(addresses, "connect", connect)
+    monkeypatch.setattr(http_server, "tls_context", lambda: Mock(**{"wrap_socket.side_effect": OSError("no TLS")}))
+    with pytest.raises(OSError, match="no TLS"):
+        HttpServer("https://ec2.test", "EC2")._connect(3.0).connect()
+    connect.assert_called_once_with("ec2.test", 443, 3.0)
+    connect.return_value.setsockopt.assert_called_once_with(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    connect.return_value.close.assert_called_once_with()
+    assert HttpServer("http://ec2.test", "EC2")._connect(3.0).timeout == 3.0

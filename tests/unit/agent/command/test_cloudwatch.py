@@ -33,8 +33,9 @@ def meter(*networks: tuple[int, int, str]) -> Meter:
 
 def test_open_and_ended_connections_are_summed_for_each_service() -> None:
     made = meter()
-    made.end(table((CLIENT, 1, (1, 10, 2, 100)), ("10.9.9.9", 2, (9, 9, 9, 9)), (CLIENT, 5, None)))
-    totals = made.total(table((CLIENT, 3, (3, 30, 4, 400)), (OTHER, 4, (5, 50, 6, 600)), (OTHER, 5, None)))
+    made.end(table(("10.9.9.9", 2, (9, 9, 9, 9)), (CLIENT, 5, None), (CLIENT, 1, (1, 10, 2, 100))))
+    rest = (CLIENT, 3, (3, 30, 4, 400)), (OTHER, 4, (5, 50, 6, 600)), (OTHER, 5, None)
+    totals = made.total(table(("10.9.9.9", 6, (9, 9, 9, 9)), *rest))
     assert {name: [had[each] for each in (UP, DOWN, PACKETS)] for name, had in totals.items()} == {
         "nat-a": [40, 500, 4],
         "nat-b": [50, 600, 5],
@@ -49,6 +50,7 @@ def test_what_ends_counts_once_and_stays_counted() -> None:
     made.end(table(old))
     assert made.total(table(old))["nat-a"][UP] == 10  # it was read before it ended
     assert made.total([])["nat-a"][UP] == 10
+    assert made.total(table(old))["nat-a"][UP] == 20  # a new one, to which the kernel gave the same number
 
 
 def test_a_service_that_comes_back_begins_anew() -> None:
@@ -74,6 +76,8 @@ def test_counters_are_told_by_what_they_grew() -> None:
     asked = cloudwatch.parameters_of("NAT", told)
     assert asked["Action"] == "PutMetricData"
     assert asked["MetricData.member.2.Value"] == "50"
+    names = ("MetricName", "Unit", "Dimensions.member.1.Name", "Dimensions.member.1.Value")
+    assert [asked[f"MetricData.member.2.{name}"] for name in names] == [UP, "Bytes", "NatGatewayId", "nat"]
     assert asked["MetricData.member.2.Timestamp"] == "1970-01-01T00:00:09Z"
 
 
@@ -114,6 +118,7 @@ class Kernel:
         self.pieces: list[bytes] = []
         self.served = [(SimpleNamespace(name=""), SimpleNamespace())]
         self.carried, self.asked = 0, 100
+        self.heard = 0.0  # seconds
         monkeypatch.setattr(cloudwatch.survey, "settings_here", lambda: iter(self.served))
         monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: [(*NETWORKS[0][:2], "")] if served else [])
         monkeypatch.setattr(cloudwatch, "Host", lambda settings: self)
@@ -121,6 +126,7 @@ class Kernel:
 
     def hear(self, seconds: float = 0.0) -> int:
         self.carried += 100 * (seconds > 0)
+        self.heard += seconds
         return 0
 
     def counters(self) -> dict[str, int]:
@@ -139,6 +145,7 @@ def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
     assert told[UP] == ("nat-0123456789abcdef0", 600)
     assert told["ConnectionAttemptCount"][1] == 0
+    assert kernel.heard == 60
     assert told["PeakBytesPerSecond"][1] > 0
     assert told["PeakPacketsPerSecond"][1] > 0
     kernel.asked = 130
@@ -171,11 +178,14 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
         "entries insert_failed drop\n00000009 0000000a 00000001\n00000009 00000002 00000001\n"
     )
     monkeypatch.setattr(tracking, "STATISTICS", str(tmp_path / "statistics"))
-    monkeypatch.setattr(DataPath, "tell", lambda self, verb: {"counters": ["asked=70 answered=50"]}[verb])
+    told = {("router", "counters"): ["tcp asked=70 answered=50"]}
+    monkeypatch.setattr(DataPath, "tell", lambda self, verb: told[self.command, verb])
+    monkeypatch.setattr(cloudwatch, "Netlink", MagicMock())
+    settings = Mock(data_path="router", mac_address="its mac")
     monkeypatch.setattr(throttled, "recall", lambda: Mock(totals={"pps": 100, "conntrack": 200}))
-    monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: SimpleNamespace(name="ens6"))
+    monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: {"its mac": SimpleNamespace(name="ens6")}[mac])
     monkeypatch.setattr(proc, "link_counter", lambda link, name: {"rx_dropped": 1, "tx_dropped": 2}[name])
-    assert cloudwatch.Host(Mock()).counters() == {
+    assert cloudwatch.Host(settings).counters() == {
         "ConnectionAttemptCount": 70,
         "ConnectionEstablishedCount": 50,
         "ErrorPortAllocation": 12,
@@ -183,7 +193,7 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
     }
     monkeypatch.setattr(throttled, "recall", lambda: None)  # nobody counts them
     monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: None)  # it has just left
-    assert cloudwatch.Host(Mock()).counters()["PacketsDropCount"] == 0
+    assert cloudwatch.Host(settings).counters()["PacketsDropCount"] == 0
 
 
 def test_it_sends_each_minute_until_another_release_is_installed(
@@ -203,6 +213,7 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     monkeypatch.setattr(time, "sleep", sleep)
     assert cloudwatch.main([]) == 0
     connect.assert_called_once_with("monitoring", "eu-west-1")
+    assert cloudwatch.Minutes.call_args.args[0] == {"namespace": "NAT", "region": "eu-west-1"}
     assert connect.return_value.ask.call_args.args[0]["Namespace"] == "NAT"
     assert (connect.return_value.server.close.call_count, sleep.call_args.args) == (1, (60,))
 
@@ -213,7 +224,7 @@ def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monk
     monkeypatch.setattr(cloudwatch, "time", Mock(time=lambda: 6000.4, monotonic=itertools.count(100.0, 10.0).__next__))
     minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
     minutes.next()
-    kernel.pieces.append(message(CLIENT, 2, (1, 7, 0, 0)))
+    kernel.pieces += [message(CLIENT, 2, (1, 3, 0, 0)), message(CLIENT, 3, (1, 4, 0, 0))]
     for sent in (607, 600):
         told = {name: (value, at) for _gateway, name, value, _unit, at in minutes.next()}
         assert (told[UP], told["PeakBytesPerSecond"][0]) == ((sent, 5970), 10)

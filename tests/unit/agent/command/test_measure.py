@@ -4,17 +4,23 @@
 
 from __future__ import annotations
 
+import json
+import platform
+import signal
 import socket
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
 
 import pytest
 
+import ocf
 from command import measure, measure_eip
 from command.measure import Refused, choose, summary, table
 from command.measure_eip import STEPS, Subject
 from eip.association import Association
+from kernel.host import HostError
 from module_utils._call import ApiError
 from pacemaker.names import Service
 
@@ -37,7 +43,9 @@ class Aws:
         self.errors: list[ApiError] = []
         self.routes: list[str] = []
         self.rehearsed: list[str] = []
-        self.ec2 = SimpleNamespace(rehearse=lambda call, timeout: self.rehearsed.append(call["Action"]))
+        self.ec2 = SimpleNamespace(
+            rehearse=Mock(side_effect=lambda call, timeout: self.rehearsed.append(call["Action"]))
+        )
 
     def _call(self) -> None:
         self.time += CALL
@@ -55,15 +63,18 @@ class Aws:
 
     def disassociate(self, association_id: str, timeout: float) -> None:
         assert association_id == f"eipassoc-{self.number}"
+        assert timeout > CALL
         self._change({})
 
     def associate(self, interface_id: str, private_ip: str, timeout: float) -> str:
         assert not self.holder
+        assert timeout > CALL
         self.number += 1
         self._change({"interface_id": interface_id, "private_ip": private_ip})
         return f"eipassoc-{self.number}"
 
     def put_route(self, table: str, interface_id: str, timeout: float) -> None:
+        assert interface_id == "eni-1"
         self._call()
         self.routes.append(table)
 
@@ -104,6 +115,9 @@ def test_without_interrupt_ec2_is_only_asked_whether_it_would(aws: Aws, subject:
     subject.rehearse()
     assert aws.rehearsed == ["DisassociateAddress", "AssociateAddress", "ReplaceRoute", "ReplaceRoute"]
     assert aws.number == 1
+    _off, on, *routes = (each.args[0] for each in aws.ec2.rehearse.call_args_list)
+    assert (on["AllocationId"], on["NetworkInterfaceId"], on["PrivateIpAddress"]) == ("eipalloc-1", *OURS.values())
+    assert {each["RouteTableId"]: each["NetworkInterfaceId"] for each in routes} == {"rtb-1": "eni-1", "rtb-2": "eni-1"}
     aws.holder = {"interface_id": "eni-2", "private_ip": "10.0.101.20"}
     with pytest.raises(Refused, match="does not show the Elastic IP on this host"):
         subject.rehearse()
@@ -136,6 +150,49 @@ def test_packets_that_take_another_way_tell_nothing(aws: Aws, subject: Subject) 
     assert aws.holder == OURS
 
 
+def test_packets_that_do_not_come_back_end_the_run_and_the_elastic_ip_stays(aws: Aws, subject: Subject) -> None:
+    subject._flows = lambda: False
+    with pytest.raises(Refused, match="no packet came back within 120 s"):
+        subject.move_off_and_on()
+    subject.bring_back()
+    assert (aws.holder, aws.number, aws.routes) == (OURS, 2, SETTINGS.route_tables)
+
+
+@pytest.fixture
+def both(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Two services that this host serves, `a` and `b`."""
+    made = Mock()
+    for each, name, took in ((made.a, "nat-a", 1.0), (made.b, "nat-b", 2.0)):
+        each.configure_mock(name=name, what=name, steps={"on": ""}, instance_type="t3.small", settings=SETTINGS)
+        each.move_off_and_on.return_value = {"on": took}
+    monkeypatch.setattr(measure, "_open", lambda service: [made.a, made.b])
+    monkeypatch.setattr(measure, "_tell_pacemaker", Mock())
+    monkeypatch.setattr(measure, "PAUSE", 0.0)
+    return made
+
+
+def test_each_service_is_rehearsed_measured_and_put_back(both: Mock, capsys: Any, tmp_path: Path) -> None:
+    assert (measure.main([]), "allow this host to nat-b." in capsys.readouterr().out) == (0, True)
+    both.reset_mock()
+    assert measure.main(["--interrupt", "--runs", "1", "--out", str(tmp_path / "out")]) == 0
+    assert [each[0] for each in both.mock_calls] == [
+        "a.rehearse", "b.rehearse", "a.move_off_and_on", "a.bring_back", "b.move_off_and_on", "b.bring_back",
+        "a.bring_back", "b.bring_back",
+    ]  # fmt: skip
+    told, saved = capsys.readouterr(), json.loads((tmp_path / "out").read_text())
+    assert told.err == "run 1 of 1 of nat-a: on 1.00 s\nrun 1 of 1 of nat-b: on 2.00 s\n"
+    assert [line.split(",")[0] for line in told.out.splitlines()[::3]] == ["nat-a", "nat-b"]
+    assert (saved["instance_type"], saved["region"], saved["runs"]) == ("t3.small", "eu-west-1", [{"on": 1}, {"on": 2}])
+
+
+@pytest.mark.parametrize("error", [ApiError("UnauthorizedOperation", "no"), HostError("no link")])
+def test_an_error_of_ec2_or_the_kernel_is_told_in_a_line(both: Mock, capsys: Any, error: Exception) -> None:
+    both.a.move_off_and_on.side_effect = error
+    both.a.bring_back.side_effect = lambda: both.handler(signal.getsignal(signal.SIGTERM))
+    assert (measure.main(["--interrupt"]), capsys.readouterr().err) == (1, f"evernat measure: {error}\n")
+    both.handler.assert_called_once_with(signal.SIG_IGN)  # nothing interrupts it while all is put back
+
+
 def seen(service: str, here: bool) -> Any:
     return SimpleNamespace(service=Service(service), here=here, cluster=True, settings=SETTINGS)
 
@@ -160,6 +217,8 @@ def test_its_table_has_its_own_steps() -> None:
     runs = [{"call": 0.1, "off": 1.0, "on": 1.1, "route": 0.1}]
     result = summary(runs, "t3.small", "eu-west-1", STEPS)
     assert result["runs"] == runs
+    assert (result["kernel"], result["version"]) == (platform.release(), ocf.VERSION)
+    assert summary(runs, "t3.small", "eu-west-1", STEPS, lambda: 86400.0)["measured"] == "1970-01-02"
     lines = table(result, STEPS, "nat-a")
     assert lines[0] == "nat-a, t3.small in eu-west-1, 1 runs, seconds:"
     assert [line.split()[0] for line in lines[2:]] == list(STEPS)
@@ -194,3 +253,13 @@ def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: p
     assert (made.client, made.instance_type) == ("https://ec2.example", "t3.small")
     assert (made._flows(), made._flows()) == (True, False)
     assert connect.call_args.args[::2] == (("ec2.example", 443), ("10.0.1.20", 0))
+
+
+def test_without_an_endpoint_the_regions_own_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
+    connect, client = Mock(), Mock()
+    monkeypatch.setattr(socket, "create_connection", connect)
+    monkeypatch.setattr(measure_eip, "connect", client)
+    monkeypatch.setattr(measure_eip, "Metadata", Mock())
+    Subject("nat-a", Mock(**vars(SETTINGS), endpoint=None))._flows()
+    client.assert_called_once_with("eu-west-1", None, "eipalloc-1")
+    assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), measure_eip.PACKET_SECONDS)

@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import ANY, Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
@@ -36,14 +37,15 @@ class Host:
         self.troubles: list[Any] = []
         found, client = seen(), self.model.client(self.clock)
         found.settings = but(found.settings, interface_id=ENI, instance_id="")
-        patch.setattr(measure_eni, "find_instance_id", lambda metadata, seconds: OWN)
-        client.may_detach = lambda *asked: self.steps.append("may detach")
-        client.may_attach = lambda *asked: self.steps.append("may attach")
+        patch.setattr(measure_eni, "find_instance_id", lambda metadata, seconds: metadata.own)
+        self.settings, self.connect = found.settings, Mock(return_value=client)
+        client.may_detach = self.may_detach = Mock(side_effect=lambda *asked: self.steps.append("may detach"))
+        client.may_attach = self.may_attach = Mock(side_effect=lambda *asked: self.steps.append("may attach"))
         patch.setattr(measure.os, "geteuid", lambda: 0)
         patch.setattr(survey, "take", lambda is_root: [found] if is_root else [])
         patch.setattr(troubles, "find_all", lambda surveys: self.troubles)
-        patch.setattr(connection, "to_ec2", lambda *place, private_ip: client)
-        patch.setattr(measure_eni, "Metadata", lambda: SimpleNamespace(item=lambda name, seconds: "t3.small"))
+        patch.setattr(connection, "to_ec2", self.connect)
+        patch.setattr(measure_eni, "Metadata", lambda: SimpleNamespace(own=OWN, item=lambda name, seconds: "t3.small"))
         patch.setattr(measure, "run", self.run)
         patch.setattr(host, "prepare", self.prepared.append)
         patch.setattr(host, "configure", lambda config: self.steps.append("configure"))
@@ -76,9 +78,17 @@ def here(monkeypatch: pytest.MonkeyPatch) -> Host:
 def test_without_interrupt_ec2_is_only_asked(here: Host, capsys: Any) -> None:
     assert measure.main([]) == 0
     assert (here.steps, here.writes()) == (["may detach", "may attach"], [])
+    here.connect.assert_called_once_with(here.settings.region, None, ANY, private_ip=here.settings.private_ip)
+    here.may_detach.assert_called_once_with("eni-attach-1", ANY)
+    here.may_attach.assert_called_once_with(ENI, OWN, 1, ANY)
     assert (
         "detach and attach the interface.\nWith --interrupt, the clients lose NAT 10 times" in capsys.readouterr().out
     )
+
+
+def test_an_endpoint_and_an_instance_id_that_are_set_are_taken(here: Host) -> None:
+    made = measure_eni.Subject("", but(here.settings, endpoint="https://ec2.example", instance_id="i-set"))
+    assert (made.instance_id, here.connect.call_args.args[1]) == ("i-set", "https://ec2.example")
 
 
 def test_pacemaker_looks_away_while_ec2s_times_are_taken(here: Host, tmp_path: Path) -> None:
@@ -90,6 +100,7 @@ def test_pacemaker_looks_away_while_ec2s_times_are_taken(here: Host, tmp_path: P
     assert [[run[step] for step in ("call", "detach", "attach")] for run in runs] == [
         pytest.approx([0.1, 2.5, 2.0], abs=0.15)
     ] * 2
+    assert all(0 <= run["link"] < 3 for run in runs)
 
 
 @pytest.mark.parametrize("age", [0.0, 1.0], ids=["EC2 tells at once", "its answers are old"])
@@ -135,6 +146,21 @@ def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: 
         "evernat measure: EC2 does not show the interface on this host",
     ]
     assert here.steps == []
+
+
+def test_an_interface_that_no_host_has_is_not_measured(here: Host, capsys: Any) -> None:
+    here.model.set(0.0, status="available", attachment=None)
+    assert (measure.main(["--interrupt"]), here.steps) == (1, [])
+    assert "EC2 does not show the interface on this host" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("action", [DETACH, ATTACH])
+def test_the_interface_comes_back_after_a_write_whose_answer_was_lost(here: Host, action: str) -> None:
+    """EC2 is still at it when the call has timed out."""
+    here.model.attach_delay = here.model.detach_delay = 15.0
+    here.model.fate = lambda caller, asked: Fate(lost=asked == action)
+    assert (measure.main(["--interrupt"]), here.writes()) == (1, [DETACH, ATTACH])
+    assert here.steps[-2:] == ["configure", "maintenance-mode --delete"]
 
 
 def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, capsys: Any) -> None:
@@ -183,6 +209,12 @@ def test_a_link_that_does_not_come_ends_it(here: Host, capsys: Any, monkeypatch:
     assert measure.main(["--interrupt"]) == 1
     assert "link did not come back" in capsys.readouterr().err
     assert here.steps[2:] == ["maintenance-mode --update true", "maintenance-mode --delete"]
+
+
+def test_a_run_whose_link_comes_too_late_has_no_times(here: Host, capsys: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(host, "wait_for_link", Mock(side_effect=[None, "link"]))
+    assert measure.main(["--interrupt", "--runs", "1"]) == 1
+    assert "link did not come within 120 s" in capsys.readouterr().err
 
 
 def test_a_detach_that_does_not_end_is_left_to_pacemaker(here: Host, capsys: Any) -> None:

@@ -216,7 +216,7 @@ def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> No
 def test_a_start_that_fails_ends_the_request_and_is_told(pacemaker: Path) -> None:
     """A failure of before does not count."""
     old, new = failed("of yesterday", 7), failed("no link came", 9)
-    answers(pacemaker, served_by("", failure=old), served_by("", failure=old + new), served_by("nat-a"))
+    answers(pacemaker, served_by("", failure=old), *[served_by("", failure=old + new)] * 2, served_by("nat-a"))
     found = seen()
     assert found.cluster
     found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "of yesterday"}
@@ -262,6 +262,8 @@ def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeyp
     assert (done.count("parse"), done.count("sleep"), made.is_lost) == (4, 3, False)
     data = made.as_data()
     assert (data["holder"], data["without_nat"], data["phases"]) == ("nat-b", 1.3, {"routes": 0.5})
+    assert (data["service"], data["to"], data["failed"]) == ("nat-a", "nat-b", "")
+    assert "The clients were without NAT for 1.3 s" in move._did(made)
 
 
 def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -> None:
@@ -347,9 +349,10 @@ def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch, 
     monkeypatch.setattr(move, "pause", pause)
     monkeypatch.setattr(move.host, "look", look)
     monkeypatch.setattr(move.host, "is_stopped", lambda view, config: view != "h")
-    monkeypatch.setattr(clients, "_probes", Mock(ask=lambda until: (now() == "o", False)))
+    monkeypatch.setattr(clients, "_probes", Mock(ask=lambda until: (now() == "o" and until > clock[0], False)))
     clients.run()
     assert clients.without_nat == seconds
+    assert clients.daemon
 
 
 @pytest.fixture
@@ -369,6 +372,15 @@ def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.Ca
     assert [each[0] for each in steps.mock_calls] == ["send", "carry_out"]
     assert 0 < steps.carry_out.call_args.args[1].left() <= 50
     assert capsys.readouterr().out == "The interface went from nat-a to nat-b. The clients had NAT all the time.\n"
+
+
+def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    away = seen_in_zones()
+    away[1].cluster.holder, away[1].cluster.takers = "nat-a", {"nat-b": True}
+    monkeypatch.setattr(survey, "take", lambda is_root: away)
+    monkeypatch.setattr(move, "Deadline", lambda seconds: seconds)
+    assert move.main(["nat-b"]) == move.DONE
+    assert [each.args[1] for each in steps.carry_out.call_args_list] == [240, 240]
 
 
 @pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NOT_SERVED)])

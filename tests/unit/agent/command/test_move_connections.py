@@ -27,7 +27,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[tuple[list[str], int]]:
 def test_the_old_host_sends_and_the_new_one_fetches(typed_on: str, option: str, asked: list[Any]) -> None:
     survey = seen(typed_on)
     assert survey.settings
-    survey.settings.replication = True
+    survey.settings.replication, survey.settings.link = True, 2
     move._send_connections([move.Move(survey, "nat-a", "nat-b")])
     assert asked == [([option], survey.settings.link)]
 

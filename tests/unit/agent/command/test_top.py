@@ -80,6 +80,7 @@ def test_only_what_came_between_the_readings_counts() -> None:
         OTHER: (50, 0, 1, 1, 1, 50),
     }
     assert numbers(seen.all) == numbers(seen.destinations[socket.inet_aton(SERVER)]) == (770, 4300, 22, 2, 2, 10550)
+    assert seen.all.bytes == 770 + 4300
 
 
 def test_what_ends_while_the_table_is_read_counts_once() -> None:
@@ -110,6 +111,10 @@ def test_connections_without_counters_are_told() -> None:
     seen.close(table((CLIENT, 1, None), (CLIENT, 2, (1, 10, 1, 20))))
     assert numbers(seen.all) == (10, 20, 2, 2, 1, 30)
     assert any("1 connections are not counted" in line for line in top.as_text(seen, 5.0, True, top.Options()))
+    data = top.as_data(seen, 5.0, True, top.Options())
+    assert (data["seconds"], data["uncounted"], data["all"]) == (5.0, 1, vars(seen.all))
+    assert data["destinations"] == [{"address": SERVER, **vars(seen.all)}]
+    assert top.INCOMPLETE not in top.as_text(seen, 5.0, True, top.Options())
 
 
 def test_the_largest_come_first() -> None:
@@ -123,6 +128,8 @@ def test_the_largest_come_first() -> None:
     options.by, options.count = "bytes", 5
     lines = list(top.as_text(seen, 3.0, False, options))
     assert lines[2].startswith(f"{CLIENT} (nat-a)")
+    assert [lines[place].split()[0] for place in (3, 6, 8)] == [OTHER, "destination", SERVER]
+    assert [each["service"] for each in top.as_data(seen, 3.0, True, options)["clients"]] == ["nat-a", "nat-b"]
     assert lines[-1] == top.INCOMPLETE
 
 
@@ -146,13 +153,14 @@ def test_a_hundred_thousand_connections_are_read_within_two_seconds() -> None:
 
 
 def served(name: str) -> list[Any]:
-    return [(SimpleNamespace(name=name), Mock(private_ip="10.0.1.100"))]
+    return [(SimpleNamespace(name=name), Mock(private_ip="10.0.1.100", data_path="router"))]
 
 
 def test_a_service_has_the_clients_that_the_data_path_leads_to_it(monkeypatch: pytest.MonkeyPatch) -> None:
     told = ["10.0.2.0/24 10.0.1.100", "10.0.3.9 10.0.1.101", "half"]
-    monkeypatch.setattr(DataPath, "tell", lambda self, verb: told if verb == "clients" else [])
+    monkeypatch.setattr(DataPath, "tell", lambda self, verb: {("router", "clients"): told}[self.command, verb])
     assert top.networks_of(served("nat-a")) == NETWORKS[:1]
+    assert [name for _first, _last, name in top.networks_of(served("nat-a") + served("nat-b"))] == ["nat-a", "nat-b"]
     assert top.networks_of(served("")) == [(0x0A000200, 0x0A0002FF, ""), (0x0A000309, 0x0A000309, "")]
     told.clear()
     with pytest.raises(OSError, match="does not tell the clients' networks"):
@@ -221,3 +229,24 @@ def test_it_says_why_there_is_nothing_to_show(
     monkeypatch.setattr(top, "networks_of", Mock(side_effect=networks))
     assert top.main([]) == code
     assert told in "".join(capsys.readouterr())
+
+
+def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    look = Mock(return_value=(traffic([]), 0.0, True))
+    monkeypatch.setattr(top, "look", look)
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.survey, "settings_here", list)
+    assert top.main(["--json"]) == top.DONE
+    assert (json.loads(capsys.readouterr().out)["clients"], look.call_args.args[0]) == ([], 0)
+
+
+def test_ctrl_c_ends_the_look_early_and_what_was_seen_is_shown(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    ends = MagicMock(lost=False, pieces=[], **{"hear.side_effect": [0, KeyboardInterrupt, 0]})
+    ends.__enter__.return_value = ends
+    monkeypatch.setattr(connections, "Ends", lambda: ends)
+    monkeypatch.setattr(connections, "dump", Mock(side_effect=[[], [message(CLIENT, 1, (2, 600, 2, 900))]]))
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.survey, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+    assert top.main(["--json"]) == top.DONE
+    assert json.loads(capsys.readouterr().out)["all"]["sent"] == 600

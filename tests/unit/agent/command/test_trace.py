@@ -28,6 +28,7 @@ DROPPED = Obstacle("a chain drops them", "remove it")
         ([None, DROPPED], [True, False], BLOCKED),
         ([DROPPED, CannotTry("no client")], [False], BLOCKED),
         ([None, CannotTry("no client")], [True], UNKNOWN),
+        ([OSError("no socket"), ValueError("no address"), DROPPED], [False], BLOCKED),
         ([], [], PASSES),
     ],
 )
@@ -50,13 +51,16 @@ def test_one_service_that_is_blocked_is_enough(
     assert [each["passes"] for each in json.loads(capsys.readouterr().out)] == passes
 
 
-@pytest.mark.parametrize(("network", "client"), [("10.0.2.0/24", "10.0.2.1"), ("10.0.2.8/32", "10.0.2.8")])
+@pytest.mark.parametrize(
+    ("network", "client"),
+    [("10.0.2.0/24", "10.0.2.1"), *((f"10.0.2.8{end}", "10.0.2.8") for end in ("/32", "/31", ""))],
+)
 def test_it_plays_a_client_of_its_own_service(monkeypatch: pytest.MonkeyPatch, network: str, client: str) -> None:
-    told = ["10.0.3.0/24 10.0.1.101", f"{network} 10.0.1.100"]
-    monkeypatch.setattr(DataPath, "tell", lambda self, verb: told if verb == "clients" else [])
-    assert trace._client(Mock(private_ip="10.0.1.100")) == client
+    told = ["10.0.3.0/24 10.0.1.101", "half", f"{network} 10.0.1.100"]
+    monkeypatch.setattr(DataPath, "tell", lambda self, verb: {("router", "clients"): told}[self.command, verb])
+    assert trace._client(Mock(private_ip="10.0.1.100", data_path="router")) == client
     with pytest.raises(CannotTry, match="does not tell the clients' networks"):
-        trace._client(Mock(private_ip="10.0.1.102"))
+        trace._client(Mock(private_ip="10.0.1.102", data_path="router"))
 
 
 def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -65,6 +69,7 @@ def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.M
     monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=answers))
     monkeypatch.setattr(addresses, "recall", known.get)
     assert [trace._resolve("known.example", 443) for _unused in range(2)] == [["192.0.2.1"], ["192.0.2.2"]]
+    socket.getaddrinfo.assert_called_with("known.example", 443, socket.AF_INET, socket.SOCK_STREAM)
     with pytest.raises(OSError, match=r"^$"):
         trace._resolve("new.example", 443)
 
@@ -92,6 +97,8 @@ def test_the_users_server_is_asked_at_its_second_address_too(monkeypatch: pytest
     monkeypatch.setattr(trace, "_resolve", lambda name, port: {"own.example": ["10.9.0.1", "10.9.0.2"]}[name])
     assert trace.find(settings, "http://own.example:8080") is None
     assert [call.args[2] for call in connect.call_args_list[:2]] == [("10.9.0.1", 8080), ("10.9.0.2", 8080)]
+    assert {call.args[:2] for call in connect.call_args_list} == {(settings.mac_address, "10.0.2.1")}
+    assert connect.call_args.args[2] == ("10.9.0.2", 8080)
 
 
 def test_people_read_the_obstacle_with_its_remedy_and_need_root(
@@ -104,6 +111,32 @@ def test_people_read_the_obstacle_with_its_remedy_and_need_root(
     monkeypatch.setattr(trace.os, "geteuid", lambda: 1000)
     assert trace.main([]) == UNKNOWN
     assert "sudo evernat trace" in capsys.readouterr().err
+
+
+def test_people_read_of_each_service_also_what_the_watcher_knows(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    monkeypatch.setattr(trace, "find", Mock(side_effect=[None, None, CannotTry("one"), CannotTry("two")]))
+    monkeypatch.setattr(trace, "_known", Mock(side_effect=[DROPPED, None]))
+    monkeypatch.setattr(trace.survey, "settings_here", lambda: [(SimpleNamespace(name=name), None) for name in "abcd"])
+    monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
+    assert trace.main([]) == BLOCKED
+    said = capsys.readouterr()
+    assert said.out == "a chain drops them\n    remove it\nA client of b reaches the internet.\n"
+    assert [line.rpartition(": ")[2] for line in said.err.splitlines()] == ["one", "two"]
+
+
+def test_the_rule_that_leads_packets_elsewhere_is_named(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+    """In the place of an endpoint of EC2 in the VPC, a server on the internet is asked."""
+    config, view, route = settings.link_config(), SimpleNamespace(link=None), Mock(return_value="tun0")
+    servers = {("ec2.eu-west-1.amazonaws.com", 443): ["10.0.1.9"], ("checkip.amazonaws.com", 443): ["192.0.2.1"]}
+    monkeypatch.setattr(as_client, "connect", lambda mac, client, to: as_client.STAYED)
+    monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
+    monkeypatch.setattr(trace, "_resolve", lambda *server: servers[server])
+    monkeypatch.setattr(host, "look", lambda config: view)
+    monkeypatch.setattr(host, "faults", lambda seen, config: [] if seen is view else ["another view"])
+    monkeypatch.setattr(obstacles, "outgoing_link", route)
+    monkeypatch.setattr(obstacles, "rules_before", {config.priority: ["lookup 52"]}.get)
+    assert trace.find(settings).text.endswith("the routing rule 'lookup 52' leads them elsewhere")
+    route.assert_called_once_with("192.0.2.1", "10.0.2.1", "", config.mark)
 
 
 def test_a_first_address_that_answers_is_enough(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
