@@ -117,6 +117,7 @@ def test_the_reason_is_one_line_of_bounded_length(capsys: pytest.CaptureFixture[
     line = capsys.readouterr().err
     assert line.startswith("ocf-exit-reason:first second [1m x")
     assert line.count("\n") == 1
+    assert line.endswith("x...\n")
     assert len(line) <= len("ocf-exit-reason:") + REASON_MAX + 1
 
 
@@ -153,7 +154,8 @@ def test_stop_goes_on_with_a_bad_parameter() -> None:
 
 
 @pytest.mark.parametrize(
-    ("arguments", "code"), [(["nonsense"], 3), (["promote"], 3), ([], 2), (["start", "now"], 2), (["usage"], 0)]
+    ("arguments", "code"),
+    [(["nonsense"], 3), (["promote"], 3), ([], 2), (["start", "now"], 2), (["usage"], 0), (["help"], 0)],
 )
 def test_unknown_actions(arguments: list[str], code: int, capsys: pytest.CaptureFixture[str]) -> None:
     assert ENI.main(arguments, {}) == code
@@ -231,6 +233,14 @@ def test_a_full_or_absent_syslog_does_not_hold_up(tmp_path: Any) -> None:
             log("error", reason="nobody reads")
 
 
+def test_an_empty_value_is_quoted_and_a_long_one_is_logged_whole(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Log, "_send", sent := Mock())
+    log = Log("eni", {"HA_debug": ""})
+    log("notice", told="", reason="x" * 1000)
+    log("debug", step="look")
+    assert [each.args[0].partition(": ")[2] for each in sent.call_args_list] == [f'told="" reason={"x" * 1000}']
+
+
 def test_the_lock_is_exclusive_and_bounded(monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> None:
     monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
     with Lock("eni-1", Deadline(1.0)) as first, Lock("eni-1", Deadline(0.1)) as second:
@@ -274,6 +284,7 @@ def test_a_late_sigterm_does_not_replace_the_result(monkeypatch: pytest.MonkeyPa
     assert agent_of(handler).main(["start"]) == bool(end)
     assert (signal.getsignal(signal.SIGTERM), handler.call_args.args[0].settings.count) == (signal.SIG_IGN, 7)
     assert log.lines == [("error", {"action": "start", "rc": 1, "reason": "no link"})] * bool(end)
+    assert (handler.call_args.args[0].action, handler.call_args.args[0].environ) == ("start", os.environ)
 
 
 def test_meta_data_escapes_xml() -> None:

@@ -22,7 +22,7 @@ import service.start
 import service.stop
 from aws import connection
 from deadline import Deadline
-from eip import agent, history, migrate, packets, rehearsal, validate, watched, witness
+from eip import agent, claim, history, migrate, packets, rehearsal, validate, watched, witness
 from eip.association import Association
 from eip.client import Client
 from eip.elastic_ip import ElasticIp
@@ -32,7 +32,7 @@ from module_utils._call import ApiError
 from replication import follower
 from service import guard
 
-from .test_elastic_ip import EIP, PARAMETERS, TABLES
+from .test_elastic_ip import EIP, OWN_ENI, OWN_IP, PARAMETERS, TABLES
 
 
 @pytest.fixture
@@ -82,6 +82,8 @@ def assert_each_route_and_the_own_address(tried: Mock) -> None:
     names = "NetworkInterfaceId", "PrivateIpAddress", "RouteTableId"
     named = {each.args[0][name] for each in tried.call_args_list for name in names if name in each.args[0]}
     assert named == {PARAMETERS["interface_id"], PARAMETERS["private_ip"], *TABLES}
+    own = {"NetworkInterfaceId": OWN_ENI, "PrivateIpAddress": OWN_IP, "AllocationId": EIP, "ResourceId.1": EIP}
+    assert all(each.args[0].get(name, own[name]) == own[name] for each in tried.call_args_list for name in own)
 
 
 def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
@@ -100,6 +102,9 @@ def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.Monke
         validate.validate(call, tools)
     missing.append("the rules of the router are missing")
     with pytest.raises(ocf.Failure, match="the rules of the router are missing"):
+        validate.validate(call, tools)
+    monkeypatch.setattr(host, "missing_for_start", Mock(side_effect=host.HostError("the kernel does not tell")))
+    with pytest.raises(ocf.Failure, match="the kernel does not tell"):
         validate.validate(call, tools)
 
 
@@ -133,6 +138,10 @@ def test_it_is_the_other_hosts_address_that_answers_for_the_service(call: Any) -
     assert call.settings.ip_elsewhere == PARAMETERS["peer_ip"]
 
 
+def test_the_clients_packets_get_the_elastic_ip_as_their_source(call: Any) -> None:
+    assert call.settings.link_config().nat_ip == PARAMETERS["public_ip"]
+
+
 @pytest.mark.parametrize("association", ["eipassoc-1", ""])
 def test_only_an_association_that_is_there_is_ended_in_a_rehearsal(association: str) -> None:
     calls = rehearsal.calls(Association(EIP, association), "eni-1", "10.0.1.4", ["rtb-1"])
@@ -152,10 +161,12 @@ def test_the_watcher_blames_the_role_for_a_denial_alone(
 ) -> None:
     ec2: Any = OldEc2(VirtualClock(), 0)
     ec2.refusals, call.settings.elastic_ip = {"ReplaceRoute": ApiError(code, "no")}, EIP
+    monkeypatch.setattr(ec2, "ask", asked := Mock(wraps=ec2.ask))
     monkeypatch.setattr(watched, "has_interface", lambda mac: True)
     monkeypatch.setattr(ec2, "rehearse", tried := Mock(wraps=ec2.rehearse))
     with pytest.raises(ApiError, match=f"^{told}$"):
         watched.rehearse(call.settings, ec2, "i-1", 10.0)
+    assert asked.call_args_list[0].args[0]["Filter.1.Value.1"] == EIP
     assert_each_route_and_the_own_address(tried)
 
 
@@ -173,6 +184,25 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
         assert not is_alone
         assert is_starting()
     assert not is_starting()
+
+
+def test_the_watcher_mirrors_the_packets_of_its_own_service(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    call.settings.elastic_ip = EIP
+    monkeypatch.setattr("watcher.claims.Claims", lambda witness, is_starting, log: log)
+    monkeypatch.setattr("watcher.sharing.Sharing", lambda mirror, log: (mirror(True), log))
+    monkeypatch.setattr(packets, "mirror", lambda mark, begins: (mark, begins))
+    assert watched.parts(call)[1:] == (call.log, ((70, True), call.log))
+
+
+def test_a_witness_claims_its_own_elastic_ip_at_its_own_endpoint(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    call.settings.elastic_ip, call.settings.endpoint = EIP, "https://ec2.example"
+    monkeypatch.setattr(connection, "to_ec2", to_ec2 := Mock(return_value=Mock(clock_error=0.0)))
+    monkeypatch.setattr(witness, "find_instance_id", lambda service, seconds: "i-1")
+    monkeypatch.setattr("eip.client.time", clock := VirtualClock())
+    monkeypatch.setattr("module_utils._call.time", clock)
+    witness.Witness(call.settings).claim(0)
+    assert to_ec2.call_args.args == ("eu-west-1", "https://ec2.example")
+    to_ec2.return_value.ask.assert_called_once_with(claim.write(EIP, "i-1", 0), witness.CLAIM_SECONDS)
 
 
 @pytest.mark.parametrize("is_patient", [True, False])

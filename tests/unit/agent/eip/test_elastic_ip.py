@@ -185,6 +185,15 @@ def test_what_somebody_has_moved_elsewhere_stays_there(bench: Callable[..., Benc
     assert not {"disassociate", "associate"} & set(made.ec2.calls)
 
 
+def test_it_is_taken_from_this_hosts_former_interface_though_the_other_host_answers(
+    bench: Callable[..., Bench],
+) -> None:
+    made = bench(PEER, answers=True)
+    made.ec2.place = ("eni-0cccccccccccccccc", OWN_IP, "")
+    made.take()
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+
+
 def test_who_loses_the_race_writes_no_route(bench: Callable[..., Bench]) -> None:
     made = bench()
 
@@ -266,6 +275,13 @@ def test_an_end_without_an_answer_is_no_reason_to_wait(bench: Callable[..., Benc
     assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
 
 
+def test_an_end_without_an_answer_is_not_repeated_after_a_fence_either(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors["disassociate"] = ["Timeout"]
+    made.take(fenced=True)
+    assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
+
+
 def test_a_slow_ec2_is_given_more_time(bench: Callable[..., Bench]) -> None:
     """Each answer takes 5 s, and calls that give up after 3 would never end well."""
     made = bench(PEER)
@@ -302,6 +318,7 @@ def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) 
     denied.ec2.errors["disassociate"] = ["UnauthorizedOperation"] * 9
     with pytest.raises(ocf.Failure, match="UnauthorizedOperation"):
         denied.take()
+    assert denied.ec2.calls.count("disassociate") == 4  # a refusal may pass
 
 
 @pytest.mark.parametrize(
@@ -385,19 +402,21 @@ def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkey
 
     def late(target: Any, args: Any, daemon: bool) -> Any:
         assert daemon
-        return SimpleNamespace(start=lambda: None, join=lambda timeout: timeout >= 30 and target(*args))
+        start = Mock()
+        return SimpleNamespace(start=start, join=lambda timeout: start.called and timeout > 30 and target(*args))
 
     monkeypatch.setattr(elastic_ip, "threading", SimpleNamespace(Thread=late))
     made = bench()
+    made.service._settings.route_tables = tables = [*TABLES, "rtb-0cccccccccccccccc"]
     made.take()
-    assert made.ec2.routes == dict.fromkeys(TABLES, OWN_ENI)
+    assert made.ec2.routes == dict.fromkeys(tables, OWN_ENI)
 
 
 @pytest.mark.parametrize("link", [None, "ens6"])
 def test_the_link_is_needed_and_does_not_tell_who_has_the_address(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, link: str | None
 ) -> None:
-    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: link)
+    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: {PARAMETERS["mac_address"]: link}[mac])
     service = bench(PEER).service
     assert (service.wait_until_here(Deadline(30)), service.is_ours()) == (bool(link), False)
 
@@ -417,6 +436,8 @@ def test_a_planned_move_never_leaves_it_free(bench: Callable[..., Bench]) -> Non
     outcome = made.service.take_by_plan(Deadline(30, made.clock.now))
     assert made.ec2.calls == ["mark", "describe", "associate", "route", "route"]
     assert outcome.previous_instance_id == PEER
+    assert outcome.phases == dict.fromkeys(("describe", "associate", "routes"), 0.0)
+    assert made.service.log_fields() == {"public_ip": PARAMETERS["public_ip"]}
 
 
 @pytest.mark.parametrize("code", ["RequestLimitExceeded", "Timeout"])
@@ -460,6 +481,13 @@ def test_a_claim_holds_for_a_while() -> None:
     assert not claim.seconds_left(text, ME, 1010.0 - claim.LONGEST - 1)  # a clock that was far ahead
     assert not claim.seconds_left(text, ME, 1010.0 - 600)
     assert not any(claim.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
+    assert not claim.seconds_left(" 1010", ME, 1000.0)
+
+
+def test_a_mark_has_an_age_for_the_host_that_wrote_it() -> None:
+    written = claim.mark(EIP, ME, 1000.0)
+    assert written["ResourceId.1"] == EIP
+    assert [claim.age(text, ME, 1002.5) for text in (written["Tag.1.Value"], f"{ME} soon")] == [2.5, None]
 
 
 class Answers:
@@ -713,6 +741,12 @@ def test_a_move_tells_what_each_step_took(bench: Callable[..., Bench]) -> None:
     made.service._settings.route_tables = TABLES[:1]
     made.ec2.wait = lambda action, timeout: made.clock.sleep(0.5)
     assert made.take().phases == dict.fromkeys(("describe", "disassociate", "associate", "routes"), 0.5)
+
+
+def test_the_time_of_the_routes_has_the_pauses_between_their_tries(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    made.ec2.errors["route"], began = ["RequestLimitExceeded"], made.clock.now()
+    assert made.take().phases["routes"] == made.clock.now() - began > 0
 
 
 def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:

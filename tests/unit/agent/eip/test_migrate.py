@@ -50,6 +50,7 @@ class Bench:
     def __init__(self, monkeypatch: pytest.MonkeyPatch, log: Recorder, tmp_path: Any) -> None:
         self.steps: list[str] = []
         self.fails: dict[str, Exception] = {}
+        self.arguments: dict[str, tuple[Any, ...]] = {}
         monkeypatch.setattr(failed_starts, "FILE", f"{tmp_path}/{{}}.starts")
         monkeypatch.setattr(history, "FILE", f"{tmp_path}/{{}}.moved")
         monkeypatch.setattr(migrate, "Lock", lambda *_unused: nullcontext())
@@ -70,12 +71,13 @@ class Bench:
             clock=SimpleNamespace(now=lambda: 1000.0),
             commit=lambda: commit,
             ask_conntrackd=lambda options: self._step(f"conntrackd {' '.join(options)}")(),
-            attrd=lambda options, deadline: self._step(f"attrd {' '.join(options)}")(),
+            attrd=lambda options, deadline: self._step(f"attrd {' '.join(options)}")(deadline),
         )
 
     def _step(self, name: str, returns: Any = None) -> Callable[..., Any]:
-        def run(*_unused: Any) -> Any:
+        def run(*arguments: Any) -> Any:
             self.steps.append(name)
+            self.arguments[name] = arguments
             if name in self.fails:
                 raise self.fails[name]
             return returns
@@ -97,9 +99,13 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
     assert bench.given <= 180 - migrate.EFFECT_MAX  # what is left is for its effect, or to undo it
+    assert bench.arguments[MOVE[0]] == bench.arguments[MOVE[8]] == (70,)
+    assert bench.arguments[MOVE[2]][0].left() <= 180 / 2
+    assert bench.arguments[MOVE[6]] == (bench.call.settings, bench.call.deadline)
     (move,) = moves.read()
     assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a planned move")
     assert (move["forced"], move["seconds"], move["connections"]) == (False, 0.0, 20)
+    assert move["at"] > 1e9  # by the wall clock
     assert move["phases"] == {"describe": 0.0, "associate": 0.1, "routes": 0.0, "effect": 3.0}
     told = {"action": "migrate_from", "rc": 0, "eip": EIP, "previous": PEER, **move["phases"], "seconds": 0.0}
     assert bench.call.log.lines == [("notice", told)]
@@ -121,6 +127,7 @@ def test_only_a_host_that_is_known_to_serve_skips_the_move(
     bench.tools.elastic_ip = SimpleNamespace(keep=lambda *_unused: True)
     assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == steps
+    assert (bench.arguments[MOVE[8]], host.faults.call_args.args[0].link) == ((70,), "ens6")
 
 
 @pytest.mark.parametrize(("answer", "steps"), [(ApiError("Timeout"), MOVE[8:]), (False, MOVE)])
@@ -171,6 +178,7 @@ def test_a_planned_move_that_fails_leaves_nothing_on_the_new_host(bench: Bench, 
     with pytest.raises(ocf.Failure):
         migrate.begin(bench.call, bench.tools)
     assert bench.steps == [*MOVE[: MOVE.index(step) + 1], *UNDONE]
+    assert bench.arguments[UNDONE[1]] == (bench.call.deadline,)
     assert moves.read() == []
 
 
@@ -185,6 +193,7 @@ def test_a_host_that_serves_by_now_goes_on_without_conntrackd(bench: Bench) -> N
 def test_the_old_host_shares_the_clients_packets_and_goes_on(bench: Bench) -> None:
     assert migrate.to(bench.call) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE[:1]
+    assert bench.arguments[MOVE[0]] == (70,)
 
 
 # --- its effect: no call of EC2's tells when the packets follow
@@ -198,6 +207,7 @@ class Internet:
         self.sources: list[str] = []
 
     def connect(self, server: Any, timeout: float, source: tuple[str, int]) -> Any:
+        assert (server, source[1]) == (("ec2.example", 8443), 0)
         self.sources.append(source[0])
         if self.time.now() < self.after:
             self.time.sleep(timeout)
@@ -214,6 +224,7 @@ def test_the_old_host_serves_until_the_packets_come_here(
 ) -> None:
     time = VirtualClock()
     internet = Internet(time, after, address)
+    bench.call.settings.endpoint = "https://ec2.example:8443"
     monkeypatch.setattr(migrate, "time", time)
     monkeypatch.setattr(migrate.socket, "create_connection", internet.connect)
     assert least <= WAIT_FOR_EFFECT(bench.call.settings, Deadline(100, time.now)) <= most

@@ -20,7 +20,7 @@ import service.stop
 from aws import connection, metadata
 from deadline import Deadline
 from early import HOLDS, Early
-from eni import agent, interface, stop, validate, witness
+from eni import agent, interface, stop, validate, watched, witness
 from kernel import data_path, host, tracking
 from memory import failed_starts, moves
 from module_utils._call import ApiError
@@ -68,15 +68,18 @@ class FakeHost:
         return self
 
     def is_stopped(self, view: Any, wanted: host.LinkConfig) -> bool:
+        assert view is self
         return not self.link or not self.configured
 
     def faults(self, view: Any, wanted: host.LinkConfig) -> list[str]:
+        assert view is self
         return self.found if self.configured else ["link ens6 is down"]
 
     def missing_for_start(self, wanted: host.LinkConfig) -> list[str]:
         return self.missing
 
     def warnings(self, view: Any, wanted: host.LinkConfig) -> list[str]:
+        assert view is self
         return self.lesser
 
     def crowding(self) -> list[str]:
@@ -100,6 +103,7 @@ class FakeHost:
         return True
 
     def wait_for_link(self, mac: str, deadline: Deadline) -> object:
+        assert mac == MAC
         self.steps.append("wait_for_link")
         if not self.link:
             self.clock.sleep(deadline.left())
@@ -148,6 +152,7 @@ class FakeEc2:
             raise ApiError(errors.pop(0), self.denial)
 
     def describe(self, interface_id: str, timeout: float) -> Interface:
+        assert interface_id == ENI
         self._called("describe")
         seen = self.interface
         if seen.attachment and seen.attachment.status == "detaching" and not self.stuck:
@@ -157,6 +162,7 @@ class FakeEc2:
         return seen._replace(source_dest_check=self.check)
 
     def attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> str:
+        assert interface_id == ENI
         self._called(f"attach {instance_id} {device_index}")
         if self.interface.held:
             raise ApiError("InvalidParameterValue", f"Interface: [{interface_id}] in use.")
@@ -177,9 +183,11 @@ class FakeEc2:
             self.interface = self.interface._replace(attachment=held._replace(status="detaching"))
 
     def attached_for(self, attachment_id: str) -> float | None:
+        assert attachment_id.startswith("eni-attach-")
         return self.age
 
     def may_attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> None:
+        assert (interface_id, instance_id, device_index) == (ENI, ME, 1)
         self._called("may_attach")
 
     def may_detach(self, attachment_id: str, timeout: float) -> None:
@@ -335,6 +343,10 @@ def test_a_probe_is_quiet(bench: Callable[..., Bench], capsys: pytest.CaptureFix
     assert capsys.readouterr().err == ""
     assert agent.monitor(made.call("monitor", OCF_RESKEY_CRM_meta_interval="5000")) == ocf.OCF_NOT_RUNNING
     assert made.log.last()["rc"] == ocf.OCF_NOT_RUNNING
+    assert made.log.last()["mac"] == "on no link of this host"
+    made.host.link = ENI
+    agent.monitor(made.call("monitor", OCF_RESKEY_CRM_meta_interval="5000"))
+    assert made.log.last()["mac"] == "here, but down"
 
 
 # start
@@ -432,6 +444,18 @@ def test_a_move_is_remembered_with_what_its_steps_took(bench: Callable[..., Benc
     assert (move["previous"], move["why"], move["connections"]) == (PEER, "the other host was lost", 20480)
     took = pytest.approx(made.clock.now() - began, abs=0.01)
     assert (move["seconds"], sum(move["phases"].values()), made.log.last()["seconds"]) == (took,) * 3
+
+
+def test_connections_are_waited_for_half_of_the_time_at_most_and_each_wait_is_told(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made = bench(replication=True)
+    monkeypatch.setattr(FakeCommit, "join", lambda self, deadline: made.clock.sleep(deadline.left()))
+    monkeypatch.setattr(host, "configure", lambda wanted: made.clock.sleep(1.0) or made.host.configure(wanted))
+    made.start(20.0)  # 4 s of them are kept to give it back
+    (move,) = moves.read()
+    assert (move["phases"]["connections"], move["phases"]["configure"]) == pytest.approx((8.0, 1.0), abs=0.1)
+    assert move["at"] > 1e9  # by the wall clock
 
 
 def test_start_is_done_if_it_runs_already(bench: Callable[..., Bench]) -> None:
@@ -567,9 +591,10 @@ def test_an_attachment_of_unknown_age_is_no_fresh_one(bench: Callable[..., Bench
 @pytest.mark.parametrize("age", [0.0, 1.0])
 def test_a_holddown_beyond_the_deadline_is_a_refusal(bench: Callable[..., Bench], age: float) -> None:
     made = bench(PEER, holddown=300)
-    made.ec2.age = age
+    made.ec2.age, began = age, made.clock.now()
     with pytest.raises(ocf.Failure, match="attached less than 300 s ago"):
         made.start()
+    assert made.clock.now() - began < 1.0  # at once
     assert made.writes() == []
 
 
@@ -648,10 +673,12 @@ def test_start_refuses_where_the_host_cannot_forward(bench: Callable[..., Bench]
 def test_start_repairs_what_keeps_the_host_from_forwarding(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    made = bench()
+    made = bench(data_path="/nowhere/data-path")
     made.host.missing = ["no SNAT rule to 10.0.1.100"]
-    monkeypatch.setattr(repair, "apply_for_start", lambda call, path, missing: made.host.missing.clear())
+    apply = Mock(side_effect=lambda call, path, missing: made.host.missing.clear())
+    monkeypatch.setattr(repair, "apply_for_start", apply)
     assert made.start() == ocf.OCF_SUCCESS
+    assert vars(apply.call_args.args[1]) == vars(data_path.DataPath("/nowhere/data-path", ENI))
 
 
 def test_a_start_keeps_time_to_give_it_back(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -806,6 +833,13 @@ def test_a_link_is_waited_for_while_ec2_is_silent_and_not_once_it_goes_to_the_ot
     assert made.host.steps == ["wait_for_link"] * waits
 
 
+def test_a_link_is_not_waited_for_once_somebody_has_detached_the_interface(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    made.ec2.describe = describe = Mock(wraps=made.ec2.describe)  # type: ignore[method-assign]
+    assert not interface.Interface(made.call("start"), made.tools).wait_until_here(Deadline(60, made.clock.now))
+    describe.assert_called_once_with(ENI, interface.LOOK_SECONDS)
+
+
 @pytest.mark.parametrize("seconds", [1.0, 60.0])
 def test_a_link_that_cannot_be_configured_is_tried_again_for_seconds(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, seconds: float
@@ -856,6 +890,14 @@ def test_a_failure_that_repeats_for_ever_does_not_hammer_ec2(bench: Callable[...
         calls.append(len(made.ec2.calls) - called)
     assert seconds == [0, 0, 0, 0, 1, 2, 4, 8, 10, 10]
     assert calls == [8, *[2] * 9]
+
+
+def test_the_pause_after_failures_leaves_a_short_start_its_time(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    for _unused in range(10):
+        failed_starts.begin(ENI)
+    assert made.start(10.0) == ocf.OCF_SUCCESS
+    assert dict(made.log.lines)["warning"]["pause"] == 4.0
 
 
 @pytest.mark.parametrize(("alone", "writes"), [(True, []), (False, ["detach"])])
@@ -999,6 +1041,15 @@ def test_stop_with_parameters_that_are_no_use(bench: Callable[..., Bench]) -> No
     assert made.ec2.calls == []
 
 
+@pytest.mark.parametrize("lacking", ["interface_id", "region"])
+def test_stop_does_not_ask_ec2_without_the_interfaces_id_or_its_region(
+    bench: Callable[..., Bench], lacking: str
+) -> None:
+    made = bench(ME, **{lacking: None})
+    assert made.stop() == ocf.OCF_SUCCESS
+    assert (made.ec2.calls, made.host.steps, "warning" in dict(made.log.lines)) == ([], ["tear_down"], False)
+
+
 # no error of AWS's is ever "not running", or reason enough to ban the resource
 
 
@@ -1047,7 +1098,7 @@ def test_validate_all_level_10_asks_for_the_rights(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, holder: str | None, more: list[str]
 ) -> None:
     made = bench(holder)
-    monkeypatch.setattr(validate, "Tools", lambda settings: made.tools)
+    monkeypatch.setattr(validate, "Tools", lambda settings: settings is made.settings and made.tools)
     assert validate.validate(made.call("validate-all")) == ocf.OCF_SUCCESS
     assert made.ec2.calls == ["describe", "may_attach", *more]
 
@@ -1061,6 +1112,7 @@ def test_validate_all_level_10_asks_for_the_rights(
         (lambda made: vars(made.settings).update(mac_address="02:00:00:00:00:02"), "parameter mac_address"),
         (lambda made: vars(made.settings).update(private_ip="10.0.1.101"), "parameter private_ip"),
         (lambda made: setattr(made.ec2, "check", True), "source/destination check"),
+        (lambda made: setattr(host, "missing_for_start", Mock(side_effect=host.HostError("no netlink"))), "no netlink"),
     ],
 )
 def test_validate_all_level_10_tells_what_is_wrong(
@@ -1077,6 +1129,11 @@ def test_validate_all_refuses_an_interface_that_would_go_with_its_instance(bench
     made.ec2.interface = made.ec2.interface._replace(attachment=Attachment("eni-attach-1", PEER, 1, "attached", True))
     with pytest.raises(ocf.Failure, match="would be deleted with the instance"):
         validate.validate(made.call("validate-all"), made.tools)
+
+
+def test_the_watcher_rehearses_the_attach_to_this_host(bench: Callable[..., Bench]) -> None:
+    made: Any = bench(PEER)
+    assert (watched.rehearse(made.settings, made.ec2, ME, 5.0), made.ec2.calls) == ([], ["may_attach"])
 
 
 # EC2 as a witness
@@ -1101,7 +1158,7 @@ def test_ec2_is_asked_about_a_holder_that_is_switched_off_too(
     ec2.ask = Mock(return_value=ElementTree.fromstring("<r><instanceState><name>stopped</name></instanceState></r>"))
     connect = Mock(return_value=ec2)
     monkeypatch.setattr(connection, "to_ec2", connect)
-    monkeypatch.setattr(metadata, "find_instance_id", lambda service, timeout: ME)
+    monkeypatch.setattr(metadata, "find_instance_id", lambda service, timeout: timeout > 0 and ME)
     assert witness.connect(made.settings, ENI)().who == witness.OFF
     asked = {"Action": "DescribeInstanceStatus", "InstanceId.1": PEER, "IncludeAllInstances": "true"}
     ec2.ask.assert_called_once_with(asked, ANY)

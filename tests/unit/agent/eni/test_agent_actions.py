@@ -30,7 +30,7 @@ def test_a_start_asks_the_other_host_and_corosync_while_it_is_loaded(
 ) -> None:
     start, connect = Mock(), Mock()
     monkeypatch.setattr(connection, "to_ec2", connect)
-    monkeypatch.setattr(guard, "answers", lambda settings: "it answers")
+    monkeypatch.setattr(guard, "answers", lambda settings: settings is call.settings and "it answers")
     monkeypatch.setattr(commands, "sees_others", lambda: "it sees them")
     monkeypatch.setattr(service.start, "start", start)
     assert agent.start(call) is start.return_value

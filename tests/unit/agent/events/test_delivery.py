@@ -14,6 +14,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
+from recorded import ZONES_CIB
 
 from aws import connection, ec2
 from aws.http_server import Answer, HttpServer
@@ -150,6 +151,22 @@ def test_a_full_spool_loses_its_oldest(spool: Path, monkeypatch: pytest.MonkeyPa
         spools.keep({"number": number}, spools.WEBHOOK)
     numbers = [json.loads(Path(file).read_text())["number"] for file in spools.waiting(spools.WEBHOOK)]
     assert numbers == [2, 3, 4]
+    monkeypatch.setattr(spools, "MOST", 2)
+    spools.keep({"number": 5}, spools.WEBHOOK)
+    (spool / spools.WEBHOOK / "notes.txt").touch()  # is no event
+    assert len(spools.waiting(spools.WEBHOOK)) == 2
+
+
+def test_a_spool_without_room_fails_no_alert(spool: Path) -> None:
+    settings(spool, webhook="http://localhost/")
+    (spool / spools.WEBHOOK).rmdir()
+    assert alerts.tell(operation("start")) == 0
+
+
+@pytest.mark.parametrize("text", ['{"webhook', "[]"])
+def test_damaged_settings_name_no_target(spool: Path, text: str) -> None:
+    (spool.parent / "events.json").write_text(text)
+    assert spools.read_settings() == {}
 
 
 def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -172,6 +189,18 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     explained = delivery.explain(spooled, lambda: 1001.0)
     assert explained == {**spooled, "text": "eni on nat-a serves, but needs attention: the check is on"}
     assert delivery.explain(spooled, lambda: 1061.0) == spooled  # what Pacemaker says by now may be another one's
+    monkeypatch.setattr(commands, "begin", lambda argv: pytest.fail("there is nothing to ask for"))
+    assert delivery.explain(explained, lambda: 1001.0) == explained
+
+
+def test_the_reason_is_that_of_the_events_service(monkeypatch: pytest.MonkeyPatch) -> None:
+    failure = '<failure node="nat-a" op_key="eip-nat-b_start_0" exitcode="1" exitreason="no link"/>'
+    monitor = f'<r><nodes><node name="nat-a"/></nodes><failures>{failure}</failures></r>'
+    told = {"crm_mon": monitor, "cibadmin": ZONES_CIB}
+    monkeypatch.setattr(commands, "begin", lambda argv: told[argv[0]])
+    monkeypatch.setattr(commands, "end", lambda child, deadline: (0, child))
+    reasons = [delivery.ask_for_reason("failed", "nat-a", service) for service in ("nat-a", "nat-b", "")]
+    assert reasons == ["", *["eip-nat-b start: no link"] * 2]
 
 
 def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, log: Recorder) -> None:
@@ -351,6 +380,7 @@ def test_each_target_gets_the_whole_event_in_its_own_way(spool: Path, monkeypatc
     assert delivery.deliver(sleep=pytest.fail) == 0
     headers, body = request.call_args.args[2:4]
     assert "Authorization" not in headers
+    assert headers["Host"] == "localhost"
     assert json.loads(body)["text"] == "start of eip-nat-a failed on nat-b: failed nat-b nat-a"
     published = {"Action": "Publish", "TopicArn": topic, "Subject": "nat: failed nat-a", "Message": body.decode()}
     assert [each.args[0] for each in sns.ask.call_args_list] == [published]
@@ -383,6 +413,19 @@ def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path
     assert waited[0] <= 60
     assert waited[1] <= 5
     assert len(log.lines) == 2
+
+
+def test_an_event_is_sent_again_after_an_error_of_this_host(spool: Path, log: Recorder) -> None:
+    clock, send = Receiver(), Mock(side_effect=[OSError("Too many open files"), None])
+    spools.keep({"number": 1}, spools.WEBHOOK)
+    assert delivery.deliver([delivery.Target(spools.WEBHOOK, send, log)], lambda: clock.now, clock.sleep) == 0
+    assert (send.call_count, log.last()["reason"]) == (2, "Too many open files")
+
+
+def test_an_event_that_a_full_spool_drops_while_it_is_sent_is_no_trouble(spool: Path, log: Recorder) -> None:
+    spools.keep({"number": 1}, spools.WEBHOOK)
+    (file,) = spools.waiting(spools.WEBHOOK)
+    assert delivery.deliver([delivery.Target(spools.WEBHOOK, lambda event, settings: Path(file).unlink(), log)]) == 0
 
 
 def test_a_target_that_is_away_delays_no_event_of_another(spool: Path, log: Recorder) -> None:

@@ -48,6 +48,11 @@ def test_what_lasts_is_told_once_and_so_is_its_end() -> None:
     assert pair.memory == {}
 
 
+def test_the_end_of_a_trouble_has_no_remedy() -> None:
+    memory = {"broken": {"told": True, "seen": 0.0, "event": {"text": "broken", "remedy": "mend it"}}}
+    assert [event["remedy"] for event in lasting.follow(memory, {}, lasting.OVER)[1]] == [""]
+
+
 def test_it_lasts_as_long_as_for_an_alert() -> None:
     times = dict(re.findall(r"alert: Evernat(Critical|Warning)\n.*\n\s+for: (\w+)", RULES.read_text()))
     assert times == {"Critical": "30s", "Warning": "2m"}
@@ -111,6 +116,7 @@ def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_p
     assert event["text"] == "CRITICAL broken: nat-a: link ens6 is down"
     assert "evernat-router apply" in event["remedy"]
     assert "service" not in event
+    assert isinstance(event["at"], int)
     assert delivery.message_of(event, "arn:aws:sns:eu-west-1:1:nat")["Subject"] == "nat: trouble CRITICAL broken"
 
 
@@ -121,6 +127,7 @@ def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.Mon
     monkeypatch.setattr(lasting, "FILE", str(tmp_path / "troubles"))
     monkeypatch.setattr(lasting.time, "monotonic", lambda: clock[0])
     troubled = seen("nat-a")
+    (tmp_path / "troubles").write_text('{"half')
     troubled.cluster.is_maintained = True  # of no host
     troubled.cluster.hosts["nat-a"].taken_back = 2000.0  # needs nobody
     troubled.cluster.hosts["nat-b"].complaint = "something"  # that host tells

@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
+from xml.etree import ElementTree
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -53,11 +54,13 @@ class Machine:
         self.refusals: list[str] = []
         self.pauses: list[float] = []
         self.log = Recorder()
+        wanted = {each.get("name"): each.get("value") for each in ElementTree.parse(CIB).iter("nvpair")}
         monkeypatch.setattr(alone, "STORED_CIB", str(CIB))
         monkeypatch.setattr(alone, "run", self._run)
         monkeypatch.setattr(alone, "Log", lambda *_unused: self.log)
-        monkeypatch.setattr(alone, "_is_here", lambda mac: self.here)
-        monkeypatch.setattr(alone.witness, "connect", lambda *_unused: lambda: Sight(self.who))
+        monkeypatch.setattr(alone, "_is_here", lambda mac: self.here and mac == wanted["mac_address"])
+        asks = {wanted["interface_id"]: lambda: Sight(self.who)}
+        monkeypatch.setattr(alone.witness, "connect", lambda settings, interface_id: asks[interface_id])
         monkeypatch.setattr(alone.time, "monotonic", lambda: self.at)
         monkeypatch.setattr(alone.time, "sleep", self._sleep)
 
@@ -115,6 +118,15 @@ def test_a_host_without_a_cluster_does_nothing(machine: Machine, monkeypatch: py
     monkeypatch.setattr(alone, "STORED_CIB", "/nowhere/cib.xml")
     assert alone.main() == 0
     assert machine.at == 0
+
+
+@pytest.mark.parametrize("text", ["<cib", "<cib/>"], ids=["half written", "without the interface"])
+def test_nor_does_one_whose_cluster_is_being_made(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, text: str
+) -> None:
+    (tmp_path / "cib.xml").write_text(text)
+    monkeypatch.setattr(alone, "STORED_CIB", str(tmp_path / "cib.xml"))
+    assert (alone.main(), machine.at) == (0, 0)
 
 
 def test_the_interface_is_here_only_if_the_kernel_shows_its_link(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -44,6 +44,10 @@ def test_a_stranger_with_the_same_disk_has_none() -> None:
     assert attach.missing(services("10.9.9.9"), set()) == []
 
 
+def test_a_cluster_without_resources_gives_a_host_nothing_to_serve() -> None:
+    assert own.parameters("<cib/>", HOSTS, {"10.0.1.4"}) == []
+
+
 def test_an_interface_that_hosts_share_is_the_clusters() -> None:
     shared = own.parameters((PACEMAKER / "cib.xml").read_text(), HOSTS, {"10.0.1.4"})
     assert shared[0]["region"] == "eu-west-1"
@@ -54,6 +58,7 @@ def test_a_free_interface_is_attached() -> None:
     model, clock = Model(holder=None), VirtualClock()
     attach.attach(model.client(clock), clock, ENI, OWN, clock.now() + 60)
     assert model.interface.holder == OWN
+    assert clock.now() < 1000 + model.attach_delay  # the link is what counts, not EC2's word
 
 
 def test_the_former_instances_interface_is_attached_once_that_one_is_gone() -> None:
@@ -90,7 +95,7 @@ def test_the_data_path_is_applied_once_the_link_is_here(
     code, ran = (0, [["/bin/router", "apply"]]) if link else (1, [])
     attaches, to_ec2, run = Mock(), Mock(), Mock(return_value=subprocess.CompletedProcess([], applied, "", "no nft"))
     monkeypatch.setattr(connection, "to_ec2", to_ec2)
-    monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: OWN)
+    monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: seconds <= attach.ID_SECONDS and OWN)
     monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: link)
     monkeypatch.setattr(attach, "attach", attaches)
     monkeypatch.setattr(attach, "run", run)
@@ -105,12 +110,25 @@ def test_the_data_path_is_applied_once_the_link_is_here(
     assert to_ec2.call_args.kwargs == {"mac": parameters["mac_address"]}
 
 
+@pytest.mark.parametrize("error", [None, ApiError("Timeout"), MoveError("another instance has it", "HolderAlive")])
+def test_an_attachment_needs_no_data_path_and_its_failure_is_told(
+    monkeypatch: pytest.MonkeyPatch, log: Recorder, error: Exception | None
+) -> None:
+    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: OWN)
+    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: "ens6")
+    monkeypatch.setattr(attach, "attach", Mock(side_effect=error))
+    parameters = {"interface_id": ENI, "mac_address": "02:00:00:00:00:01", "region": "eu-west-1"}
+    assert attach.bring(parameters, Deadline(60.0), log) == bool(error)
+    assert str(error or "") in log.last().get("reason", "")
+
+
 def test_a_host_in_standby_is_not_replaced_by_its_group(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without the smaller capacity, the group would start another instance."""
     clients = {"ec2": Mock(), "autoscaling": Mock()}
     monkeypatch.setattr(connection, "to_ec2", lambda *place: clients["ec2"])
     monkeypatch.setattr(connection, "to_service", lambda name, *place: clients[name])
-    monkeypatch.setattr(group, "find_instance_id", lambda service, seconds: OWN)
+    monkeypatch.setattr(group, "find_instance_id", lambda service, seconds: type(service) is metadata.Metadata and OWN)
     monkeypatch.setattr(group, "read_status", lambda answer: ("running", set()))
     aws = group.Aws({"region": "eu-west-1"})
     aws.status(1.0)
@@ -165,6 +183,7 @@ class Aws:
         return OWN
 
     def enter_standby(self, name: str, seconds: float) -> None:
+        assert seconds >= 1.0
         self.moves.append(f"enter {name}")
 
     def exit_standby(self, name: str, seconds: float) -> None:
@@ -183,6 +202,7 @@ NO_ANSWER = ApiError("Timeout", "no answer in time")
         ([RUNNING], ["enter nat-a"]),  # `poweroff` on the host itself
         ([TERMINATED], []),
         ([RUNNING, TERMINATED], []),
+        ([*[RUNNING] * 5, TERMINATED], []),
         ([("stopping", {"instance-stop"})], []),
         ([("stopping", {"instance-retirement"})], []),
         ([("stopping", {"instance-reboot"})], ["enter nat-a"]),
@@ -278,6 +298,9 @@ def test_a_host_reads_what_it_serves_from_its_disk(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(own, "MACHINES", str(tmp_path / "hosts.json"))
     monkeypatch.setattr(Netlink, "addresses", lambda self: [Mock(ip="10.0.1.4")])
     assert own.read() == []
+    for damaged in ("[", "[{}]", "null"):
+        (tmp_path / "hosts.json").write_text(damaged)
+        assert own.read() == []
     (tmp_path / "hosts.json").write_text(HOSTS)
     assert own.read() == services("10.0.1.4")
 
@@ -292,6 +315,8 @@ def test_a_boot_fails_while_an_interface_is_missing(
     monkeypatch.setattr(Netlink, "links", lambda self: [Mock(mac=wanted[0]["mac_address"] if is_here else None)])
     monkeypatch.setattr(attach, "bring", bring)
     assert (attach.main(), bring.call_count) == (code, not is_here)
+    assert all([type(each) for each in call.args] == [dict, Deadline, Log] for call in bring.call_args_list)
+    assert all(call.args[1].at - call.args[1].began > attach.LINK_SECONDS for call in bring.call_args_list)
 
 
 @pytest.mark.parametrize(

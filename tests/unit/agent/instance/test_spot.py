@@ -7,7 +7,7 @@ from __future__ import annotations
 import subprocess
 import time
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import ANY, Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
@@ -36,10 +36,10 @@ class Host:
         monkeypatch.setattr(spot, "run", self._run)
         monkeypatch.setattr(handover, "run", self._run)
         self.pauses: list[float] = []
-        self.sent: list[tuple[str, ...]] = []
+        self.sent: list[tuple[str, dict[str, Any]]] = []
         monkeypatch.setattr(spot.time, "sleep", self.pauses.append)
         monkeypatch.setattr(spot.spool, "read_settings", lambda: {"pair": "nat", "topic": "alerts"})
-        monkeypatch.setattr(spot.spool, "keep", lambda event, to: self.sent.append((to, event["event"], event["host"])))
+        monkeypatch.setattr(spot.spool, "keep", lambda event, to: self.sent.append((to, event)))
         monkeypatch.setattr(spot.alert, "to_journal", self.events.append)
 
     def item(self, name: str, timeout: float) -> str:
@@ -51,6 +51,7 @@ class Host:
 
     def _run(self, argv: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
         self.ran.append(argv)
+        assert "move" not in argv or seconds >= 60  # a planned move waits for its effect
         is_name = argv == handover.OWN_NAME
         return subprocess.CompletedProcess(argv, 0 if is_name else self._code, "nat-a\n" if is_name else "", "")
 
@@ -86,7 +87,9 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert len(host.events) == len(log.lines) == 1
     assert "AWS takes nat-a back at" in host.events[0]["MESSAGE"]
     assert {*host.events[0].values()} >= {"evernat", "taken-back", "nat-a", "5"}
-    assert host.sent == [("topic", "taken-back", "nat-a")]
+    event = {"pair": "nat", "at": ANY, "event": "taken-back", "host": "nat-a", "text": host.events[0]["MESSAGE"]}
+    assert host.sent == [("topic", event)]
+    assert host.asked == ["spot/instance-action"] * 2
 
 
 def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
@@ -96,7 +99,7 @@ def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) 
 
 
 @pytest.mark.parametrize(
-    ("notice", "at"), [(NOTICE, AT), ("", 5), ("[]", 5), ('{"time": 7}', 5), ('{"time": "soon"}', 5)]
+    ("notice", "at"), [(NOTICE, AT), ("", 5), ("[]", 5), ("{}", 5), ('{"time": 7}', 5), ('{"time": "soon"}', 5)]
 )
 def test_when_it_ends(notice: str, at: int) -> None:
     """In whatever time zone the host is."""
@@ -131,5 +134,5 @@ def test_a_spot_instance_asks_for_ever_and_remembers_what_it_has_told(
     monkeypatch.setattr(spot.time, "sleep", sleep)
     with pytest.raises(KeyboardInterrupt):
         spot.follow(host, log)
-    assert [each.args[2] for each in look.call_args_list] == ["", "told"]
+    assert [each.args for each in look.call_args_list] == [(host, log, ""), (host, log, "told")]
     sleep.assert_called_once_with(spot.ASK_SECONDS)

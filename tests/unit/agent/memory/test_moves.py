@@ -28,3 +28,9 @@ def test_lines_that_are_no_moves_are_left_out() -> None:
     Path(moves.FILE).write_text('{"number": 7}\n[8]\n{"seconds": 2}\n')
     moves.note({})
     assert moves.read() == [{"number": 7}, {"number": 8}]
+
+
+def test_a_move_that_cannot_be_written_down_fails_no_start() -> None:
+    Path(f"{moves.FILE}.new").mkdir()
+    moves.note({})
+    assert moves.read() == []

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from kernel import allowances
@@ -51,6 +53,8 @@ def test_it_is_over_ten_minutes_later() -> None:
 def test_after_a_pause_of_the_watcher_it_is_judged_by_the_minute() -> None:
     assert lately(*({2: link(0, pps=n * 200)} for n in range(4)), every=200) == ["pps"]
     assert lately(*({2: link(0, pps=n * 200)} for n in range(4)), every=300) == []
+    assert lately(*({2: link(0, pps=n * 199)} for n in range(4)), every=200) == []
+    assert lately(*({2: link(n * 10**6, pps=n * 1100)} for n in range(4)), every=200) == ["pps"]
 
 
 def test_the_total_never_falls() -> None:
@@ -82,3 +86,11 @@ def test_a_warning_ends_though_nobody_reads_any_more() -> None:
 def test_the_totals_stay_while_no_link_has_counters() -> None:
     state = throttled.advance(None, {5: link(100, pps=7)}, 0.0)
     assert throttled.advance(state, {}, 60.0).totals == state.totals
+
+
+def test_a_state_that_cannot_be_written_or_read_is_none() -> None:
+    Path(throttled.FILE).mkdir()
+    throttled.remember(throttled.State(0.0, {}, {}, {}))
+    Path(throttled.FILE).rmdir()
+    Path(throttled.FILE).write_text("null")
+    assert throttled.recall() is None

@@ -36,6 +36,15 @@ STATES = {
     ),
     "it was stopped before": ("Started", "", ["nat-b"], {"nat-b": [(4, "stop", 0), (5, "start", 0)]}, "nat-b"),
     "it stops alone": ("Stopping", "", ["nat-b"], {"nat-b": [(5, "start", 0)]}, ""),
+    "it has stopped once, and the other one stops now": (
+        "Stopping",
+        "",
+        ["nat-a", "nat-b"],
+        {"nat-a": [(-1, "stop", -1)], "nat-b": [(4, "stop", 0), (8, "migrate_from", 0)]},
+        "nat-b",
+    ),
+    "the other one has no history": ("Started", "", ["nat-b"], {"nat-a": [], "nat-b": [(5, "stop", 0)]}, ""),
+    "its stop is pending": ("Started", "Stopping", ["nat-b"], {"nat-b": [(5, "start", 0)]}, ""),
     "both start": ("Starting", "", ["nat-a", "nat-b"], {}, ""),
     "it stops": ("Stopping", "Stopping", ["nat-b"], {"nat-b": [(5, "start", 0), (-1, "stop", -1)]}, ""),
 }
@@ -96,6 +105,8 @@ FAILED = eni('role="Started" failed="true"')
         (f"<resources>{FENCES}</resources>", "idle_fences", ["idle"]),
         (FAILED + history(done='<operation_history call="6" task="monitor" rc="0"/>'), "holder", "nat-a"),
         (FAILED + history(done='<operation_history call="5" task="start" rc="0"/>'), "holder", ""),
+        (FAILED, "holder", ""),
+        *(("", name, False) for name in ("is_shared", "is_disabled")),
     ],
 )
 def test_what_crm_mon_tells_of_the_pair(monitor: str, name: str, value: Any) -> None:
@@ -138,12 +149,24 @@ def state(name: str, *operations: tuple[str, str, int], status: int = 0, crmd: s
 def test_a_host_serves_since_its_own_last_start() -> None:
     own = ("eni", "start", 100), ("eni", "migrate_from", 200), ("eni", "monitor", 300), ("watch", "start", 400)
     assert parsed(eni(), state("nat-a", *own) + state("nat-b", ("eni", "start", 500))).since == 200
+    assert parsed(eni(), state("nat-a", *reversed(own))).since == 200
+    assert parsed(eni(), state("nat-a", *own).replace("last-rc-change", "other")).since is None
+
+
+@pytest.mark.parametrize("resource", ["eni", "watch"])
+def test_a_complaint_is_told_also_without_a_reason(resource: str) -> None:
+    cib = state("nat-a", (resource, "monitor", 100)).replace("op-status", 'rc-code="190" op-status')
+    assert parsed("", cib).hosts["nat-a"].complaint == "no reason was given"
 
 
 @pytest.mark.parametrize(("crmd", "joined"), [("90", 90), ("online", 100), ("0", 100)])
 def test_a_host_has_joined_when_pacemaker_says_or_else_with_its_first_operation(crmd: str, joined: int) -> None:
     cib = state("nat-a", ("eni", "monitor", 300), ("watch", "start", 100), crmd=crmd)
     assert parsed("", cib).hosts["nat-a"].joined == joined
+
+
+def test_it_is_not_known_when_a_host_without_operations_has_joined() -> None:
+    assert parsed("", state("nat-a")).hosts["nat-a"].joined is None
 
 
 @pytest.mark.parametrize(
@@ -181,6 +204,23 @@ def test_with_a_host_per_zone_the_scheduler_is_asked_about_one_service() -> None
     assert [cluster.takes(answer, "nat-b", each) for each in (service, Service("nat-b"))] == [True, False]
 
 
+def test_the_scheduler_is_told_that_all_other_hosts_are_out() -> None:
+    nodes = "".join(f'<node id="{name}" uname="{name}"/>' for name in "abc")
+    asked = cluster.as_if_lost(f"<cib><configuration><nodes>{nodes}</nodes><constraints/></configuration></cib>", "a")
+    assert [each.get("node") for each in ElementTree.fromstring(asked).iter("rsc_location")] == ["b", "c"]
+
+
+def test_a_services_home_is_the_host_that_its_constraint_names() -> None:
+    cib = ZONES_CIB.replace('rsc="eip-nat-a" node="nat-a"', 'rsc="eip-nat-a" node="nat-b"')
+    assert [cluster.parse("<r/>", each, Service("nat-a")).home for each in (cib, "<cib/>")] == ["nat-b", "nat-a"]
+
+
+def test_a_cib_that_is_no_xml_is_refused_and_none_has_the_interface_alone() -> None:
+    assert [each.resource for each in cluster.services("")] == ["eni"]
+    with pytest.raises(ValueError, match="no XML"):
+        cluster.services("<cib")
+
+
 def test_one_of_two_links_that_is_lost_is_told() -> None:
     links = "   LINK: 0 udp (10.0.1.4->10.0.2.4) enabled connected\n   LINK: 1 udp (10.0.1.5->10.0.2.5) enabled\n"
     assert cluster.lost_links(f"nodeid: 2 reachable\n{links}") == ["2"]
@@ -189,3 +229,16 @@ def test_one_of_two_links_that_is_lost_is_told() -> None:
 def test_a_failure_of_another_service_is_not_this_ones() -> None:
     failure = '<failure node="nat-a" op_key="eip-nat-b_start_0" exitcode="1" exitstatus="error"/>'
     assert parsed(f"<failures>{failure}</failures>").hosts["nat-a"].failed == ""
+
+
+def test_what_is_told_of_other_hosts_and_services_hides_nothing_of_this_one() -> None:
+    failed = ("nat-c", "eip-nat-a"), ("nat-a", "eip-nat-b"), ("nat-a", "watch-nat-a")
+    failures = "".join(f'<failure node="{host}" op_key="{of}_start_0" exitstatus="error"/>' for host, of in failed)
+    given_up = '<resource_history id="eip-nat-a" fail-count="INFINITY"/>'
+    hosts = "".join(f'<node name="{host}">{given_up}</node>' for host in ("nat-c", "nat-a"))
+    others = (
+        f'<node_attributes>{hosts}</node_attributes><resources><resource role="Started">{hosts}</resource></resources>'
+    )
+    monitor = f"<r>{NODES}{others}<failures>{failures}</failures><node_history>{hosts}</node_history></r>"
+    host = cluster.parse(monitor, "<cib/>", Service("nat-a")).hosts["nat-a"]
+    assert (host.failed, host.is_given_up) == ("watch-nat-a start: error", True)

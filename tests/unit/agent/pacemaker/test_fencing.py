@@ -94,6 +94,15 @@ def test_the_states_are_read_from_all_reservations() -> None:
     assert fencing.states_of(root) == {OWN: "running", PEER: "stopping"}
 
 
+def test_the_metadata_service_tells_who_this_host_is_and_gives_its_rights(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fencing, "find_instance_id", find := Mock(return_value=OWN))
+    monkeypatch.setattr(fencing.connection, "to_ec2", to_ec2 := Mock())
+    assert RealAccount("eu-west-1").own == OWN
+    service, seconds = find.call_args.args
+    assert seconds == fencing.CALL_SECONDS
+    to_ec2.assert_called_once_with("eu-west-1", metadata=service)
+
+
 class PretendedClient:
     """Answers in turn, or raises; keeps what it was asked."""
 
@@ -217,6 +226,12 @@ def test_a_running_host_is_not(account: Any, capsys: pytest.CaptureFixture[str])
     account.peer = "running"
     assert run(**OFF) == 1
     assert capsys.readouterr().err == f"not fenced: EC2 says that {PEER} is running\n"
+
+
+def test_a_host_that_is_stopping_is_fenced_once_it_has_stopped(account: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    account.peer = "stopping"
+    monkeypatch.setattr(fencing.time, "sleep", lambda seconds: setattr(account, "peer", "stopped"))
+    assert run(**OFF) == 0
 
 
 def test_a_monitor_asks_for_the_right_to_stop(account: Any, capsys: pytest.CaptureFixture[str]) -> None:

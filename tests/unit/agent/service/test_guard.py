@@ -52,4 +52,5 @@ def test_the_other_host_is_asked_from_this_ones_primary_interface(
     monkeypatch.setattr(host, "read_primary", Mock(side_effect=[source]))
     monkeypatch.setattr(icmp, "answers", ping)
     assert service.guard.answers(settings) is answers
+    host.read_primary.assert_called_once_with(settings.mac_address)
     assert [each.args[:2] for each in ping.call_args_list] == [("primary", "10.0.1.100")] * answers

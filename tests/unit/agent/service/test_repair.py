@@ -73,9 +73,9 @@ class Machine:
 
     def install(self, monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
         monkeypatch.setattr(host, "look", lambda wanted: self)
-        monkeypatch.setattr(host, "is_stopped", lambda view, wanted: not self.present)
-        monkeypatch.setattr(host, "faults", lambda view, wanted: list(self.faults))
-        monkeypatch.setattr(host, "warnings", lambda view, wanted: list(self.lesser))
+        monkeypatch.setattr(host, "is_stopped", lambda view, wanted: not view.present)
+        monkeypatch.setattr(host, "faults", lambda view, wanted: list(view.faults))
+        monkeypatch.setattr(host, "warnings", lambda view, wanted: list(view.lesser))
         monkeypatch.setattr(host, "has_carrier", lambda view: "link ens6 has no carrier" not in self.faults)
         monkeypatch.setattr(host, "prepare", lambda wanted: self.steps.append("prepare"))
         monkeypatch.setattr(host, "configure", self.configure)
