@@ -47,9 +47,14 @@ def test_the_parameters_say_what_is_expected(made: Any) -> None:
     assert (made._allowed, made._mac) == (["route"], "02:00:00:00:00:01")
 
 
+def test_a_service_of_two_zones_is_looked_for_at_the_hosts_interface(environ: dict[str, str]) -> None:
+    more = {"OCF_RESKEY_peer_ip": "10.0.3.100", "OCF_RESKEY_elastic_ip": "eipalloc-0123456789abcdef0"}
+    assert account.of(agent.AGENT.settings_of({**environ, **more})).expected.interface_id == "eni-0123456789abcdef0"
+
+
 def test_each_look_has_a_connection_of_its_own(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connection, "to_ec2", lambda region, endpoint, _metadata: (region, endpoint))
-    monkeypatch.setattr(metadata, "find_instance_id", lambda _metadata, timeout: "i-own")
+    monkeypatch.setattr(metadata, "find_instance_id", lambda _metadata, timeout: {1.0: "i-own"}[timeout])
     client, instance_id = made._connect()
     assert (client, instance_id(1.0)) == (("eu-west-1", "http://127.0.0.1:9"), "i-own")
 
@@ -64,16 +69,17 @@ def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.Monke
 
 def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     items = {"mac": MAC, "local-ipv4": "10.0.1.4", f"network/interfaces/macs/{MAC}/security-group-ids": "sg-1\nsg-2"}
-    monkeypatch.setattr(metadata.Metadata, "item", lambda self, name, timeout: items[name])
+    monkeypatch.setattr(metadata.Metadata, "item", lambda self, name, timeout: timeout <= 2 and items[name])
     own = made._surroundings.host()
     assert (own.groups, own.others) == ({"sg-1", "sg-2"}, ("10.0.1.5",))
     monkeypatch.setattr(metadata.Metadata, "item", Mock(side_effect=ApiError("Timeout")))
     assert not made._surroundings.host().groups
 
 
-def test_an_answer_of_another_form_is_an_error_of_ec2s() -> None:
+@pytest.mark.parametrize("error", [AttributeError, KeyError, TypeError, ValueError])
+def test_an_answer_of_another_form_is_an_error_of_ec2s(error: type[Exception]) -> None:
     with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), account._as_expected():
-        int("no number")
+        raise error
 
 
 def test_a_data_path_without_counters_counts_nothing(made: Any, tmp_path: Path) -> None:

@@ -59,6 +59,11 @@ def test_the_judgement(here: bool, silent: int, host_answers: bool, reaches_ec2:
     assert (None if verdict is None else verdict.value) == value
 
 
+def test_the_reason_says_who_is_silent() -> None:
+    reasons = [judge(False, 12, host_answers, PATIENCE, lambda: True).why for host_answers in (True, False)]
+    assert [each.partition(",")[0] for each in reasons] == ["it is silent", "it and the other host are silent"]
+
+
 def test_the_way_is_asked_for_only_where_it_matters() -> None:
     def never() -> bool:
         raise AssertionError("no connection is needed to tell this")
@@ -223,6 +228,7 @@ def call(log: Recorder, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Calla
         "data_path": None,
         "repair": True,
         "peer_ip": None,
+        "elastic_ip": None,
         "mark": None,
         "home_after": 0,
     }
@@ -276,6 +282,7 @@ class Attrd:
 
     def __call__(self, arguments: list[str], deadline: Deadline) -> tuple[bool, str]:
         assert arguments[0] in ("--refresh", "--name")
+        assert isinstance(deadline, Deadline)
         self.asked.append(tuple(arguments if arguments == ["--refresh"] else arguments[1:]))
         if self.away:
             return False, ""
@@ -289,6 +296,7 @@ class Attrd:
 
     def read(self, host: str, deadline: Deadline) -> dict[str, str] | None:
         assert host == "nat-a"
+        assert isinstance(deadline, Deadline)
         return None if self.away else dict(self.cib)
 
 
@@ -358,6 +366,18 @@ def test_a_monitor_replaces_a_daemon_that_is_of_no_use_and_the_attribute_stays(
     assert log.lines == []
 
 
+def test_a_daemon_that_hangs_before_its_first_heartbeat_is_replaced_with_the_same_parameters(
+    call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    daemon()
+    monitor, spawn = call("monitor"), Mock(side_effect=lambda call, path: daemon())
+    heartbeat.forget_beat(agent._path(monitor))
+    monkeypatch.setattr(daemon_module, "spawn", spawn)
+    assert agent.monitor(monitor) == ocf.OCF_SUCCESS
+    given, path = spawn.call_args.args
+    assert (given.action, given.environ, path) == ("monitor", monitor.environ, agent._path(monitor))
+
+
 def test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_end(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -398,14 +418,15 @@ def test_a_monitor_has_lost_attributes_written_again(
 
 @pytest.mark.parametrize("here", [True, False])
 def test_a_monitor_ends_a_planned_move_whose_host_was_lost(
-    call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch, here: bool
+    call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch, log: Recorder, here: bool
 ) -> None:
     """`evernat move` ran on the old host, and that one died: the request would last until the next boot."""
     daemon(value="1 1")
-    monkeypatch.setattr(agent, "_is_here", lambda settings: here)
+    monkeypatch.setattr(agent, "_is_here", lambda settings: bool(settings.mac_address) and here)
     attrd.cib["wanted"] = "1"
     assert agent.monitor(call("monitor")) == ocf.OCF_SUCCESS
     assert attrd.cib["wanted"] == ("0" if here else "1")
+    assert [fields["why"] for _level, fields in log.lines] == ["the planned move is over"] * here
 
 
 def test_a_monitor_writes_no_attribute_that_is_on_its_way(
@@ -470,6 +491,14 @@ def test_start_of_a_daemon_that_is_not_ready_in_time(
     with pytest.raises(ocf.Failure, match=reason):
         agent.start(call("start", 0.5))
     assert lock_holder(agent._path(call("start"))) is None
+
+
+def test_a_daemon_that_has_died_after_its_first_heartbeat_is_not_started(
+    call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: Path(path).write_text(f"{time.monotonic()} 1"))
+    with pytest.raises(ocf.Failure, match="did not run"):
+        agent.start(call("start", 0.1))
 
 
 @pytest.mark.parametrize("stubborn", [False, True])
@@ -557,6 +586,13 @@ def test_heartbeats(tmp_path: Any) -> None:
             assert beat is not None
             assert (beat.value, beat.replica) == (value, replica)
             assert beat.age() < 10
+    assert path.read_text().split()[1:] == ["1", "0", "-"], "another release may read it"
+
+
+def test_a_heartbeat_that_comes_a_little_late_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    path = tmp_path / "beat"
+    monkeypatch.setattr(heartbeat, "time", Mock(monotonic=lambda: 5.0, sleep=lambda seconds: path.write_text("5.0 1")))
+    assert fresh_beat(str(path), Deadline(9.0, itertools.count().__next__)).value == 1
 
 
 @pytest.mark.parametrize("text", ["inf 1", "nan 1", "-inf 1", "99999999999 1", "\u00b2 1", "\udcff", "1"])
@@ -617,10 +653,11 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
 ) -> None:
     asked = Mock(**{"rehearse.return_value": "", "look_from_standby.return_value": account.Outcome([])})
     asked.find.return_value = [Finding("routes", "still so")]
-    monkeypatch.setattr(account, "of", lambda settings: asked)
+    monkeypatch.setattr(account, "of", lambda settings: {"eni-1": asked}[settings.service_id])
     monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
     agent.validate_all(Mock(check_level=10, settings=Mock(service_id="eni-1")))
     assert not asked.find.called, "a standby would find that the interface is not its own"
+    assert not asked.look_from_standby.called
     findings.write("eni-1", ["over by now", "still so"])
     findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
     validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))
@@ -643,13 +680,16 @@ def test_the_heartbeat_of_the_daemon_before_is_no_sign_that_the_new_one_is_ready
         agent.start(call("start", 0.1))
 
 
-def test_a_daemon_has_time_to_end_before_its_children_are_killed_with_it(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(("left", "waited"), [(20.0, agent.TERM_SECONDS), (2.0, 1.0)])
+def test_a_daemon_has_time_to_end_before_its_children_are_killed_with_it(
+    monkeypatch: pytest.MonkeyPatch, left: float, waited: float
+) -> None:
     now, sent = [0.0], []
     monkeypatch.setattr(agent, "lock_holder", lambda path: 4711 if len(sent) < 2 else None)
     monkeypatch.setattr(agent, "_signal", lambda pid, number: sent.append((round(now[0]), pid, number)))
     monkeypatch.setattr(agent.time, "sleep", lambda seconds: now.append(now.pop() + seconds))
-    agent._end_daemon("barred.watch", Deadline(20.0, lambda: now[0]))
-    assert sent == [(0, 4711, signal.SIGTERM), (agent.TERM_SECONDS, -4711, signal.SIGKILL)]
+    agent._end_daemon("barred.watch", Deadline(left, lambda: now[0]))
+    assert sent == [(0, 4711, signal.SIGTERM), (waited, -4711, signal.SIGKILL)]
 
 
 @pytest.mark.parametrize(("group", "target"), [(4711, -4711), (4700, 4711)])
@@ -679,9 +719,9 @@ def test_a_monitor_leaves_a_planned_move_alone_while_its_start_runs(
     daemon(value="1 1")
     monkeypatch.setattr(agent, "_is_here", lambda settings: True)
     agent.monitor(call("monitor"))  # nobody has asked for a move
-    monkeypatch.setattr(agent, "is_locked", lambda service: True)
+    monkeypatch.setattr(agent, "is_locked", lambda service: service == "eipalloc-1")
     attrd.cib["wanted"] = "1"
-    agent.monitor(call("monitor"))
+    agent.monitor(call("monitor", peer_ip="10.0.3.100", elastic_ip="eipalloc-1"))
     assert attrd.asked == []
 
 
@@ -690,7 +730,9 @@ def test_a_stop_asks_again_until_the_attribute_is_deleted(
 ) -> None:
     updater = Mock(side_effect=[(False, "busy"), (True, "")])
     monkeypatch.setattr(agent, "attrd", updater)
+    monkeypatch.setattr(agent, "time", Mock())
     agent._delete(call("stop", 600.0), "barred")
+    assert agent.time.sleep.call_count == 1
     assert [each.args[0] for each in updater.call_args_list] == [["--name", "barred", "--delete"]] * 2
     assert log.lines == []
 
@@ -718,14 +760,19 @@ def test_a_host_that_was_silent_before_the_interface_left_is_given_its_time() ->
     assert loss.work(False, False, False)
 
 
+@pytest.mark.parametrize("error", [OSError, data_path.PathError])
 def test_a_data_path_that_cannot_be_looked_at_is_not_taken_for_whole(
-    call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
+    call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch, error: type[Exception]
 ) -> None:
     monkeypatch.setattr(agent, "_is_here", lambda settings: False)
-    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", Mock(side_effect=OSError("no answer")))
+    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", Mock(side_effect=error("no answer")))
     monkeypatch.setattr(repair, "in_reserve", lambda call, path: ocf.OCF_DEGRADED)
     known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
     assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
+
+
+def test_the_data_path_has_the_memory_that_the_agent_of_the_service_keeps(call: Callable[..., ocf.Call]) -> None:
+    assert agent._data_path(call("monitor", interface_id="eni-1")).file == data_path.FILE.format("eni-1")
 
 
 def test_a_watcher_touches_only_the_attributes_of_its_own_service(
@@ -750,9 +797,13 @@ def test_a_short_reason_leaves_nothing_of_a_long_one(tmp_path: Path) -> None:
     assert read_beat(str(tmp_path / "beat")).why == "it is here"
 
 
-def test_a_lock_that_cannot_be_read_is_not_taken_for_free(tmp_path: Path) -> None:
+def test_a_lock_that_cannot_be_read_is_not_taken_for_free(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(ocf.Failure, match="cannot be read"):
         lock_holder(str(tmp_path))
+    (tmp_path / "beat").touch()
+    monkeypatch.setattr(heartbeat, "fcntl", Mock(F_WRLCK=fcntl.F_WRLCK, fcntl=Mock(side_effect=OSError("no locks"))))
+    with pytest.raises(ocf.Failure, match="cannot be read: no locks"):
+        lock_holder(str(tmp_path / "beat"))
 
 
 @pytest.mark.parametrize(

@@ -178,9 +178,12 @@ def test_the_next_trouble_is_logged_again(updates: Updates, log: Recorder) -> No
 
 def test_the_reason_belongs_to_the_value_that_pacemaker_has(updates: Updates, log: Recorder) -> None:
     attribute, _now = attribute_of(log)
+    attribute.work()  # the first rounds may have no verdict
+    attribute.close()
     attribute.set(Verdict(1, "first"))
     attribute.work()
     attribute.work()
+    assert attribute.why == log.last()["why"] == "first"
     attribute.set(Verdict(1, "second"))
     attribute.set(Verdict(0, "not written yet"))
     assert attribute.why == "second"
@@ -197,4 +200,5 @@ def test_a_replica_with_a_short_gap_stays_whole(updates: Updates, log: Recorder)
         replica.work(False, True)
         written.append(attribute.written)
     assert written == [0, 1, 1, 0]
+    assert attribute.why == "so"
     follower.observe.assert_called_with(False, True)

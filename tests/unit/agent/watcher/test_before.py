@@ -36,3 +36,11 @@ def test_a_subnet_behind_the_main_route_table_is_known_by_its_network_acl() -> N
     told = before.judge([{**OURS, "Associations": [{"Main": True}]}], acls, ["rtb-ours"], 0.0)
     assert told
     assert all("acl-1 of subnet-1" in each.text for each in told)
+
+
+def test_all_subnets_of_a_route_table_are_remembered() -> None:
+    before, both = Before(), {"Associations": [{"SubnetId": "subnet-1"}, {"SubnetId": "subnet-2"}]}
+    before.judge([{**OURS, **both}], [], ["rtb-ours"], 0.0)
+    gone = {"DestinationCidrBlock": "0.0.0.0/0", "NatGatewayId": "nat-1", "State": "blackhole"}
+    told = before.judge([{**NOWHERE, **both, "Routes": [gone]}], [], ["rtb-ours"], 1.0)
+    assert [each.text.partition("rtb-closed, ")[2] for each in told] == ["which leads to nat-1, which is gone"] * 2

@@ -115,6 +115,12 @@ def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) ->
     assert world.claimed[-1] == SOONEST + RENEWAL
 
 
+def test_the_first_claim_is_short_however_long_the_hosts_have_heard_each_other(world: World) -> None:
+    world.rounds(600, here=True, host_answers=True)
+    world.rounds(1, here=True)
+    assert world.claimed == [SOONEST + RENEWAL]
+
+
 def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.answers = False
@@ -293,6 +299,18 @@ def test_what_somebody_has_given_to_the_other_host_is_lost(world: World) -> None
     assert not world.rounds(0.2, here=False, host_answers=True)
 
 
+def test_what_the_slow_check_finds_here_again_is_not_lost(world: World) -> None:
+    world.lost = True
+    assert world.rounds(2, here=True, host_answers=True, missed=True)
+    assert not world.rounds(0.1, here=True, host_answers=True)
+
+
+def test_hosts_that_hear_each_other_do_not_press_an_ec2_that_is_away(world: World) -> None:
+    world.answers = False
+    world.rounds(300, here=True, host_answers=True, missed=True)
+    assert len(world.asked) <= 300 / LATEST + 1
+
+
 def test_what_leads_to_nobody_is_not_lost(world: World) -> None:
     assert not world.rounds(300, here=True, host_answers=True, missed=True)
     assert set(world.asked) == {"sure"}
@@ -375,6 +393,33 @@ def test_what_ec2_said_of_the_last_silence_does_not_count(world: World, monkeypa
     assert world.claims.is_claimed()
 
 
+def test_nor_does_what_ec2_says_after_the_silence(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    answered = threading.Event()
+    monkeypatch.setattr(world, "claimed_for", lambda is_patient: 0.0 if answered.wait(10) else 1.0)
+    for heard in [False] * 15 + [True]:
+        world.claims.work(False, answers=heard, host_answers=heard)
+        world.time += 0.1
+    answered.set()
+    world.rounds(1, here=False, answers=True, host_answers=True)
+    world.rounds(0.5, here=False)
+    assert world.claims.is_claimed() == UNKNOWN
+
+
+def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    thread = Mock()  # it never ends
+    monkeypatch.setattr("watcher.background.threading", Mock(Thread=thread))
+    for heard in (True, False, True, False):
+        world.rounds(SOONEST, here=True, host_answers=heard)
+    assert thread.call_count == 1
+
+
+def test_who_stood_still_in_a_silence_believes_no_old_answer(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.time += 8
+    world.rounds(1, here=True)
+    assert world.asked == ["claim", "doubt"]
+
+
 def test_who_comes_back_and_serves_alone_goes_on(world: World) -> None:
     world.answers = False
     world.rounds(20, here=True)
@@ -399,9 +444,11 @@ def test_who_stood_still_and_is_alone_asks_who_has_it(world: World) -> None:
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
 
 
-def test_a_claim_that_holds_leaves_no_doubt(world: World) -> None:
+@pytest.mark.parametrize("heard", [0.0, 0.5])
+def test_a_claim_that_holds_leaves_no_doubt(world: World, heard: float) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(3, here=True)
+    world.rounds(heard, here=True, host_answers=True)
     world.time += 5  # it stands still, and the other host reads its claim
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
 
@@ -643,6 +690,7 @@ def test_a_claim_that_is_about_to_end_is_asked_for_again_within_half_a_second(wo
     world.rounds(ASK_AFTER + 0.3, here=False)
     world.others = 0
     assert 0 < seconds_until_free(world) <= 0.5
+    assert len(world.asked) <= 3
 
 
 def test_where_both_serve_a_question_that_failed_is_asked_again_at_once(world: World) -> None:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import os
 import signal
@@ -19,6 +20,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 import ocf
 import programs
 from deadline import Deadline
+from eni import witness
 from kernel import netlink
 from lock import Lock
 from pacemaker import commands
@@ -184,6 +186,14 @@ def test_the_daemon_holds_the_lock_and_nothing_of_its_caller(
     assert rest == ["/", 0o077, "evernat-watch\n", sorted(["/dev/null", os.path.realpath(path)])]
 
 
+def test_a_second_daemon_neither_runs_nor_waits_for_the_first(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
+    lockf = Mock(side_effect=BlockingIOError)
+    monkeypatch.setattr(fcntl, "lockf", lockf)
+    with pytest.raises(BlockingIOError):
+        begin()
+    assert lockf.call_args.args[1] == fcntl.LOCK_EX | fcntl.LOCK_NB
+
+
 def test_the_given_hosts_targets_and_endpoint_are_probed(begin: Begin) -> None:
     watcher = begin(hosts="10.0.1.4,10.0.1.5", endpoint="http://127.0.0.1:8080", path_targets="192.0.2.1:443")
     prober = watcher.path._ask.__self__
@@ -217,6 +227,8 @@ def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.M
         netlink.Netlink, "links", lambda self: [netlink.Link(3, "ens6", LEAST["mac_address"], True, True)]
     )
     assert watcher.fast_path._find_link() == "ens6"
+    monkeypatch.setattr(netlink.Netlink, "links", lambda self: [])
+    assert watcher.fast_path._find_link() == ""
     assert watcher.path._ask.__self__._name == "path-nat-b"
     assert watcher.check._interface_id == watcher.forwarding._service_id == OF_ZONES["elastic_ip"]
 
@@ -239,3 +251,17 @@ def test_the_parts_know_what_the_agent_of_the_service_does(begin: Begin) -> None
         with Lock(ENI, Deadline(1.0), deed):
             assert [ask() for ask in questions] == [deed == "start", True, True]
     assert watcher.unheard._has_joined is commands.sees_others
+
+
+def test_in_two_zones_they_know_it_by_the_elastic_ip(begin: Begin) -> None:
+    watcher = begin(**OF_ZONES)
+    with Lock(OF_ZONES["elastic_ip"], Deadline(1.0), "start"):
+        assert (watcher.is_starting(), watcher.loss._was_stopped()) == (True, True)
+
+
+def test_the_data_path_is_asked_for_its_counters_and_ec2_for_the_interface(
+    begin: Begin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(witness, "connect", lambda settings, interface_id: (settings.region, interface_id))
+    watcher = begin(interface_id=ENI, data_path="/bin/echo")
+    assert (watcher.forwarding._count().strip(), watcher.unheard._ask_ec2) == ("counters", ("eu-west-1", ENI))

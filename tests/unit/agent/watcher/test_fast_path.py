@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -64,6 +65,10 @@ def test_a_moment_without_answers_wants_nothing(traffic: Traffic) -> None:
     for _unused in range(5):
         assert traffic.look(100, 0, LOOKS - 1) == ""
         assert traffic.look(100, 100, LOOKS) == ""
+
+
+def test_a_few_bytes_that_leave_hide_nothing(traffic: Traffic) -> None:
+    assert traffic.look(100, 10, LOOKS) == OFF
 
 
 def test_one_connection_that_is_silent_for_longer_each_time_is_enough(traffic: Traffic) -> None:
@@ -201,10 +206,11 @@ def test_packets_of_the_host_itself_are_not_counted(shared_link: World) -> None:
     assert (look.packets, look.received, look.sent, look.slow) == (7, 7, 5, 0)
 
 
-def test_lost_filters_are_made_again_at_once_and_not_for_ever(shared_link: World) -> None:
+@pytest.mark.parametrize("place", [INGRESS, EGRESS])
+def test_lost_filters_are_made_again_at_once_and_not_for_ever(shared_link: World, place: int) -> None:
     """Without them, packets of the fast path leave with a wrong address."""
     shared_link.look(1, 1)
-    shared_link.seen[EGRESS] = None
+    shared_link.seen[place] = None
     shared_link.look(1, 1)
     assert shared_link.told == ["", ""]
     for _unused in range(int(REPAIR_SECONDS / INTERVAL) - 1):
@@ -223,7 +229,7 @@ def test_of_several_watchers_one_looks_after_it_whoever_serves(world: World) -> 
     assert Choice().is_mine()
 
 
-@pytest.mark.parametrize("counted", [[0, 100], [400, 0]])
+@pytest.mark.parametrize("counted", [[0, 100], [400, 0], [150, 100]])
 def test_a_counter_that_begins_anew_tells_nothing_of_the_time_before(counted: list[int]) -> None:
     judge = Judge()
     for number in range(1, LOOKS + 1):
@@ -292,3 +298,18 @@ def test_rules_that_were_loaded_anew_are_noticed_though_the_filters_count_on(sha
     before = fast_path.read_counters("ens6")
     shared_link.own = {"own_in": 0, "own_out": 0}
     assert fast_path.read_counters("ens6").is_anew(before)
+
+
+@pytest.mark.parametrize("error", [OSError, ValueError])
+def test_rules_that_cannot_be_read_have_not_changed(monkeypatch: pytest.MonkeyPatch, error: type[Exception]) -> None:
+    monkeypatch.setattr(fast_path.netlink, "ruleset_generation", Mock(side_effect=[1, error, 2]))
+    rules = fast_path.Rules()
+    assert [rules.have_changed(number * RULES_SECONDS) for number in range(3)] == [False, False, True]
+
+
+def test_a_router_that_takes_long_is_not_told_anything_else(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    thread = Mock()  # it never ends
+    monkeypatch.setattr("watcher.background.threading", Mock(Thread=thread))
+    for _unused in range(2 * LOOKS):
+        world.look(100, 0)
+    assert thread.call_count == 1

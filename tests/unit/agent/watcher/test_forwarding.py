@@ -129,6 +129,23 @@ def test_it_goes_with_the_service(world: World) -> None:
     assert findings.read("eni-1", findings.NOT_FORWARDING) == []
 
 
+def test_it_is_over_where_clients_are_answered_after_the_rules_were_loaded_anew(world: World) -> None:
+    world.run(120)
+    world.works, world.obstacle = False, FOUND
+    assert world.run(45) == FOUND
+    world.works, world.asked, world.answered = True, 0, 0
+    assert world.run(12) == []
+
+
+def test_what_cannot_be_written_down_is_in_the_log(
+    world: World, log: Recorder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(findings, "write", Mock(side_effect=OSError(28, "No space left on device")))
+    world.works, world.obstacle = False, FOUND
+    world.run(45)
+    assert log.last()["found"] == FOUND[0]
+
+
 def test_a_standby_never_looks(world: World) -> None:
     world.works, world.obstacle = False, FOUND
     assert (world.run(100, here=False), world.traces) == ([], 0)
@@ -333,7 +350,7 @@ def test_the_watcher_takes_from_a_trace_what_blocks_its_own_service(monkeypatch:
         ["not-forwarding: a chain drops them", "remove it"],
         ["not-forwarding: no route", "apply it"],
     ]
-    assert run.call_args.args[0] == ["/usr/local/bin/evernat", "trace", "--json"]
+    assert run.call_args.args == (["/usr/local/bin/evernat", "trace", "--json"], forwarding.TRACE_SECONDS)
     run.return_value.stdout = "half of an answer"
     assert forwarding.trace("nat-b") == []
 

@@ -96,3 +96,13 @@ def test_rules_that_are_loaded_anew_count_from_nought() -> None:
         assert not habit.take(f"asked={asked} left=0 answered={answered}", number * 10.0)
     assert not habit.take("", 60.0)
     assert not habit.take("asked=100 left=0 answered=100", 70.0)
+
+
+@pytest.mark.parametrize("is_anew", [False, True])
+def test_clients_that_have_just_become_busy_are_missed_whatever_was_long_ago(is_anew: bool) -> None:
+    """Before them: a quiet day, or other rules with counters of their own."""
+    habit, first = Habit(), 0 if is_anew else 9000
+    habit.take("asked=9000 left=0 answered=9000", DAY - EVERY if is_anew else 0)
+    counts = [first + count for count in (1, 50, 100, 100, 100)]
+    said = [habit.take(f"asked={n} left=0 answered={n}", DAY + EVERY * place) for place, n in enumerate(counts)]
+    assert said == [False, False, False, True, False]

@@ -64,6 +64,7 @@ def test_a_watcher_that_starts_where_the_service_is_writes_only_what_is_missing(
 
     def end(argv: Any, deadline: Deadline) -> tuple[int, str]:
         *program, name = argv[:5]
+        assert isinstance(deadline, Deadline)
         assert program == ["crm_attribute", "--type", "rsc_defaults", "--name"]
         if argv[-1] == "--query":
             return (0, "") if name in known else (6, "")

@@ -258,6 +258,15 @@ def test_a_holder_gives_up_when_the_other_host_is_fine(log: Recorder) -> None:
     assert [fields["action"] for _unused, fields in log.lines] == ["path"]
 
 
+def test_a_holder_keeps_what_answers_again_in_the_last_moment(log: Recorder) -> None:
+    rounds = Rounds(log)
+    rounds.run(3)
+    rounds.answered = False
+    rounds.run(20)
+    rounds.answered = rounds.other_is_good = True
+    assert not rounds.run(3)
+
+
 def test_a_holder_keeps_what_nobody_could_serve_better(log: Recorder) -> None:
     rounds = Rounds(log)
     rounds.run(3)
@@ -341,7 +350,7 @@ def test_any_target_that_answers_will_do(monkeypatch: pytest.MonkeyPatch) -> Non
         open_way, dead = way_to(listener.getsockname()[1]), way_to(closed.getsockname()[1])
         closed.close()
         made = internet.Prober("02:00:00:00:00:01", "127.0.0.1", [dead, open_way], dead)
-        assert made.ask(True, False).answered is True
+        assert vars(made.ask(True, False)) == vars(internet.Round(here=True, answered=True))
         assert internet.Prober("02:00:00:00:00:01", "127.0.0.1", [dead], open_way).ask(True, False).answered is False
         primary = type("Primary", (), {"ip": "127.0.0.1", "link": "lo"})()
         monkeypatch.setattr(host, "read_primary", lambda mac: primary)
@@ -479,3 +488,6 @@ def test_pacemaker_tells_how_the_other_host_is(monkeypatch: pytest.MonkeyPatch, 
     monkeypatch.setattr(internet, "attrd", attrd)
     assert internet.Prober("02:00:00:00:00:01", "127.0.0.1", [silent], silent).ask(True, True).other_is_good == is_good
     assert (attrd.call_args.args[0], silent.refresh.call_count) == (["--name", "path", "--query", "--all"], 2)
+    assert attrd.call_args.args[1].left() <= internet.QUERY_SECONDS
+    attrd.return_value = False, attrd.return_value[1]
+    assert internet._query(PATH) == "", "what a query that failed has printed counts for nothing"

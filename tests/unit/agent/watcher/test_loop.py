@@ -45,12 +45,12 @@ def test_rounds_keep_their_beat_and_none_is_made_up_for(monkeypatch: pytest.Monk
 
 @pytest.mark.parametrize(("here", "answers"), [(True, False), (False, True)])
 def test_each_part_is_told_what_a_round_saw(here: bool, answers: bool) -> None:
-    parts = {name: Mock() for name in ("holder", "sharing", "replica", *LOOKS)}
+    parts = {name: Mock() for name in ("holder", "sharing", "replica", "path", "unheard", *LOOKS)}
     loop = watcher(**parts)
     loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
     loop.round(time.monotonic())
     told = {name: part.work.call_args.args for name, part in parts.items()}
-    assert told == {name: (here,) if name in LOOKS else (here, answers) for name in parts}
+    assert told == {name: (here,) if name in ("path", *LOOKS) else (here, answers) for name in parts}
 
 
 @pytest.mark.parametrize(
@@ -127,6 +127,44 @@ def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pyt
             loop.round(0.0)
         values.append(loop.attribute.set.call_args.args[0].value)
     assert values == [FREE, BARRED, BARRED, FREE]
+
+
+def test_a_host_without_a_slow_check_is_a_home_once_it_has_heard_who_serves() -> None:
+    loop = watcher(home=Mock())
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.side_effect": [(False, True), (True, True)]})
+    loop.round(0.0)
+    loop.round(0.0)
+    assert [each.args for each in loop.home.work.call_args_list] == [(False, False, True), (False, True, True)]
+
+
+def test_nobody_is_told_anything_where_the_kernel_did_not_tell() -> None:
+    loop = watcher(claims=Mock(), holder=Mock())
+    loop.probes.is_here.return_value = None
+    loop.round(0.0)
+    assert loop.probes.ask.mock_calls == loop.holder.mock_calls == loop.attribute.set.mock_calls == []
+
+
+def test_a_standby_is_no_holder_for_its_claims_though_the_other_host_answers() -> None:
+    loop = watcher(claims=Mock())
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, True)})
+    loop.round(0.0)
+    assert loop.claims.work.call_args.args == (False, False, True, False)
+
+
+def test_a_host_that_gives_it_up_is_barred_while_it_still_serves() -> None:
+    loop = watcher(path=Mock(**{"work.return_value": True}))
+    loop.probes.is_here.return_value = True
+    loop.round(0.0)
+    assert loop.attribute.set.call_args.args[0].value == BARRED
+
+
+def test_a_host_that_loses_ec2_during_its_start_is_barred() -> None:
+    loop = watcher()
+    loop.is_starting = lambda: True
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, True)})
+    for loop.ec2.is_reachable.return_value in (True, True, True, False):
+        loop.round(0.0)
+    assert [each.args[0].value for each in loop.attribute.set.call_args_list] == [FREE, BARRED]
 
 
 def test_a_watcher_without_further_parts_beats_and_ends() -> None:

@@ -50,7 +50,7 @@ class FakeEcho:
 @pytest.fixture
 def probes(monkeypatch: pytest.MonkeyPatch) -> Probes:
     primary = type("Primary", (), {"ip": "10.0.1.12", "link": "ens5"})()
-    monkeypatch.setattr(host, "read_primary", lambda mac: primary)
+    monkeypatch.setattr(host, "read_primary", {"02:00:00:00:00:01": primary}.get)
     monkeypatch.setattr(icmp, "Echo", FakeEcho)
     monkeypatch.setattr(FakeEcho, "answering", set())
     monkeypatch.setattr(FakeEcho, "unreachable", set())

@@ -30,7 +30,9 @@ def test_the_way_is_open_while_something_listens() -> None:
         way, now = way_to(listener.getsockname()[1])
         assert way.is_reachable()
     assert way.is_reachable()  # what is known holds for a while
-    now[0] += REACHABLE_SECONDS + 0.1
+    now[0] += REACHABLE_SECONDS - 0.1
+    assert way.is_reachable()
+    now[0] += 0.2
     assert not way.is_reachable()
 
 

@@ -64,10 +64,18 @@ def test_it_ends_once_this_host_has_stopped(host: Host) -> None:
     assert host.done == [True, False]
 
 
+def test_nothing_is_shared_with_a_host_that_served_only_before(host: Host) -> None:
+    host.see(False, True)
+    host.see(True, False, 2)
+    assert host.done == []
+
+
 def test_what_went_wrong_is_told_once(host: Host) -> None:
     host.problem = "no table"
     host.see(True, True, 5)
     assert host.told == ["no table"]
+    host.see(True, False, 2)
+    assert host.told == ["no table"] * 2, "and so is what went wrong at the end"
 
 
 def test_the_end_waits_for_a_beginning_that_still_runs(host: Host) -> None:

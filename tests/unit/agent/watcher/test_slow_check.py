@@ -245,6 +245,13 @@ def test_a_clock_that_is_wrong_is_told_and_no_finding(error: float, trouble: str
     assert account_of(client).rehearse() == trouble
 
 
+def test_a_route_table_without_an_id_is_an_error_and_no_finding() -> None:
+    made = account_of(FakeEc2(DescribeRouteTables=TABLES.replace("routeTableId", "other")))
+    assert made.look().trouble.startswith("BadAnswer")
+    with pytest.raises(ApiError, match="BadAnswer"):
+        made.rehearse()
+
+
 def test_an_interface_that_is_not_shown_is_an_error_and_no_finding() -> None:
     assert account_of(FakeEc2(DescribeNetworkInterfaces="<R/>")).look().found is None
 
@@ -560,6 +567,13 @@ def test_while_ec2_is_silent_the_last_finding_holds_and_then_says_that_it_is_old
     looks.outcome = found("the check is on")
     looks.run(600)
     assert looks.told() == ["the check is on"]
+
+
+def test_all_that_a_look_brings_is_logged(looks: Looks, log: Recorder) -> None:
+    for looks.outcome in (found("a", "b"), Outcome([], repaired=["c", "d"])):
+        looks.run(SERVING)
+    told = [" ".join([*fields.items()][1]) for _level, fields in log.lines]
+    assert told == ["found a", "found b", "repaired c", "repaired d", "gone a", "gone b"]
 
 
 def test_a_repair_is_logged_although_its_finding_never_stood(looks: Looks, log: Recorder) -> None:

@@ -265,12 +265,14 @@ def test_clients_that_are_answered_make_some_questions_needless() -> None:
 
 def test_clients_in_an_office_need_a_route_back() -> None:
     local, office = route("local", "10.0.0.0/16") + route("local", "10.1.0.0/16"), route("vgw-1", "10.8.0.0/16")
+    local += route("local", "2001:db8::/56").replace("destinationCidrBlock", "destinationIpv6CidrBlock")
     for public, is_told in ((local + route("igw-1") + office, False), (local + route("igw-1"), True)):
         account = account_of(DescribeRouteTables=tables(public=public), DescribeSecurityGroups="<R/>")
         account._surroundings.clients = lambda: [*CLIENTS, "10.8.0.0/16"]
         reasons = [reason for reason in drift.reasons(account.find()) if "has no route back to them" in reason]
         assert [drift.cuts_off(reason) for reason in reasons] == [True] * is_told
         assert len(account.find()) == is_told
+    assert "10.8.0.0/16 are outside of vpc-1, and rtb-public, the route table of subnet-1, has" in reasons[0]
 
 
 @pytest.mark.parametrize(("pair", "is_told"), [("nat", True), ("other", False)])
@@ -285,6 +287,7 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     class Vpc(FakeEc2):
         def ask(self, parameters: dict[str, str], timeout: float) -> Any:
             if parameters.get("Filter.2.Name") == "network-interface-id":
+                assert parameters["Filter.1.Value.1"] == "vpc-1"
                 shown = "".join(
                     interface(*each) for each in ((ENI, "nat"), ("eni-9", pair)) if each[0] in parameters.values()
                 )
@@ -297,11 +300,14 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     assert ["leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())] == [True] * is_told
     answers["DescribeRouteTables"] = tables(private=route("igw-1") + route("eni-9", "10.0.9.0/24"))
     assert any("leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())) == is_told
+    answers["DescribeRouteTables"] = tables(private=route("eni-9") + route(ENI, "10.0.9.0/24"))
+    assert any(f"leads to {ENI} of the pair" in reason for reason in drift.reasons(account.find()))
 
 
 def test_a_firewall_before_the_pair_is_no_cut() -> None:
     """Who made the objects himself may lead the pair's subnet through one."""
     assert told(DescribeRouteTables=tables(public=route("eni-7"))) == []
+    assert told(DescribeRouteTables=tables(public=route("eni-7")), DescribeSubnets=subnet("block-ingress")) == []
     assert told(DescribeRouteTables=tables(public=route("eni-7", state="blackhole"))) != []
 
 
@@ -382,7 +388,7 @@ def silent(*out: str) -> list[str]:
 
     class Vpc(FakeEc2):
         def ask(self, parameters: dict[str, str], timeout: float) -> Any:
-            if parameters.get("Filter.2.Value.1") == "10.0.2.10":
+            if (parameters.get("Filter.1.Value.1"), parameters.get("Filter.2.Value.1")) == ("vpc-1", "10.0.2.10"):
                 return ElementTree.fromstring(
                     f"<R><networkInterfaceSet><item>{client}</item></networkInterfaceSet></R>"
                 )

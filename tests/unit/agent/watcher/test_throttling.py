@@ -45,7 +45,7 @@ def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) 
     for _unused in range(5):
         throttling.look()
         throttling.look()  # another service's watcher
-        clock[0] += throttled.INTERVAL
+        clock[0] += throttled.INTERVAL - 0.01  # a thread may begin late, and the next one in time
         packets[0] += 100
     state = throttled.recall()
     assert state is not None
@@ -53,6 +53,13 @@ def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) 
     assert read.call_count == 5
     Path(throttled.FILE).write_text('{"at": 1}')
     assert throttled.recall() is None
+
+
+@pytest.mark.parametrize("reading", [OSError("no such device"), {}])
+def test_a_reading_that_brings_nothing_leaves_nothing(monkeypatch: pytest.MonkeyPatch, reading: object) -> None:
+    monkeypatch.setattr(allowances, "read", Mock(side_effect=[reading]))
+    throttling.look()
+    assert not Path(throttled.FILE).exists()
 
 
 def test_the_watcher_reads_beside_its_loop() -> None:

@@ -119,6 +119,7 @@ def test_hosts_that_both_fail_aws_checks_do_not_fight() -> None:
     rig.rounds(1, here=True)
     rig.lost_at = rig.at
     assert rig.rounds(60)
+    assert "is not heard" in rig.log.last()["reason"]
 
 
 def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
@@ -129,6 +130,12 @@ def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
 def test_what_says_nothing_ends_nothing(sees: Any) -> None:
     assert Rig(sees).rounds(60)
     assert Rig(sees, age=8.0).rounds(5)
+
+
+def test_an_attachment_of_unknown_age_ends_nothing() -> None:
+    rig = Rig()
+    rig.unheard._ask_ec2 = lambda: Sight(RUNS)
+    assert rig.rounds(5)
 
 
 def test_a_stop_is_no_loss() -> None:
