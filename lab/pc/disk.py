@@ -176,7 +176,9 @@ def _apply_roles(host: Host, variables: Mapping[str, Any], folder: Path) -> None
     host.boot({"/home/admin/.ssh/authorized_keys": public, f"/{WIRE}": wire})
     host.wait_running()
     install_collection(folder / "collections", BUNDLE)
-    operator = Operator(["ip", "netns", "exec", host.netns], {}, folder, key, logs=folder / "logs")
+    # The host has made its keys as it booted, so nobody knows them.
+    ssh = {"ANSIBLE_SSH_COMMON_ARGS": f"-o StrictHostKeyChecking=accept-new -o UserKnownHostsFile={folder}/known_hosts"}
+    operator = Operator(["ip", "netns", "exec", host.netns], ssh, folder, key, logs=folder / "logs")
     operator.playbook(
         str(HERE / "host.yml"), "-i", f"{address},", "-u", "admin", "-e", json.dumps({**variables, "other": OTHER})
     )
