@@ -68,6 +68,22 @@ table netdev fault {
 }
 END
 """
+# Of a service that the pair no longer has.
+FORMER_FILTER = (
+    "tc filter add dev eni egress protocol ip prio 2 u32 match ip src 203.0.113.9/32"
+    " action nat egress 203.0.113.9/32 10.0.1.99"
+)
+COUNT_WRONG_ADDRESS = f"""
+ip netns exec vpc nft -f - <<END
+table ip watch {{
+    counter wrong {{ }}
+    chain arriving {{
+        type filter hook prerouting priority raw; policy accept;
+        ip saddr {ELASTIC_IP} counter name wrong
+    }}
+}}
+END
+"""
 
 # Prints when it broke, and when the host did without it.
 BREAK_AND_WAIT = f"""
@@ -162,6 +178,22 @@ def test_filters_that_another_tool_has_removed_come_back(fast: Fast) -> None:
     exchanges, pause = map(float, done.split())
     assert exchanges > 50
     assert 0.2 < pause < 10
+    assert seen_by_rules(fast) < 0.3
+
+
+@pytest.mark.parametrize("fast", [SERVICES], indirect=True)
+def test_no_packet_leaves_with_a_wrong_address_while_the_filters_change(fast: Fast) -> None:
+    """They change when a service comes or goes, and EC2 drops such a packet."""
+    done = fast.run(f"""
+{COUNT_WRONG_ADDRESS}
+in_client talk 40 &
+sleep 8
+for _ in 1 2 3; do in_host '{FORMER_FILTER}; {ROUTER} fast-path'; sleep 2; done >/dev/null
+wait
+ip netns exec vpc nft list counter ip watch wrong
+""")
+    assert int(done.split()[0]) > 50
+    assert "packets 0 " in done
     assert seen_by_rules(fast) < 0.3
 
 
