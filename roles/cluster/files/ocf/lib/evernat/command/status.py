@@ -99,7 +99,7 @@ def service_as_data(seen: Survey) -> dict[str, Any]:
         "since": pair and pair.since,
         "under_way": pair and pair.step and {"task": pair.step.task, "host": pair.step.host, "since": pair.step.since},
         "hosts": hosts_as_data([seen]),
-        "barred": seen.barred and bool(seen.barred),
+        "barred": None if seen.barred is None else bool(seen.barred),
         "barred_why": seen.barred_why,
         "moves": seen.moves,
     }

@@ -1,0 +1,5 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - "``evernat status --json`` has ``false`` as ``barred`` on a host that is not barred. It had ``0``, which jq takes as true."
