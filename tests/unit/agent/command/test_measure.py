@@ -193,6 +193,13 @@ def test_an_error_of_ec2_or_the_kernel_is_told_in_a_line(both: Mock, capsys: Any
     both.handler.assert_called_once_with(signal.SIG_IGN)  # nothing interrupts it while all is put back
 
 
+def test_an_error_with_one_service_does_not_leave_the_other_one_off(both: Mock) -> None:
+    both.b.move_off_and_on.side_effect = KeyboardInterrupt
+    both.a.bring_back.side_effect = [None, ApiError("RequestLimitExceeded")]
+    assert measure.main(["--interrupt"]) == 1
+    both.b.bring_back.assert_called_once_with()
+
+
 def seen(service: str, here: bool) -> Any:
     return SimpleNamespace(service=Service(service), here=here, cluster=True, settings=SETTINGS)
 

@@ -9,6 +9,7 @@ whether it might. How each is taken off: measure_eni.py, measure_eip.py.
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import json
 import os
@@ -163,12 +164,16 @@ def _measure(found: Sequence[Subject], runs: int) -> list[list[dict[str, float]]
         raise Refused(f"interrupted after {len(measured[-1])} runs; all is back as it was") from None
     finally:
         _on_endings(signal.SIG_IGN)
-        try:
-            for each in found:
-                each.bring_back()
-        finally:
-            _tell_pacemaker("--delete")
+        _put_back(found)
     return measured
+
+
+def _put_back(found: Sequence[Subject]) -> None:
+    """Each in turn, and then Pacemaker looks again. An error ends only its own step."""
+    with contextlib.ExitStack() as steps:
+        steps.callback(_tell_pacemaker, "--delete")
+        for each in reversed(found):
+            steps.callback(each.bring_back)
 
 
 def _on_endings(handler: Any) -> None:
