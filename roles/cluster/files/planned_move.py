@@ -38,9 +38,11 @@ def main(arguments: list[str]) -> int:
             text.append(f"{what} would go from {each['from']} to {each['to']}.")
             continue
         each["holder"] = move(each["from"], each["to"], each["service"], time.time() + float(options["timeout"]))
-        if each["holder"] != each["to"]:
+        if each["holder"] == each["to"]:
+            text.append(f"{what} went from {each['from']} to {each['to']}.")
+        else:
             refused = f"{what} did not go to {each['to']}: see its journal. Served by {each['holder'] or 'no host'}."
-        text.append(refused or f"{what} went from {each['from']} to {each['to']}.")
+            text.append(refused)
     print(json.dumps({"moves": moves, "refused": refused, "text": " ".join(text) or "There is nothing to move."}))
     return 1 if refused else 0
 
@@ -80,6 +82,7 @@ def move(old: str, new: str, service: str, end: float) -> str:
     finally:
         run(*finish)
     while not holder and time.time() < end:
+        time.sleep(1)
         holder = look(service)[0]
     return holder
 

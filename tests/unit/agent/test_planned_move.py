@@ -152,3 +152,12 @@ def test_it_says_why_nothing_moves(monkeypatch: Any, capsys: Any, typed: str, sa
 def test_it_ends_in_time_where_no_host_serves_any_more(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     code, answer, _asked = play(monkeypatch, capsys, "", told("nat-a"), told(FAILED))
     assert (code, answer["refused"]) == (1, "The interface did not go to nat-b: see its journal. Served by no host.")
+
+
+def test_a_move_that_fails_does_not_hide_the_next_one(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    before = in_zones("nat-a", "nat-a")
+    failed = {**before, "troubles": [{"kind": "failed"}]}
+    code, answer, _asked = play(monkeypatch, capsys, "--from nat-a", before, failed, in_zones("nat-a", "nat-b"))
+    refused = "The clients of nat-a did not go to nat-b: see its journal. Served by nat-a."
+    assert (code, answer["refused"]) == (1, refused)
+    assert answer["text"] == f"{refused} The clients of nat-b went from nat-a to nat-b."
