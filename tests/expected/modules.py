@@ -55,7 +55,9 @@ class Case:
 CLUSTER = {"members": ["nat-a", "nat-b"], "forget": ["nat-c"], "patch": "compare", "status": "/usr/local/bin/evernat"}
 READY = {
     "crm_node --partition": [(0, "nat-a"), (0, "nat-b nat-a")],
-    "sh -c": [(1, "<diff/>")],
+    "corosync-cfgtool": [(1, "busy"), (0, "")],
+    "crm_node --force": [(1, "a member"), (0, "")],
+    "sh -c": [(2, "no answer"), (1, "<diff/>")],
     "cibadmin --query": [(0, "<cib>"), (0, '<cib dc-uuid="1">')],
     "/usr/local/bin/evernat": [(0, UNSERVED), (0, SERVED)],
 }
@@ -103,7 +105,13 @@ CASES = [
         {"dpkg-query": [(0, "installed a 1\nconfig-files b 2\ninstalled c 3")], "cibadmin": [(0, "<cib/>")]},
         returns={"files": ["a.conf"], "revision": "3f0c9a1be27d"},
     ),
-    Case("a host is asked", "nat_host_verify", {"questions": {"host": "a"}}, returns={"ask": {"status": "sound"}}),
+    Case(
+        "a host is asked",
+        "nat_host_verify",
+        {"questions": {"host": "a"}},
+        check_mode=True,
+        returns={"ask": {"status": "sound"}},
+    ),
     Case(
         "a trial asks EC2",
         "trial_questions",
@@ -130,6 +138,7 @@ class Module:
 
     def __call__(self, argument_spec: dict[str, Any], **settings: Any) -> Module:
         given = json.loads(json.dumps(self._case.given).replace("HERE", str(self._here)))
+        assert settings.get("supports_check_mode") or not self.check_mode
         read = ArgumentSpecValidator(argument_spec).validate(given)
         assert not read.error_messages, read.error_messages
         self.params = read.validated_parameters
@@ -191,7 +200,7 @@ def _asked(case: Case, here: Path) -> list[Any]:
     stand_ins = {
         "AnsibleModule": made,
         "AnsibleAWSModule": made,
-        "make_module": made,
+        "make_module": functools.partial(made, supports_check_mode=True),
         "connect_by": lambda module, service="ec2": lambda seconds: boto,
         "MonotonicClock": lambda: clock,
         "time": SimpleNamespace(monotonic=clock.now, sleep=clock.sleep),

@@ -55,6 +55,10 @@ def test_nothing_is_found_where_all_is_as_it_should_be() -> None:
     assert kinds() == []
 
 
+def test_what_is_not_expected_is_not_looked_at() -> None:
+    assert drift.compare(drift.Expected(ENI, "10.0.1.100", tables=[TABLE]), seen(), HERE) == []
+
+
 @pytest.mark.parametrize(
     ("changes", "kind", "in_reason"),
     [
@@ -263,7 +267,7 @@ def test_after_a_repair_it_looks_again() -> None:
     reads = [f"Describe{each}" for each in SHOWN]
     assert client.actions() == [*reads, "ModifyNetworkInterfaceAttribute", *reads]
     assert [finding.kind for finding in outcome.found or []] == ["source_dest_check"]  # as EC2 still shows it
-    assert len(outcome.repaired) == 1
+    assert outcome.repaired == [f"cut-off: {drift.CHECK_IS_ON}"]
     shown = iter([on, INTERFACE])
 
     def ask(parameters: dict[str, str], timeout: float) -> Any:

@@ -56,6 +56,7 @@ def test_the_engine_moves_an_interface_with_it() -> None:
     [
         (refusal("UnauthorizedOperation"), "UnauthorizedOperation", False, False),
         (refusal("InvalidNetworkInterface.InUse"), "InvalidNetworkInterface.InUse", False, False),
+        (refusal(""), "Unknown", False, False),
         (THROTTLED, "RequestLimitExceeded", False, True),
         (refusal("InternalError", status=500), "InternalError", True, False),
         (refusal("EC2ThrottledException", status=503), "EC2ThrottledException", False, True),
@@ -78,10 +79,12 @@ def test_the_engine_moves_an_interface_with_it() -> None:
 def test_errors(error: Exception, code: str, lost: bool, busy: bool) -> None:
     found = to_api_error(error)
     assert (found.code, found.lost, found.busy) == (code, lost, busy)
+    assert isinstance(error, botocore.exceptions.ClientError) or found.message == str(error)
 
 
 def test_an_error_keeps_the_request_id() -> None:
     assert to_api_error(THROTTLED).request_id == "req-7"
+    assert to_api_error(refusal("502", status=502)).request_id == "req-7"
 
 
 def test_an_unknown_interface_is_an_error() -> None:
@@ -101,6 +104,7 @@ def test_an_unknown_instance_is_an_error() -> None:
 def test_reads_outlive_trouble_with_short_pauses() -> None:
     boto = FakeBoto()
     boto.prepared["describe_network_interfaces"] = [THROTTLED, botocore.exceptions.ReadTimeoutError(endpoint_url="x")]
+    boto.prepared["describe_network_interfaces"].append(botocore.parsers.ResponseParserError("no XML"))
     ec2, clock = make(boto)
     assert ec2.interface(ENI).holder == A
     assert 0.6 <= clock.now() - 1000 <= 4
@@ -158,7 +162,7 @@ def test_connections_make_one_attempt_and_leave_retries_to_us() -> None:
 
     config = connect_by(Module())(10.0)
     assert config.connect_timeout + config.read_timeout == pytest.approx(10)
-    assert config.retries["total_max_attempts"] == 1
+    assert config.retries == {"mode": "standard", "total_max_attempts": 1}
 
 
 def test_conversion() -> None:
@@ -202,6 +206,9 @@ def test_a_profiles_policies_include_each_managed_one() -> None:
     boto.get_policy.return_value = {"Policy": {"DefaultVersionId": "v1"}}
     boto.get_policy_version.side_effect = lambda **asked: {"PolicyVersion": {"Document": asked["PolicyArn"]}}
     assert Iam(lambda cap: boto, VirtualClock(), 2000).policies("nat") == {"a": "a", "b": "b"}
+    boto.get_instance_profile.assert_called_once_with(InstanceProfileName="nat")
+    boto.get_policy.assert_called_with(PolicyArn="b")
+    boto.get_policy_version.assert_called_with(PolicyArn="b", VersionId="v1")
 
 
 def test_a_role_that_may_not_be_read_is_not_taken_for_a_missing_one() -> None:

@@ -31,6 +31,7 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 A, B, C = "i-a", "i-b", "i-c"
 MOVE = [DESCRIBE, DETACH, DESCRIBE, ATTACH, DESCRIBE]
+SOON = pytest.approx(0.1)  # to EC2 and back
 
 
 class Faults:
@@ -61,7 +62,9 @@ def run(
 ) -> Outcome:
     clock = clock or VirtualClock()
     own = {
-        name: options.pop(name) for name in ("may_take", "on_event", "call_timeout", "seen", "read") if name in options
+        name: options.pop(name)
+        for name in ("may_take", "on_event", "call_timeout", "seen", "read", "is_free")
+        if name in options
     }
     wanted = Wanted(ENI, instance_id, **options)
     return move(model.client(clock), clock, wanted, clock.now() + seconds, rng=random.Random(1), **own)
@@ -97,6 +100,13 @@ def test_phases_add_up_to_the_duration_and_polling_costs_little() -> None:
     assert 2.0 <= outcome.phases["attach"] <= 2.7
 
 
+def test_a_phase_begins_with_its_first_try() -> None:
+    model = Model(fate=Faults(detach=[THROTTLED], attach=[THROTTLED]))
+    phases = run(model).phases
+    detach, attach = (next(call.sent for call in model.calls if call.action == each) for each in (DETACH, ATTACH))
+    assert phases["detach"] == pytest.approx(attach - detach)
+
+
 def test_nothing_to_do_writes_nothing() -> None:
     model = Model(holder=B)
     outcome = run(model)
@@ -126,6 +136,7 @@ def test_an_instance_that_is_full_is_an_error() -> None:
     with pytest.raises(MoveError, match=f"{ATTACH} was refused: {FULL}") as caught:
         run(Model(holder=None, full=True))
     assert caught.value.code == FULL
+    assert "(request" not in caught.value.reason
 
 
 @pytest.mark.parametrize(("grace", "force_delay"), [(5, 0.5), (30, 0.5), (5, 20)])
@@ -151,6 +162,7 @@ def test_never_forced_ends_at_the_deadline_and_says_what_is_stuck() -> None:
         run(model, clock=clock, seconds=30, force="never")
     assert clock.now() == pytest.approx(1030)
     assert caught.value.duration == pytest.approx(30)
+    assert sum(caught.value.phases.values()) == pytest.approx(30)
     assert forces(model) == [False]
     assert caught.value.code == "Timeout"
     assert str(caught.value) == (
@@ -162,7 +174,7 @@ def test_never_forced_ends_at_the_deadline_and_says_what_is_stuck() -> None:
 def test_the_grace_of_a_detach_begun_by_somebody_else_is_counted_from_its_first_sight() -> None:
     model, clock = Model(stuck=True), VirtualClock()
     model.detach(clock.now(), "eni-attach-1", force=False)
-    run(model, clock=clock, detach_grace=4)
+    assert run(model, clock=clock, detach_grace=4).phases["detach"] > 4
     assert forces(model) == [True]
     seen = model.calls[0].ended
     assert 4 <= next(call.sent for call in model.calls if call.action == DETACH) - seen < 4.2
@@ -238,7 +250,7 @@ def test_a_force_that_ec2_refuses_for_good_is_an_error() -> None:
 
 
 @pytest.mark.parametrize(
-    ("later", "code"), [([error("UnauthorizedOperation")], "UnauthorizedOperation"), ([error(FULL)] * 999, FULL)]
+    ("later", "code"), [([error("UnauthorizedOperation", "no")], "UnauthorizedOperation"), ([error(FULL)] * 999, FULL)]
 )
 def test_a_lost_attach_excuses_only_a_full_instance_and_not_for_long(later: list[Fate], code: str) -> None:
     with pytest.raises(MoveError) as caught:
@@ -255,6 +267,11 @@ def test_an_attachment_whose_end_was_read_is_not_forced_for_older_reads() -> Non
 
 def test_the_previous_holder_is_the_one_that_the_caller_has_read() -> None:
     assert run(Model(holder=None), seen=Model().interface).previous_instance_id == A
+
+
+def test_the_callers_read_is_the_last_one_seen_if_no_other_succeeds() -> None:
+    with pytest.raises(MoveError, match="Last seen: eni-1 is attached to i-a"):
+        run(Model(fate=Faults(describe=[error("AuthFailure")])), seen=Model().interface)
 
 
 def test_an_accepted_attach_that_does_not_show_yet_is_not_repeated() -> None:
@@ -393,6 +410,7 @@ def test_from_another_holder_writes_nothing(holder: Optional[str], from_instance
     with pytest.raises(MoveError) as caught:
         run(model, from_instance_id=from_instance_id)
     assert caught.value.code == "NotHeldBy"
+    assert "after waiting" not in caught.value.reason
     assert not model.writes()
 
 
@@ -443,6 +461,7 @@ def test_what_no_retry_cures_fails_at_once_and_names_the_call(action: str, code:
         run(model, clock=clock)
     name = {"describe": DESCRIBE, "attach": ATTACH, "detach": DETACH}[action]
     assert caught.value.reason == f"{name} was refused: {code}: no (request req-7)"
+    assert (str(caught.value) == caught.value.reason) is (action == "describe"), "then nothing was seen"
     assert caught.value.code == code
     assert sum(call.result == code for call in model.calls) == 1
     assert clock.now() < 1002
@@ -457,6 +476,7 @@ def test_trouble_without_end_ends_at_the_deadline(action: str, fate: Fate) -> No
         run(model, clock=clock, seconds=20)
     assert caught.value.code == "Timeout"
     assert clock.now() <= 1020.01
+    assert f"waiting for {action.capitalize()}NetworkInterface" in caught.value.reason
     assert len(model.calls) < 60
 
 
@@ -573,6 +593,7 @@ def test_a_read_does_not_hold_for_ever() -> None:
     last = max(number for number, call in enumerate(model.calls) if call.action == DETACH)
     assert read_before(model.calls, last)
     assert reads[1] - reads[0] >= READ_HOLDS
+    assert reads[2] - reads[1] >= READ_HOLDS
 
 
 def test_a_move_that_does_not_wait_ends_with_the_attach() -> None:
@@ -608,6 +629,17 @@ def test_events_tell_each_call_and_decision() -> None:
     assert calls[1]["message"] == "slow down"
     assert all(event["at"] >= 0 and event["seconds"] >= 0 for event in calls)
     assert compact(decisions) == ["detach", "wait", "attach", "wait", "done"]
+    assert [(each["action"], each["seconds"]) for each in calls[:2]] == [(DESCRIBE, SOON), (DETACH, SOON)]
+    state = "eni-1 is attached to i-a (eni-attach-1, device index 1)"
+    told = {"step": "detach", "state": state, "attachment_id": "eni-attach-1", "force": False}
+    assert events[1] == {"event": "decision", "at": SOON, **told}
+
+
+def test_an_attach_before_the_first_read_is_told_too() -> None:
+    events: list[dict[str, Any]] = []
+    run(Model(holder=None), on_event=events.append, is_free=True)
+    state = "eni-1 is available, as nobody should have it"
+    assert events[0] == {"event": "decision", "at": 0, "step": "attach", "state": state, "device_index": 1}
 
 
 def test_the_machines_own_clock() -> None:

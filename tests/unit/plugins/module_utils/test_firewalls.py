@@ -23,7 +23,10 @@ def acl(*entries: Entry) -> list[dict[str, Any]]:
     numbered = [{"RuleNumber": number, **each} for number, each in enumerate(entries, 100)]
     last = [{**entry(way, RuleAction="deny"), "RuleNumber": 32767} for way in ("in", "out")]
     subnets = [{"SubnetId": "subnet-0"}, {"SubnetId": "subnet-1"}]
-    return [{"NetworkAclId": "acl-1", "Associations": subnets, "Entries": [*last, *numbered]}]
+    return [
+        {"NetworkAclId": "acl-0"},
+        {"NetworkAclId": "acl-1", "Associations": subnets, "Entries": [*last, *numbered]},
+    ]
 
 
 def pair(*entries: Entry) -> list[str]:
@@ -63,6 +66,10 @@ HALVES = ((1024, 40000), (40001, 65535))
             id="many single addresses are kept away",
         ),
         pytest.param([entry("in", cidr="10.0.2.0/25", RuleAction="deny"), entry("in"), OUT], id="some clients alone"),
+        pytest.param(
+            [*(entry("in", cidr=cidr, RuleAction="deny") for cidr in ("32.0.0.0/4", "64.0.0.0/3")), entry("in"), OUT],
+            id="a fifth of the internet is kept away",
+        ),
         pytest.param([entry("in", CidrBlock=None, RuleAction="deny"), entry("in"), OUT], id="no IPv6"),
         pytest.param([entry("in"), entry("out", cidr="10.0.0.0/7")], id="a network that is half private"),
         pytest.param([entry("in", ports=(0, 0)), OUT], id="a rule for all protocols has no ports"),
@@ -94,6 +101,12 @@ def test_an_acl_that_lets_all_pass_that_the_pair_needs(entries: list[Entry]) -> 
             ["no TCP answers in from the internet"],
         ),
         ([entry("in"), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
+        ([entry("in"), entry("out", cidr=CLIENTS[0])], ["no TCP out to the internet"]),
+        ([entry("in"), entry("out", TCP, ports=(443, 443))], ["no answers out to the clients 10.0.2.0/24"]),
+        (
+            [*(entry("in", cidr=cidr, RuleAction="deny") for cidr in ("64.0.0.0/3", "128.0.0.0/2")), entry("in"), OUT],
+            ["no TCP and UDP answers in from the internet"],
+        ),
         (
             [OUT, LOCAL, entry("in", TCP, ports=LINUX)],
             [
@@ -171,6 +184,8 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
         ([group(ECHO), {**group(rule("-1", *CLIENTS)), "GroupId": "sg-2"}], []),
         ([group(rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
         ([group(rule("tcp", PrefixListIds=[{"PrefixListId": "pl-1"}]))], []),
+        ([group(rule("udp", VPC))], [("the security group sg-1 lets nothing of the clients 10.0.2.0/24 in", True)]),
+        ([{**group(*OPEN), "Tags": OF_SITE["Tags"][:1]}], []),
         ([group(ECHO)], [("the security group sg-1 lets nothing of the clients 10.0.2.0/24 in", True)]),
         (
             [group(rule("-1", "10.0.3.0/24"))],
@@ -195,9 +210,10 @@ def test_all_that_the_security_groups_keep_back_is_named() -> None:
     clients = [*CLIENTS, "10.0.3.0/24", "10.0.4.0/24"]
     (gap,) = firewalls.groups_of_interface([group(rule("-1", *CLIENTS))], clients)
     assert gap.text.endswith("nothing of the clients 10.0.3.0/24, 10.0.4.0/24 in")
-    assert firewalls.strangers([group(rule("-1", *clients))], CLIENTS) == clients[1:]
+    assert firewalls.strangers([group(rule("-1", *clients), {**ECHO, "IpProtocol": "-1"})], CLIENTS) == clients[1:]
     (gap,) = firewalls.groups_of_hosts([group()], ["10.0.1.5"])
     assert "no Corosync (UDP 5405) and no echo requests (ICMP) in" in gap.text
+    assert not gap.cuts_off
 
 
 @pytest.mark.parametrize(
@@ -214,10 +230,12 @@ def test_ports_are_written_as_people_write_them(spans: list[tuple[int, int]], te
 
 
 @pytest.mark.parametrize("whom", [{"IpRanges": [{"CidrIp": VPC}]}, {"UserIdGroupPairs": [{"GroupId": "sg-hosts"}]}])
-@pytest.mark.parametrize(("protocol", "port", "gaps"), [("udp", 5405, 0), ("udp", 5404, 1), ("tcp", 5405, 1)])
+@pytest.mark.parametrize(
+    ("protocol", "port", "gaps"), [("udp", 5405, 0), ("udp", 5404, 1), ("udp", 5406, 1), ("tcp", 5405, 1)]
+)
 def test_corosync_needs_its_protocol_and_its_port(whom: dict[str, Any], protocol: str, port: int, gaps: int) -> None:
     another = rule("udp", "10.0.9.0/24")
-    groups = [group(ECHO, another, rule(protocol, FromPort=port, ToPort=port, **whom))]
+    groups = [group({**ECHO, "ToPort": 0}, another, rule(protocol, FromPort=port, ToPort=port, **whom))]
     told = "the security group sg-1 lets no Corosync (UDP 5405) in from the other host"
     assert [gap.text for gap in firewalls.groups_of_hosts(groups, ["10.0.1.5"])] == [told] * gaps
 
@@ -239,11 +257,15 @@ def test_groups_that_site_has_made_leave_all_flows_untracked_or_none(groups: lis
     assert firewalls.tracking_problem(groups).partition(":")[0] == told
 
 
+def test_flows_that_are_to_be_tracked_are_not_left_untracked() -> None:
+    assert "TCP and UDP untracked, and should leave nothing" in firewalls.tracking_problem([group(*OPEN)], False)
+
+
 @pytest.mark.parametrize(
     ("leads_to", "state", "is_stopped"),
     [("igw-1", "create-complete", False), ("igw-1", "delete-complete", True), ("", "delete-complete", True),
      ("tgw-1", "delete-complete", False), ("igw-1", "create-in-progress", False), ("igw-1", "update-complete", False),
-     ("igw-1", "update-in-progress", False)],
+     ("igw-1", "update-in-progress", False), ("igw-1", "", False), ("vpce-1", "delete-complete", True)],
 )  # fmt: skip
 def test_whom_vpc_block_public_access_stops(leads_to: str, state: str, is_stopped: bool) -> None:
     subnet = {"SubnetId": "subnet-1", "BlockPublicAccessStates": {"InternetGatewayBlockMode": "block-ingress"}}

@@ -130,6 +130,13 @@ def test_a_spot_launch_is_followed_by_another_only_if_ec2_has_none_left(kind: ty
     assert len(boto.calls) == launches
 
 
+def test_another_launch_is_refused_if_ec2_has_no_instance_left() -> None:
+    boto, step = Boto(), Step("", "ec2", "run_instances", launch(PARAMS))
+    boto.prepared["run_instances"] = [refusal("InsufficientInstanceCapacity")]
+    with pytest.raises(Refused, match="InsufficientInstanceCapacity"):
+        carry_out(launched(step), {"ec2": Ec2(lambda cap: boto, VirtualClock(), 2000)})
+
+
 def test_the_module_has_check_mode_hides_the_user_data_and_tells_a_refusal() -> None:
     boto = Boto()
     boto.prepared["run_instances"] = [refusal("Unsupported")]

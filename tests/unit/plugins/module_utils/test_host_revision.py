@@ -5,9 +5,13 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
+from unittest import mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._host_revision import files, revision, settings
+from ansible_collections.evernat.aws.plugins.modules import nat_host_revision
+from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import Module
 
 CIB = """
 <cib epoch="{epoch}"><configuration>
@@ -32,11 +36,12 @@ def cib(epoch: int = 1, deadtime: str = "2s", constraints: str = "", defaults: s
 
 @pytest.fixture
 def host(tmp_path: Path) -> Path:
-    """A host's files, of which the last two are not the roles'."""
+    """A host's files, of which the last three are not the roles'."""
     for name in (
         "etc/evernat/hosts.json",
         "etc/corosync/authkey",
         "usr/local/sbin/evernat-router",
+        "var/log/evernat.log",
         "etc/motd",
         "usr/bin/x",
     ):
@@ -64,6 +69,7 @@ def test_a_changed_setting_is_another_revision() -> None:
         cib(defaults=HOLDER.format("priority")),
     ):
         assert settings(changed) != settings(cib())
+        assert revision([], [], changed) != revision([], [], cib())
 
 
 def test_packages_and_the_roles_files_count_and_no_others(host: Path) -> None:
@@ -74,6 +80,7 @@ def test_packages_and_the_roles_files_count_and_no_others(host: Path) -> None:
     assert now("b 1", "a 1") == first
     assert now("a 2", "b 1") != first
     (host / "etc/motd").write_text("changed")
+    (host / "var/log/evernat.log").write_text("changed")
     (host / "etc/evernat/__pycache__").mkdir()
     (host / "etc/evernat/__pycache__/a.pyc").touch()
     assert now("a 1", "b 1") == first
@@ -86,3 +93,18 @@ def test_packages_and_the_roles_files_count_and_no_others(host: Path) -> None:
     (host / "usr/lib/ocf/lib").mkdir(parents=True)
     (host / "usr/lib/ocf/lib/evernat-current").symlink_to("evernat-0123456789ab")
     assert now("a 1", "b 1") != third
+
+
+@pytest.mark.parametrize(
+    ("said", "paths", "told"),
+    [
+        ({"dpkg-query": (2, "", "broken")}, [], "broken"),
+        ({"cibadmin": (102, "", "not connected")}, [], "not connected"),
+        ({"cibadmin": (0, "<cib", "")}, [], "revision is not known: ParseError"),
+        ({"cibadmin": (0, "<cib/>", "")}, [], "revision is not known: ValueError"),
+        ({"cibadmin": (0, cib(), "")}, ["/nowhere"], "revision is not known: FileNotFoundError"),
+    ],
+)
+def test_a_host_that_cannot_tell_all_has_no_revision(said: dict[str, Any], paths: list[str], told: str) -> None:
+    with mock.patch.object(nat_host_revision, "files", return_value=paths):
+        assert told in Module(said, check_mode=True).run(nat_host_revision)["msg"]

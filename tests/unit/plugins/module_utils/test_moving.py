@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, Failure
 from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import Wanted
 from ansible_collections.evernat.aws.plugins.module_utils._moving import run, to_wanted
+from ansible_collections.evernat.aws.plugins.modules import eni_move
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
     ENI,
     A,
@@ -21,6 +22,7 @@ from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto i
     interface,
     refusal,
 )
+from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import AwsModule
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 MOVE = ["detach_network_interface", "attach_network_interface"]
@@ -67,6 +69,9 @@ def test_a_move(check_mode: bool) -> None:
     assert result["forced"] is False
     assert [action["action"] for action in result["actions"]] == ["DetachNetworkInterface", "AttachNetworkInterface"]
     assert {action["result"] for action in result["actions"]} == ({"predicted"} if check_mode else {"ok"})
+    detach, attach = result["actions"]
+    assert (detach["attachment_id"], detach["device_index"], attach["device_index"]) == ("eni-attach-1", 1, 1)
+    assert result["duration"] == 0
     assert result["interface"]["attachment"]["instance_id"] == B
     assert result["interface"]["attachment"]["device_index"] == 1
     assert result["interface"]["association"]["public_ip"] == "198.51.100.7"
@@ -136,7 +141,14 @@ def test_delete_on_termination_is_put_right(check_mode: bool) -> None:
     assert boto.writes() == ([] if check_mode else ["modify_network_interface_attribute"])
     assert result["changed"] is True
     assert [action["action"] for action in result["actions"]] == ["ModifyNetworkInterfaceAttribute"]
+    (action,) = result["actions"]
+    assert (action["instance_id"], action["attachment_id"]) == (B, "eni-attach-1")
     assert result["interface"]["attachment"]["delete_on_termination"] is False
+
+
+def test_all_that_ec2_tells_of_an_attachment_is_returned() -> None:
+    boto = FakeBoto(interface(ENI, attachment(B, 1, NetworkCardIndex=0)))
+    assert task(boto)["interface"]["attachment"]["network_card_index"] == 0
 
 
 def test_a_delete_on_termination_that_cannot_be_set_says_that_the_move_is_done() -> None:
@@ -145,6 +157,7 @@ def test_a_delete_on_termination_that_cannot_be_set_says_that_the_move_is_done()
     with pytest.raises(Failure, match=r"eni-1 is attached to i-b .*, but delete_on_termination") as caught:
         task(boto, delete_on_termination=True)
     assert caught.value.details["changed"] is True
+    assert (caught.value.details["code"], len(caught.value.details["actions"])) == ("UnauthorizedOperation", 2)
 
 
 def test_filters_find_the_interface() -> None:
@@ -183,6 +196,7 @@ def test_refused_before_the_first_write(
     ("more", "text"),
     [
         ({"RequesterManaged": True, "RequesterId": "amazon-elb"}, "managed by amazon-elb"),
+        ({"RequesterManaged": True}, "managed by an AWS service"),
         ({"Operator": {"Managed": True, "Principal": "eks.amazonaws.com"}}, "managed by eks.amazonaws.com"),
     ],
 )
@@ -222,6 +236,25 @@ def test_a_denied_look_at_the_types_limit_is_a_warning() -> None:
     module = Module(False)
     assert task(boto, module=module)["changed"] is True
     assert "DescribeInstanceTypes is denied" in module.warnings[0]
+
+
+def test_another_error_about_the_types_limit_is_a_failure_of_the_module() -> None:
+    boto = FakeBoto()
+    boto.prepared["describe_instance_types"] = [refusal("AuthFailure")]
+    result = AwsModule(boto).run(eni_move, eni_id=ENI, instance_id=B)
+    assert (result["msg"], result["code"]) == ("EC2 could not be asked about the move: AuthFailure: no", "AuthFailure")
+
+
+@pytest.mark.parametrize(
+    ("given", "text"),
+    [
+        ({"eni_id": ENI, "filters": {"tag:Name": "nat"}, "instance_id": B}, "mutually exclusive: eni_id|filters"),
+        ({"instance_id": B}, "is required: eni_id, filters"),
+        ({"eni_id": ENI}, "are missing: instance_id"),
+    ],
+)
+def test_the_module_wants_to_know_which_interface_goes_where(given: dict[str, Any], text: str) -> None:
+    assert text in AwsModule(FakeBoto()).run(eni_move, **given)["msg"]
 
 
 @pytest.mark.parametrize("operation", ["describe_network_interfaces", "describe_instances"])
@@ -280,6 +313,8 @@ def test_a_failed_move_is_a_change_if_ec2_may_have_acted(earlier: list[Exception
     with pytest.raises(Failure, match="DetachNetworkInterface was refused") as caught:
         task(boto)
     assert caught.value.details["changed"] is changed
+    details = caught.value.details
+    assert (details["code"], details["instance_id"], details["duration"] > 0) == ("UnauthorizedOperation", A, changed)
 
 
 def test_each_option_reaches_the_move() -> None:

@@ -118,6 +118,17 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
         lambda pair, seen, wanted: pair["addresses"][0].update(public_ip=None, allocation_id=None),
         "cut-off", "the interface has no Elastic IP on 10.0.1.100, and should have 198.51.100.7",
     ),
+    "no second Elastic IP": (
+        lambda pair, seen, wanted: pair["addresses"].append({"private_ip": "10.0.1.101", "public_ip": None}),
+        "cut-off", "the interface has no Elastic IP on 10.0.1.101, and should have one",
+    ),
+    "a further route in a later table": (
+        lambda pair, seen, wanted: (
+            seen["tables"][1]["Routes"].append({"DestinationCidrBlock": "10.0.9.0/24", "NetworkInterfaceId": ENI})
+            or wanted["route_table_ids"].append("rtb-public")
+        ),
+        "drift", "10.0.9.0/24 of rtb-public leads to eni-1 of the pair",
+    ),
     "another Elastic IP": (
         lambda pair, seen, wanted: wanted.update(elastic_ips=["eipalloc-2"]), "drift", "should be eipalloc-2",
     ),
@@ -156,6 +167,13 @@ def test_each_trouble_has_its_kind_and_words(name: str) -> None:
     assert [each["kind"] for each in found if words in each["text"]] == [kind], found
 
 
+def test_each_trouble_of_the_interface_is_told_once() -> None:
+    seen = {**SEEN, "interfaces": [{**each, "SourceDestCheck": True} for each in reversed(SEEN["interfaces"])]}
+    found = troubles.find({**PAIR, "source_dest_check": True, "delete_on_termination": True}, seen, {})
+    assert [each["kind"] for each in found] == ["cut-off", "drift", "cut-off"]
+    assert found[-1]["text"].endswith(" by eni-a")
+
+
 @pytest.mark.parametrize(("state", "kinds"), [("active", []), ("blackhole", ["cut-off"])])
 def test_in_two_zones_a_route_to_a_lost_hosts_interface_cuts_its_clients_off(state: str, kinds: list[str]) -> None:
     """As after a takeover by a host that had no right to replace the route."""
@@ -168,6 +186,8 @@ def test_in_two_zones_a_route_to_a_lost_hosts_interface_cuts_its_clients_off(sta
     seen = copy.deepcopy(SEEN)
     seen["tables"][0]["Routes"][0]["State"] = state
     assert [each["kind"] for each in troubles.find(pair, seen, EXPECTED)] == kinds
+    checked = troubles.find({**pair, "source_dest_check": True}, SEEN, {"elastic_ips": ["eipalloc-1"]})
+    assert checked == [{"kind": "cut-off", "text": _drift.CHECK_IS_ON}]
 
 
 def test_in_two_zones_each_subnet_needs_its_way_out() -> None:

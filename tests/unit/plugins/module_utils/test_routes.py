@@ -53,7 +53,8 @@ def test_further_routes_to_an_interface_are_found() -> None:
     to_data = {**OURS, "DestinationCidrBlock": "10.0.3.0/24"}
     to_all = {**OURS, "DestinationIpv6CidrBlock": "::/0"}
     to_list = {**OURS, "DestinationPrefixListId": "pl-1"}
-    found = _routes.further([LOCAL, default(OURS), to_data, to_all, to_list], ["eni-1"])
+    to_another = {**to_data, "NetworkInterfaceId": "eni-2"}
+    found = _routes.further([LOCAL, default(OURS), to_data, to_all, to_list, to_another], ["eni-1"])
     assert found == [("10.0.3.0/24", "eni-1"), ("::/0", "eni-1"), ("pl-1", "eni-1")]
 
 
@@ -93,6 +94,7 @@ def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
         ([{"DestinationPrefixListId": f"pl-{kind}", "GatewayId": f"{kind}-1"} for kind in ("vpce", "tgw")], ""),
         ([{"DestinationPrefixListId": "pl-1", "GatewayId": "tgw-1"}], ""),
         ([{"DestinationPrefixListId": "pl-1", "GatewayId": "vpce-1"}], "has no route back to them: "),
+        ([to("10.8.0.0/16", "nat-1")], "has no route back to them: "),
         ([to("10.9.0.0/16", "tgw-1")], "has no route back to them: "),
         ([to("10.8.0.0/16", "tgw-1", State="blackhole")], "because tgw-1 is gone"),
         ([to("10.0.0.0/8", "tgw-1"), to("10.8.1.0/24", "pcx-1")], "leads to them by pcx-1: AWS lets no peered VPC"),

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, Failure
 from ansible_collections.evernat.aws.plugins.module_utils._sourcedest import run
+from ansible_collections.evernat.aws.plugins.modules import nat_sourcedest
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
     ENI,
     A,
@@ -19,6 +20,7 @@ from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto i
     interface,
     refusal,
 )
+from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import AwsModule
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 MODIFY = "modify_network_interface_attribute"
@@ -57,6 +59,7 @@ def test_the_same_again_changes_nothing() -> None:
     result = task(boto, instance_ids=[A], eni_ids=[ENI])
     assert result["changed"] is False
     assert not boto.writes()
+    assert len(boto.calls) == 2, "nothing is read back"
 
 
 def test_only_what_is_wrong_is_written() -> None:
@@ -98,14 +101,28 @@ def test_a_denied_write_tells_what_was_done_before() -> None:
     with pytest.raises(Failure, match="the source/dest check of eni-i-a could not be set to False") as caught:
         task(boto, instance_ids=[A])
     assert caught.value.details["changed"] is True
+    assert caught.value.details["code"] == "UnauthorizedOperation"
     assert caught.value.details["diff"]["after"] == {ENI: False, "eni-i-a": True}
 
 
 def test_a_denied_read_is_a_failure() -> None:
     boto = FakeBoto()
     boto.prepared["describe_network_interfaces"] = [refusal("UnauthorizedOperation")]
-    with pytest.raises(Failure, match="could not be read: UnauthorizedOperation"):
+    with pytest.raises(Failure, match="could not be read: UnauthorizedOperation") as caught:
         task(boto, eni_ids=[ENI])
+    assert caught.value.details == {"code": "UnauthorizedOperation"}
+
+
+def test_a_denied_read_after_the_write_fails_the_module_and_tells_the_change() -> None:
+    boto = FakeBoto()
+    boto.prepared["describe_network_interfaces"] = [None, refusal("AuthFailure")]
+    result = AwsModule(boto).run(nat_sourcedest, eni_ids=[ENI])
+    assert result["msg"] == "the source/dest check was set, but could not be read back: AuthFailure: no"
+    assert (result["code"], result["diff"]) == ("AuthFailure", {"before": {ENI: True}, "after": {ENI: False}})
+
+
+def test_the_module_wants_instances_or_interfaces() -> None:
+    assert "is required: instance_ids, eni_ids" in AwsModule(FakeBoto()).run(nat_sourcedest)["msg"]
 
 
 def test_trouble_is_outlived() -> None:
@@ -133,8 +150,9 @@ def test_what_does_not_show_in_time_is_a_failure() -> None:
 def test_all_that_do_not_show_in_time_are_named() -> None:
     boto = FakeBoto()
     boto.prepared[MODIFY] = [{}, {}]
-    with pytest.raises(Failure, match="False for eni-1, eni-i-a, but"):
+    with pytest.raises(Failure, match="False for eni-1, eni-i-a, but") as caught:
         task(boto, instance_ids=[A])
+    assert caught.value.details["changed"] is True
 
 
 def test_interfaces_and_instances_may_be_named_together() -> None:

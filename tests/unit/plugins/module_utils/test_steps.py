@@ -159,6 +159,18 @@ def test_a_tolerated_error_is_an_answer() -> None:
     assert taken(boto, one(start("a", tolerates=["InUse"])))[1] == {"code": "InUse", "refused": "InUse"}
 
 
+def test_an_error_may_be_named_by_a_pattern_for_its_message() -> None:
+    boto = Boto()
+    boto.prepared["run_instances"] = [refusal("Invalid", "eni-1 is in use.")]
+    assert taken(boto, one(start("a", awaits=["Invalid: * in use*"])))[1]["Instances"]
+
+
+def test_a_call_does_not_wait_for_the_one_beside_it() -> None:
+    boto, met = Boto(), threading.Barrier(2, timeout=60)
+    boto.do_run_instances = lambda **parameters: {"Instances": [{"InstanceId": met.wait()}]}
+    assert sorted(taken(boto, both())[1]) == [0, 1]
+
+
 def test_a_wait_ends_with_the_first_right_answer() -> None:
     boto = Boto()
     boto.prepared["describe_addresses"] = [{"Addresses": []}, {"Addresses": [{}]}]

@@ -10,6 +10,8 @@ from unittest import mock
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible_collections.evernat.aws.plugins.module_utils import _ec2
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 
 class Module:
@@ -23,12 +25,17 @@ class Module:
     def run(self, module: Any, **given: Any) -> dict[str, Any]:
         """The result of a module with these options."""
 
-        def make(argument_spec: dict[str, Any], supports_check_mode: bool = False, no_log: bool = False) -> Module:
+        def make(argument_spec: Any, supports_check_mode: bool = False, no_log: bool = False, **rules: Any) -> Module:
             assert supports_check_mode or not self.check_mode
-            self.params, self.no_log = ArgumentSpecValidator(argument_spec).validate(given).validated_parameters, no_log
+            read = ArgumentSpecValidator(argument_spec, **rules).validate(given)
+            if read.error_messages:
+                self.fail_json(msg=read.error_messages[0])
+            self.params, self.no_log = read.validated_parameters, no_log
             return self
 
-        with mock.patch.object(module, "AnsibleModule", make), pytest.raises(SystemExit) as ended:
+        own = mock.patch.multiple(module, create=True, AnsibleModule=make, AnsibleAWSModule=make)
+        shared = mock.patch.multiple(_ec2, AnsibleAWSModule=make, MonotonicClock=VirtualClock)
+        with own, shared, pytest.raises(SystemExit) as ended:
             module.main()
         return dict(ended.value.args[0])
 
@@ -48,3 +55,11 @@ class Module:
 
     def fail_json(self, **result: Any) -> None:
         raise SystemExit({"failed": True, **result})
+
+
+class AwsModule(Module):
+    """boto: its client of each service."""
+
+    def __init__(self, boto: Any, check_mode: bool = False) -> None:
+        super().__init__({}, check_mode)
+        self.client = lambda service, config: boto

@@ -6,8 +6,11 @@ from __future__ import annotations
 
 import os
 import sys
+import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.modules import host_state
@@ -83,6 +86,15 @@ def test_systemctl_is_told_what_is_missing_alone(unit: Unit, started: bool, newe
     assert verbs(unit, started, newest) == told
 
 
+@pytest.fixture
+def far_east() -> Iterator[None]:
+    with mock.patch.dict(os.environ, TZ="JST-9"):
+        time.tzset()
+        yield
+    time.tzset()
+
+
+@pytest.mark.usefixtures("far_east")
 def test_the_answer_of_systemd_is_read() -> None:
     shown = """ActiveState=active
 UnitFileState=enabled
@@ -144,8 +156,32 @@ def test_a_secret_is_in_no_diff_and_no_log(item: dict[str, Any]) -> None:
 def test_the_diff_shows_the_text_or_else_the_mode(item: dict[str, Any], access: str) -> None:
     (diff,) = Module({}, check_mode=True).run(host_state, files=[{**item, "content": "new text"}])["diff"]
     assert (diff["before"], diff["after"]) == ("old text", "new text")
+    assert diff["before_header"] == diff["after_header"] == item["path"]
     (diff,) = Module({}).run(host_state, files=[{**item, "mode": "0600"}])["diff"]
     assert diff["after"] == {"path": item["path"], "state": "file", "access": f"{access} 0600"}
+    assert diff["before"] == {**diff["after"], "access": f"{access} 0644"}
+
+
+def test_each_item_is_made_and_the_same_again_changes_nothing(item: dict[str, Any], tmp_path: Path) -> None:
+    folder, inside = ({**item, "path": str(tmp_path / name)} for name in ("new", "new/b.conf"))
+    for files in (
+        [{**folder, "state": "directory"}, inside],
+        [{**each, "state": "absent"} for each in (folder, inside)],
+    ):
+        assert [len(Module({}).run(host_state, files=files)["files"]) for _run in range(2)] == [2, 0]
+
+
+def test_a_folder_is_open_to_all_unless_it_has_a_mode(item: dict[str, Any], tmp_path: Path, access: str) -> None:
+    Module({}).run(host_state, files=[{**item, "path": str(tmp_path), "state": "directory"}])
+    assert present_state(str(tmp_path)).access == f"{access} 0755"
+
+
+@pytest.mark.parametrize(("more", "texts"), [({"content": "new text"}, ["new text"]), ({"mode": "0600"}, [])])
+def test_a_new_text_is_validated(item: dict[str, Any], tmp_path: Path, more: dict[str, str], texts: list[str]) -> None:
+    module, seen = Module({}, tmpdir=str(tmp_path)), []
+    module.run_command = lambda argv: seen.append(Path(argv[1]).read_text(encoding="utf-8")) or (0, "", "")
+    module.run(host_state, files=[{**item, **more, "validate": "check %s"}])
+    assert seen == texts
 
 
 @pytest.mark.parametrize(
@@ -160,7 +196,8 @@ def test_check_mode_validates_with_what_is_installed(
     item: dict[str, Any], tmp_path: Path, program: str, is_refused: bool
 ) -> None:
     module = Module({program: BROKEN}, check_mode=True, tmpdir=str(tmp_path))
-    assert ("failed" in module.run(host_state, files=[{**item, "content": "", "validate": program}])) is is_refused
+    files = [{**item, "content": "", "validate": f"{program} %s"}]
+    assert ("failed" in module.run(host_state, files=files)) is is_refused
     assert [path.name for path in tmp_path.iterdir()] == ["a.conf"]
 
 
@@ -172,12 +209,15 @@ def test_a_command_that_fails_fails_the_task(item: dict[str, Any], command: str)
 
 def test_a_file_that_cannot_be_written_fails_the_task(item: dict[str, Any]) -> None:
     assert "no such user" in Module({}).run(host_state, files=[{**item, "owner": "nobody-of-that-name"}])["msg"]
+    assert "NotADirectoryError" in Module({}).run(host_state, files=[{**item, "path": f"{item['path']}/b"}])["msg"]
 
 
 @pytest.mark.parametrize(("content", "restarted"), [("old text", []), ("new text", ["a"])])
 def test_check_mode_tells_of_the_restart_for_a_file(item: dict[str, Any], content: str, restarted: list[str]) -> None:
     given = {"files": [{**item, "content": content}], "services": [{"name": "a", "restart_for": [item["path"]]}]}
-    assert Module(SYSTEMD, check_mode=True).run(host_state, **given)["services"] == restarted
+    module = Module(SYSTEMD, check_mode=True)
+    assert module.run(host_state, **given)["services"] == restarted
+    assert {command.split()[1] for command in module.commands} == {"show"}
 
 
 @pytest.mark.parametrize(
@@ -190,10 +230,18 @@ def test_a_running_unit_is_restarted_if_its_check_ends_with_1(state: str, code: 
     assert module.run(host_state, services=[{"name": "a", "check": "check"}]).get("changed") is changed
 
 
-def test_one_outdated_unit_has_systemd_read_again() -> None:
-    module = Module({"systemctl show": (0, shown() + shown(outdated="yes"), "")})
+@pytest.mark.parametrize(("written", "told"), [(999, "check ended with 2: broken"), (1001, None)])
+def test_a_unit_is_checked_only_if_no_file_restarts_it(item: dict[str, Any], written: int, told: str | None) -> None:
+    os.utime(item["path"], (written, written))
+    services = [{"name": "a", "check": "check", "restart_for": [item["path"]]}]
+    assert Module({**SYSTEMD, "check": BROKEN}).run(host_state, services=services).get("msg") == told
+
+
+@pytest.mark.parametrize("outdated", ["yes", "no"])
+def test_one_outdated_unit_has_systemd_read_again(outdated: str) -> None:
+    module = Module({"systemctl show": (0, shown() + shown(outdated=outdated), "")})
     module.run(host_state, services=[{"name": "a"}, {"name": "b"}])
-    assert "systemctl daemon-reload" in module.commands
+    assert ("systemctl daemon-reload" in module.commands) is (outdated == "yes")
 
 
 def test_each_missing_package_is_named() -> None:

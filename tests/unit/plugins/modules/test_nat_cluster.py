@@ -26,6 +26,7 @@ def test_the_next_run_knows_whether_corosync_has_read_its_settings(said: tuple[i
     ("given", "said", "told"),
     [
         ({"forget": ["nat-c"]}, {"crm_node": BROKEN}, "did not forget nat-c within 0 s: broken"),
+        ({"forget": ["nat-c"]}, {"crm_node": (1, "", "")}, "did not forget nat-c within 0 s: nothing was said"),
         (PATCH, {"sh -c": BROKEN}, "could not be compared within 0 s: broken"),
         ({"forget": ["nat-c", "nat-d"]}, {"crm_node --force --remove nat-d": BROKEN}, "did not forget nat-d"),
         ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "a"}, {"text": "b"}]}', "")}, "says: a; b"),
@@ -41,6 +42,11 @@ def test_a_step_that_is_not_done_fails_and_says_why(given: dict[str, Any], said:
 @pytest.mark.parametrize("given", [{"forget": ["nat-c"]}, PATCH])
 def test_check_mode_tells_of_each_change(given: dict[str, Any]) -> None:
     assert Module(DIFFERS, check_mode=True).run(nat_cluster, **given)["changed"] is True
+
+
+@pytest.mark.parametrize(("code", "diff"), [(1, {"prepared": "<diff/>"}), (0, None)])
+def test_the_diff_is_the_patch_if_one_is_needed(code: int, diff: Any) -> None:
+    assert Module({"sh -c": (code, "<diff/>", "")}, check_mode=True).run(nat_cluster, **PATCH).get("diff") == diff
 
 
 def test_members_may_be_named_in_any_order() -> None:
