@@ -8,22 +8,28 @@ import asyncio
 import json
 import os
 import signal
+import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
 from unittest.mock import Mock
 
 import pytest
+from traffic_in_memory import Network, Socket
 from vpc_picture import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
 
 from lab.hosts.wait import wait_until
 from lab.vpc import namespaces
 from lab.vpc.fabric import Fabric
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
+from plugins.module_utils._traffic import client, server
 from plugins.module_utils._traffic.client import BulkFlow, Log
 from plugins.module_utils._traffic.protocol import BLOCK, content
-from plugins.module_utils._traffic.record import Probe, Record, outages, read, summarise
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.record import Outage, Probe, Record, from_moment, outages, parse, read, summarise
+from plugins.module_utils._traffic.waiting import is_established, is_over, patience
 
 NAME = f"traffictest{os.getpid()}"
 
@@ -48,11 +54,12 @@ def test_an_outage_lasts_from_the_first_lost_to_the_next_answer() -> None:
 def test_short_gaps_are_no_outages() -> None:
     assert outages(probes("+-+--+"), minimum_gap=0.03) == []
     assert len(outages(probes("+-+--+"), minimum_gap=0.01)) == 2
+    assert len(outages(probes("+--+"), minimum_gap=0.0205)) == 1  # until the answer is there
 
 
 def test_an_outage_may_have_no_end() -> None:
     (outage,) = outages(probes("++-"))
-    assert (outage.end, outage.milliseconds) == (None, None)
+    assert (outage.start, outage.end, outage.lost, outage.milliseconds) == (0.02, None, 1, None)
 
 
 def test_a_record_is_summed_up(tmp_path: Path) -> None:
@@ -85,7 +92,26 @@ def test_a_record_is_summed_up(tmp_path: Path) -> None:
     assert record.mark("fault") == 1.5
     assert record.stalls[0] == pytest.approx((4.13, 4.2))
     assert record.cpu_seconds == 0.1
-    assert json.loads(json.dumps(record.summary()))["outages"][0]["lost"] == 1
+    assert (record.since(4.0), record.since(4.1)) == ([*record.outages], [])
+    figures = json.loads(json.dumps(replace(record, connects=record.connects + record.connects[1:]).summary()))
+    assert [flow["largest_gap"] for flow in figures.pop("flows")] == pytest.approx([2.9, 0, 2.42])
+    assert figures == {
+        "sent": 3,
+        "lost": 1,
+        "outages": [{"start": 1.6, "end": 4.02, "lost": 1, "ms": pytest.approx(2420)}],
+        "egress": [{"t": 1.01, "address": "198.51.100.7"}, {"t": 4.02, "address": "198.51.100.8"}],
+        "connects_ok": 2,
+        "connects_failed": 1,
+        "survived": 0,
+        "marks": [{"t": 1.5, "label": "fault"}],
+        "stalls": [{"from": pytest.approx(4.13), "to": 4.2}],
+        "cpu_seconds": 0.1,
+    }
+
+
+def test_an_address_that_only_a_new_connection_had_is_told() -> None:
+    connect = {"t": 1.0, "kind": "tcp", "start": 0.9, "ok": True, "seen": "203.0.113.9:4001"}
+    assert summarise([connect]).egress == ((1.0, "203.0.113.9"),)
 
 
 def test_a_closed_flow_is_dead() -> None:
@@ -124,6 +150,30 @@ def test_a_flow_survives_if_data_came_after_the_takeover() -> None:
     assert record.longest_pause == pytest.approx(1.99)
 
 
+def test_the_takeover_is_the_last_outage_that_a_flow_can_feel() -> None:
+    record = a_takeover(flow_events("echo-1", 0.5, 4.0), flow_events("echo-2", 0.5, 4.7))
+    assert replace(record, outages=(*record.outages, Outage(4.2, 4.5, 30), Outage(4.8, 4.9, 10))).survived() == (2, 3)
+
+
+def test_a_pause_is_the_longest_that_was_felt_and_has_ended() -> None:
+    def exchange(pattern: str) -> Any:
+        sent = [{"n": at, "sent": at / 10, "t": at / 10, "seen": "198.51.100.7:4000"} for at in range(len(pattern))]
+        events = [{**each, "kind": "udp" if sign == "+" else "lost"} for each, sign in zip(sent, pattern, strict=True)]
+        return summarise([*events, {"t": 9.0, "kind": "mark", "label": "much later"}]).flows[0]
+
+    flow = exchange("+-+---+-----+---")
+    assert (flow.gaps, flow.largest_gap) == (((0.3, 0.6), (0.7, 1.2)), pytest.approx(0.5))
+    assert (flow.alive, flow.error) == (True, None)
+    assert [exchange(pattern).alive for pattern in ("--", "+" + "-" * 16)] == [False, False]
+
+
+def test_from_a_moment_on_only_the_flows_count_that_were_open_then() -> None:
+    closed = {"t": 0.8, "kind": "flow", "flow": "closed", "event": "closed", "error": "reset"}
+    opening, *late = flow_events("late", 1.5)
+    events = [*flow_events("open", 0.5, 2.0), *flow_events("closed", 0.5), closed, {**opening, "t": 0.5}, *late]
+    assert [flow.name for flow in summarise(from_moment(events, 1.0)).flows] == ["open"]
+
+
 def test_data_before_the_takeover_is_no_survival_however_late_the_record_ends() -> None:
     lines: list[dict[str, object]] = [
         {"t": 1.0, "kind": "udp", "n": 1, "sent": 1.0, "seen": "198.51.100.7:4000"},
@@ -150,6 +200,7 @@ def test_a_flow_that_was_never_opened_is_counted_and_dead() -> None:
     opening: dict[str, object] = {"t": 0.1, "kind": "flow", "flow": "echo-1", "event": "opening"}
     record = a_takeover([opening])
     assert record.survived() == (1, 2)
+    assert record.flows[0].opened is None
 
 
 def test_a_udp_exchange_dies_with_its_port() -> None:
@@ -161,6 +212,21 @@ def test_a_udp_exchange_dies_with_its_port() -> None:
 
 def test_patience_covers_the_doubling_of_tcp() -> None:
     assert patience(20.0) > 20.0
+
+
+def test_traffic_is_established_after_three_seconds_without_a_loss_or_a_young_or_dead_flow() -> None:
+    old = flow_events("echo-1", 0.5, 4.5)
+    assert [is_established(a_takeover(old), now) for now in (4.0, 4.1)] == [False, True]  # one was lost at 1.01
+    for other in (flow_events("echo-2", 2.5, 4.5), flow_events("echo-2", 0.5)):
+        assert not is_established(a_takeover(old, other), 5.0)
+
+
+def test_a_fault_is_over_when_the_last_outage_is_and_packets_are_answered() -> None:
+    record = a_takeover()
+    assert [is_over(record, now) for now in (9.9, 10.0)] == [False, True]
+    assert not is_over(replace(record, outages=(*record.outages, Outage(4.0, 4.9, 90))), 10.0)
+    assert not is_over(replace(record, probes=tuple(probes("++-"))), 10.0)
+    assert [is_over(replace(record, outages=()), now) for now in (5.9, 6.0)] == [False, True]
 
 
 @pytest.mark.parametrize("offset", [0, 1, BLOCK - 1, BLOCK, 5 * BLOCK + 3])
@@ -188,6 +254,105 @@ def test_wrong_bytes_end_a_download(tmp_path: Path, second: bytes) -> None:
     transport.abort.assert_called_once_with()
     (told,) = read(tmp_path / "record.jsonl").flows
     assert (told.alive, told.error) == (False, f"ValueError: wrong data from byte {BLOCK} on")
+
+
+# --- client and servers, in memory ------------------------------------------------------------------------------------
+
+Play = Callable[..., list[dict[str, Any]]]
+
+
+@pytest.fixture
+def play(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Play:
+    """What the client writes down in a network, with these options. It begins at 100 s."""
+    file, addresses = tmp_path / "record.jsonl", ["192.0.2.1", "192.0.2.2"]
+
+    def played(network: Network, options: str) -> list[dict[str, Any]]:
+        async def both(of_client: Any) -> None:
+            serving = asyncio.create_task(server.serve(addresses, bulk_rate=2.0))
+            await asyncio.sleep(0)
+            await of_client
+            await asyncio.sleep(0.01)
+            assert not serving.done()
+
+        for kind in (server.Download, server.Bulk):
+            monkeypatch.setattr(kind, "peers", set())
+        monkeypatch.setattr(client, "time", SimpleNamespace(monotonic=network.time, process_time=lambda: 0.1))
+        monkeypatch.setattr(client, "socket", Mock(socket=Socket))
+        monkeypatch.setattr(sys, "argv", ["client", str(file), *addresses, *options.split()])
+        file.write_text('{"t": 99.0, "kind": "mark", "label": "before"}\n')
+        with asyncio.Runner(loop_factory=lambda: network) as runner:
+            monkeypatch.setattr(asyncio, "run", lambda of_client: runner.run(both(of_client)))
+            client.main()
+        assert network.errors == []
+        assert server.Download.peers == server.Bulk.peers == set()
+        return parse(file.read_text())
+
+    return played
+
+
+def test_calm_traffic_is_written_down_once_and_behind_what_was_there(play: Play) -> None:
+    network = Network()
+    events = play(network, "--seconds 2.555")
+    record = summarise(events)
+    assert (record.sent, record.lost, record.connects_ok, record.connects_failed) == (256, 0, 26, 0)
+    assert (record.survived(since=102.4), record.longest_pause, record.icmp_errors) == ((22, 22), 0, None)
+    assert (record.mark("before"), record.egress_addresses()) == (99.0, ["198.51.100.7"])
+    assert {each.seen for each in (*record.probes, *record.connects)} == {"198.51.100.7:4000"}
+    assert not any(end.is_open for end in network.ends)
+    told = [event["event"] for event in events if event.get("flow") == "echo-1"]
+    assert told == ["opening", "open", "alive", "alive", "alive"]  # each second, and at the end
+    bulk = record.flows[-2]
+    assert (bulk.summary()["name"], bulk.summary()["bytes"]) == ("bulk", pytest.approx(2.555 * 2e6 / 8, rel=0.02))
+    assert len(bulk.arrivals) == pytest.approx(25, abs=4)
+
+
+def test_the_client_sends_what_it_is_told_to(play: Play) -> None:
+    options = "--seconds 0.99 --udp-interval 0.1 --tcp-interval 0.5 --echo-flows 1 --download-flows 2 --no-bulk"
+    record = summarise(play(Network(), options))
+    assert (record.sent, record.connects_ok) == (10, 2)
+    assert [flow.name for flow in record.flows] == ["echo-1", "download-1", "download-2", "udp"]
+
+
+def test_a_break_is_an_outage_and_a_pause_of_each_flow(play: Play) -> None:
+    events = play(Network(dark=(100.505, 103.005)), "--seconds 4 --renew 3")
+    record = summarise(events)
+    assert record.outages == (Outage(pytest.approx(100.51), pytest.approx(103.012), 250),)
+    assert [flow.largest_gap for flow in record.flows] == pytest.approx([2.55] * 22, abs=0.1)
+    assert (record.survived(), record.connects_failed) == ((22, 22), 25)
+    assert [each["t"] - each["sent"] for each in events if each["kind"] == "lost"][:9] == pytest.approx([2] * 9, 0.01)
+    passing = next(each["t"] for each in events if each["kind"] == "end") - 100 - 2.5
+    assert record.flows[-2].summary()["bytes"] < passing * 2e6 / 8 + 2 * server.UNREAD_LIMIT  # it is not made up for
+
+
+def test_what_has_no_answer_at_the_end_is_lost(play: Play) -> None:
+    record = summarise(play(Network(dark=(100.505, 200)), "--seconds 0.995"))
+    assert record.outages == (Outage(pytest.approx(100.51), None, 49),)
+
+
+def test_flows_that_a_nat_has_forgotten_are_told_and_opened_anew(play: Play) -> None:
+    network = Network(dark=(100.505, 101), forgets=True)
+    record = summarise(play(network, "--seconds 4 --renew 2 --echo-flows 1 --download-flows 1"))
+    assert record.died() == ["echo-1: no data", "download-1: no data", "bulk: no data"]
+    assert [flow.last_data for flow in record.flows[:3]] == pytest.approx([100.5] * 3, abs=0.1)
+    assert {flow.name for flow in record.flows if flow.alive} == {"echo-1/2", "download-1/2", "bulk/2", "udp"}
+    assert not any(end.is_open for end in network.ends if isinstance(end.protocol, client.Flow))
+
+
+def test_a_flow_that_its_server_has_closed_is_told_and_opened_anew(play: Play) -> None:
+    network = Network()
+    network.call_later(0.55, lambda: next(end for end in network.ends if end.is_open).other.close())
+    events = play(network, "--seconds 1.5 --renew 20 --echo-flows 1 --download-flows 0 --no-bulk")
+    closed, renewed, _udp = summarise(events).flows
+    assert (closed.error, closed.last_data) == ("closed by the peer", pytest.approx(100.502))
+    assert (renewed.name, renewed.alive) == ("echo-1/2", True)
+    told = [event["event"] for event in events if event["kind"] == "flow" and event["event"] != "alive"]
+    assert told == ["opening", "open", "closed", "opening", "open"]
+
+
+@pytest.mark.parametrize(("dark_until", "came"), [(101, True), (200, False)])
+def test_an_icmp_error_is_asked_for_until_one_comes(play: Play, dark_until: float, came: bool) -> None:
+    record = summarise(play(Network(dark=(0, dark_until)), "--seconds 2.5 --icmp"))
+    assert (record.icmp_errors, record.longest_pause < 1.1) == (came, True)
 
 
 # --- real packets -----------------------------------------------------------------------------------------------------

@@ -24,3 +24,14 @@ def test_no_file_is_written_if_apt_fails() -> None:
 
 def test_apt_is_not_asked_for_what_is_there() -> None:
     assert action(ActionModule, [{"changed": False}], packages=["corosync"]).run() == {"changed": False}
+
+
+def test_each_module_gets_the_hosts_variables_and_the_files_come_after_apt() -> None:
+    """The variables say which Python the host has."""
+    installing = action(ActionModule, [{"missing": ["sed"]}, {}, {}], packages=["sed"], files=["a file"])
+    installing.run(task_vars={"a": 1})
+    assert [(each.args[0], each.args[1].get("files"), each.kwargs) for each in installing.host.call_args_list] == [
+        ("evernat.aws.host_state", ["a file"], {"task_vars": {"a": 1}}),
+        ("ansible.builtin.apt", None, {"task_vars": {"a": 1}}),
+        ("evernat.aws.host_state", ["a file"], {"task_vars": {"a": 1}}),
+    ]

@@ -18,7 +18,11 @@ def test_a_host_that_has_them_is_not_changed() -> None:
 
 def test_what_a_host_lacks_is_sent_as_a_secret_and_then_installed() -> None:
     sending = action(ActionModule, [said("library.json\n"), {}, said("/bin/evernat\n/bin/eni\n")], **OPTIONS)
-    assert sending.run() == {"changed": True, "files": ["/lib/library.json", "/bin/evernat", "/bin/eni"]}
+    result = sending.run(task_vars={"a": 1})
+    assert result == {"changed": True, "files": ["/lib/library.json", "/bin/evernat", "/bin/eni"]}
+    first, sent, second = sending.host.call_args_list
+    assert first.args == second.args == ("python3 -I -c install /lib write",)
+    assert sent.kwargs == {"task_vars": {"a": 1}}
     assert sending.host.call_args_list[1].args[1] == {"files": [{"path": "/lib/library.json", "secret": "{}"}]}
 
 

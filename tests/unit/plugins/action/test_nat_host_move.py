@@ -41,7 +41,8 @@ def test_a_refusal_asks_no_host() -> None:
     assert action(ActionModule, [], command=["evernat"], refusal="No.").run() == {"failed": True, "msg": "No."}
 
 
-def test_check_mode_only_asks() -> None:
-    moving = action(ActionModule, [said(report(1))], True, command=["evernat", "move"])
+@pytest.mark.parametrize(("is_check", "command"), [(True, "evernat move --check"), (False, "evernat move")])
+def test_check_mode_only_asks(is_check: bool, command: str) -> None:
+    moving = action(ActionModule, [said(report(1))], is_check, command=["evernat", "move"])
     moving.run()
-    moving.host.assert_called_once_with("evernat move --check")
+    moving.host.assert_called_once_with(command)

@@ -20,7 +20,7 @@ VARIABLES = {
 
 def verified(answer: dict[str, Any], **settings: Any) -> dict[str, Any]:
     verifying = action(ActionModule, [answer], questions="asked")
-    verifying.settings = lambda *given, is_inside: settings
+    verifying.settings = lambda *given, is_inside: settings if is_inside else None
     return verifying.run(task_vars=VARIABLES)
 
 
@@ -38,6 +38,23 @@ def test_a_pair_with_a_host_outside_of_the_inventory_has_no_summary() -> None:
     answers = {"status": said('{"holder": "nat-a", "hosts": [{}, {}]}')}
     result = verified({"answers": answers}, nodes=[{"name": "nat-a"}, {"name": "nat-b"}])
     assert (result["changed"], result.get("summary")) == (False, None)
+
+
+def test_a_sound_host_tells_what_is_fine_and_what_it_has_said() -> None:
+    status = '{"holder": "nat-a", "hosts": [{}, {}]}'
+    result = verified({"answers": {"status": said(status)}})
+    assert (result["fine"], result["stdout"]) == (["nat-a: serves the interface."], status)
+
+
+def test_a_host_that_was_not_asked_for_the_status_has_no_summary() -> None:
+    assert "summary" not in verified({"answers": {}}, nodes=[{"name": "nat-a"}])
+
+
+def test_the_module_gets_the_hosts_variables() -> None:
+    verifying = action(ActionModule, [{"answers": {}}], questions="asked")
+    verifying.settings = lambda *given, is_inside: {}
+    verifying.run(task_vars=VARIABLES)
+    assert verifying.host.call_args.kwargs["task_vars"] == VARIABLES
 
 
 def test_what_was_not_verified_is_a_warning() -> None:

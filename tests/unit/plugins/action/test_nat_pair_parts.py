@@ -9,16 +9,32 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule
 from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES, Judged
+from on_a_host import action
 from settings_of_a_user import loaded, module
 
 SHARED, ZONES = "existing.yml", "existing-zones.yml"
 
 
-def judged(example: str, changes: dict[str, Any]) -> Judged:
-    """What the first task of `configure` finds in an example with these changes."""
+def variables(example: str, changes: dict[str, Any]) -> dict[str, Any]:
     given = loaded(ROLES.parent / "playbooks" / "inventory" / example)["evernat_hosts"]["vars"]
     magic = {"inventory_hostname": "nat-a", "groups": {"evernat_hosts": ["nat-a", "nat-b"]}}
-    return module(ActionModule).parts({**given, **magic, **changes})
+    return {**given, **magic, **changes}
+
+
+def judged(example: str, changes: dict[str, Any]) -> Judged:
+    """What the first task of `configure` finds in an example with these changes."""
+    return module(ActionModule).parts(variables(example, changes))
+
+
+def test_the_task_fails_with_a_mistake_and_warns_with_and_without_one() -> None:
+    sound, wrong = (
+        action(ActionModule, []).run(task_vars=variables(SHARED, {"cluster_size": 3, "router_mark": mark}))
+        for mark in (69, 999)
+    )
+    warnings = ["cluster_size is no variable of evernat.aws, and has no effect on the pair."]
+    assert sound == {"changed": False, "variables": judged(SHARED, {}).settings, "warnings": warnings}
+    assert sound["variables"]["router_sync_peer"]
+    assert wrong == {"failed": True, "msg": "router_mark: 999 is not in 1 to 255.", "warnings": warnings}
 
 
 @pytest.mark.parametrize("example", [SHARED, ZONES])

@@ -72,6 +72,13 @@ def test_mistakes_in_the_settings_of_all_roles_are_named() -> None:
             {"provision": {"subnet_id": SUBNET}},
             "Each variable's name begins with provision_: write provision_subnet_id",
         ),
+        ({"route_table_ids": [TABLE]}, "Each variable's name begins with provision_: write provision_route_table_ids"),
+        ({"hosts": ["a", "b"]}, "Each variable's name begins with provision_: write provision_hosts"),
+        ({"router_mark": "x"}, "router_mark is x: "),
+        ({**PAIR, "teardown_waits": 1}, "There is no variable teardown_waits. Did you mean teardown_wait?"),
+        ({**PAIR, "cluster_fencing": "none", "cluster_fencng": "aws"}, "There is no variable cluster_fencng."),
+        ({**PAIR, "evernat_pair": 1}, "There is no variable evernat_pair. Did you mean evernat_pairs?"),
+        ({**PAIR, "evernat_pairs": ["a"]}, "evernat_pairs is a group, not a variable."),
         ({"provision_name": "nat"}, "provision_subnet_id is missing: "),
         ({**PAIR, "provision_name": None}, "provision_name is missing: "),
         ({**PAIR, "provision_region": "eu-wset-1"}, "provision_region is eu-wset-1: AWS has no such region. Did you"),
@@ -94,6 +101,7 @@ def test_what_is_missing_is_named(given: dict[str, Any], said: str) -> None:
         },
         {"provision_hosts": [{"name:a": None}, {"Name": "b"}]},
         {"provision_region": "EU-West-1"},
+        {"cluster_node": ["node-7"]},  # cluster_nodes is handed over, and written by nobody
         {"router_host": "10.0.0.1", "cluster_node": "node-7", "provision_user_data": "#cloud-config\n"},
     ],
 )
@@ -104,6 +112,27 @@ def test_ordinary_input_just_works(given: dict[str, Any]) -> None:
 def test_a_variable_of_ones_own_is_told_with_a_warning() -> None:
     (warning,) = judged({**PAIR, "router_host": "10.0.0.1"}).warnings
     assert warning == "router_host is no variable of evernat.aws, and has no effect on the pair."
+
+
+def test_a_token_in_clear_text_is_told_with_a_warning() -> None:
+    (warning,) = judged({**PAIR, "monitoring_webhook": "http://a.example", "monitoring_webhook_token": "x"}).warnings
+    assert warning.startswith("monitoring_webhook begins with http://")
+
+
+def test_an_id_may_have_its_name_behind_it() -> None:
+    assert judged({**PAIR, "provision_subnet_id": f"{SUBNET} public a"}).settings["subnet_id"] == SUBNET
+
+
+def test_a_mistyped_region_is_judged_as_the_one_that_is_meant() -> None:
+    assert judged({**PAIR, "provision_region": "eu-wset-2"}).settings["region"] == "eu-west-2"
+
+
+def test_a_template_with_a_mistake_is_told_with_it_and_only_inside_its_role() -> None:
+    """Outside, it may be made of variables that only the role has."""
+    unclear = trust_as_template("{{ nowhere }}")
+    (problem,) = judged({**PAIR, "provision_subnet_id": unclear, "router_mark": unclear}).problems
+    assert problem.startswith("provision_subnet_id cannot be read: ")
+    assert "nowhere" in problem
 
 
 @pytest.mark.parametrize(
@@ -126,6 +155,26 @@ def test_a_task_for_several_roles_fails_with_all_mistakes_of_each() -> None:
     given = {**inside("router", {}), **inside("monitoring", {}), **wrong}
     result = action(ActionModule, [], roles=["router", "monitoring"]).run(task_vars=given)
     assert (result["failed"], [name for name in wrong if f"{name} is" not in result["msg"]]) == (True, [])
+
+
+@pytest.mark.parametrize("options", [{"role": "monitoring"}, {"roles": ["monitoring"]}])
+def test_a_task_returns_the_settings_without_secrets_or_fails_and_warns_either_way(options: dict[str, Any]) -> None:
+    def result(interval: Any) -> dict[str, Any]:
+        given = {"monitoring_interval": interval, "monitoring_webhook_token": "SECRET", "monitoring_mine": 1}
+        return action(ActionModule, [], **options).run(task_vars=inside("monitoring", given))
+
+    sound, wrong = result("20"), result(trust_as_template("{{ nowhere }}"))
+    assert (sound.get("monitoring", sound)["interval"], "SECRET" in str(sound)) == (20, False)
+    assert (wrong["failed"], wrong["msg"].partition(":")[0]) == (True, "monitoring_interval cannot be read")
+    warning = "monitoring_mine is no variable of evernat.aws, and has no effect on the pair."
+    assert sound["warnings"] == wrong["warnings"] == [warning]
+
+
+def test_a_task_for_several_roles_compares_them() -> None:
+    known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"], "table": 150}
+    given = {**inside("router", {}), **{f"router_{name}": value for name, value in known.items()}}
+    result = action(ActionModule, [], roles=["router", "cluster"]).run(task_vars={**given, "router_replication": False})
+    assert result["msg"].startswith("router_table is 150, and cluster_route_table is 100")
 
 
 def test_the_first_task_of_teardown_judges_the_same_values() -> None:
@@ -159,6 +208,15 @@ def test_a_role_by_itself_has_any_routing_table() -> None:
     assert module().judged({**given, "router_replication": False}, "router", (), is_inside=True).problems == []
 
 
+def test_a_role_is_judged_with_the_facts_of_its_host() -> None:
+    known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"]}
+    known.update(replication=True, sync_address="10.0.1.11", sync_peer="10.0.1.12")
+    given = inside("router", {f"router_{name}": value for name, value in known.items()})
+    given.update(ansible_facts={"ens5": {"device": "ens5"}}, router_host=["10.0.0.1"])
+    problems = module().judged(given, "router", (), is_inside=True).problems
+    assert problems == ["router_sync_address: no link of this host has the address 10.0.1.11."]
+
+
 def test_a_routing_table_that_is_none_is_told_once() -> None:
     assert len(judged({**PAIR, "router_table": "main"}).problems) == 1
 
@@ -167,3 +225,11 @@ def test_the_settings_of_a_host_are_compared_before_it_is_changed() -> None:
     """By configure, and by site, where a host may have variables of its own."""
     given = {**inside("router", {}), **inside("cluster", {"router_table": 150}), "router_table": 150}
     assert "cluster_route_table is 100" in " ".join(module().of_host(given))
+
+
+def test_a_mistake_in_the_settings_of_a_host_is_named_unless_it_comes_of_a_missing_fact() -> None:
+    given = {"inventory_hostname": "nat-a", "router_eni_ip": trust_as_template("{{ a_fact }}"), "cluster_token": 5}
+    assert [each.split()[0] for each in module().of_host({**given, "router_client_cidrs": []})] == [
+        "router_eni_mac",
+        "cluster_token",
+    ]

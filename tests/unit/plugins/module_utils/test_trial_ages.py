@@ -41,6 +41,15 @@ def test_an_old_answer_after_a_newer_one_has_its_age() -> None:
     assert found["longest_old_after_new_s"] == pytest.approx(2.0, abs=0.11)
 
 
+def test_old_answers_are_watched_for_three_seconds_after_the_first_new_one() -> None:
+    found = measured(lambda number, age: age < 5 or 7 < age < 7.5 or age > 9)
+    assert found["longest_old_after_new_s"] == pytest.approx(7.5, abs=0.11)
+
+
+def test_no_change_is_made_that_there_is_no_time_to_watch() -> None:
+    assert measured(lambda number, age: False, seconds=5.0)["n"] == 1
+
+
 def test_what_is_never_shown_is_counted_and_the_deadline_holds() -> None:
     found = measured(lambda number, age: True, seconds=45.0)
     assert found == {

@@ -15,10 +15,10 @@ TAGS = {"evernat:trial": "nat", "team": "network"}
 
 
 class Ec2:
-    """Has one Elastic IP and one route table. Nothing is told late, but it doesn't know a new address at first."""
+    """Has one Elastic IP and one route table. It doesn't know a new address or route at first."""
 
     def __init__(self, refuses: str = "", code: str = "UnauthorizedOperation") -> None:
-        self._code = code
+        self._code, self._looks = code, 0
         self.made: list[Any] = []
         self.address: dict[str, Any] = {}
         self.routes: list[Any] = []
@@ -29,6 +29,7 @@ class Ec2:
         self.asked[operation] = asked
         if operation == self._refuses:
             raise ApiError(self._code, "no")
+        assert asked.get("NetworkInterfaceId", "eni-2") in ("eni-2", "eni-3")
         self.made += asked.get("TagSpecifications", [])
         if operation == "associate_address":
             return self._associate(**asked)
@@ -44,11 +45,16 @@ class Ec2:
             "NetworkInterface": {"NetworkInterfaceId": f"eni-{len(self.made)}", "VpcId": "vpc-1"},
             "RouteTable": {"RouteTableId": "rtb-1"},
             "Addresses": [self.address],
-            "RouteTables": [{"Routes": [{"DestinationCidrBlock": "10.0.0.0/16"}, *self.routes]}],
+            "RouteTables": [{"Routes": [{"DestinationCidrBlock": "10.0.0.0/16"}, *self._shown(operation)]}],
         }
+
+    def _shown(self, operation: str) -> list[Any]:
+        self._looks += operation == "describe_route_tables"
+        return self.routes if self._looks > 1 else []
 
     def _associate(self, **asked: Any) -> Any:
         knew, self._knows = self._knows, True
+        assert not (asked["DryRun"] and asked["AllowReassociation"]), "that would be another question"
         if not knew or asked["DryRun"]:
             raise ApiError("DryRunOperation" if knew else "InvalidAllocationID.NotFound")
         if self.address and not asked["AllowReassociation"]:
@@ -68,6 +74,7 @@ def test_each_question_gets_what_ec2_has_answered() -> None:
     told = asked_of(Ec2())
     seen = ["yes", "it is allowed", "no: Resource.AlreadyAssociated", "no: InvalidAssociationID.NotFound"]
     assert [each["seen"] for each in told["answers"]] == seen
+    assert [each["question"].split()[0] for each in told["answers"]] == ["May", "What", "Is", "Does"]
     changes = ["a new tag on an Elastic IP", "an Elastic IP that has moved", "a changed route"]
     assert [(each["what"], each["n"], each["not_shown"]) for each in told["ages"]] == [(each, 5, 0) for each in changes]
 
@@ -84,12 +91,14 @@ def test_all_that_it_makes_has_the_tags_by_which_it_is_removed() -> None:
 def test_a_refusal_ends_the_questions_and_not_the_trial() -> None:
     told = asked_of(Ec2(refuses="create_route_table"))
     assert (told["answers"][-1]["seen"], told["ages"]) == ("not asked to the end: UnauthorizedOperation: no", [])
+    assert told["answers"][-1]["question"] == "How does EC2 treat what moves?"
 
 
 def test_it_reads_and_changes_its_own_things_alone() -> None:
     ec2 = Ec2()
     asked_of(ec2)
     for operation, name, value in (
+        ("allocate_address", "Domain", "vpc"),
         ("create_network_interface", "SubnetId", "subnet-1"),
         ("create_route_table", "VpcId", "vpc-1"),
         ("associate_address", "AllocationId", "eipalloc-1"),

@@ -43,6 +43,7 @@ class Client:
         flow = {"kind": "flow", "flow": "echo-1"}
         yield {**flow, "t": 0.0, "event": "opening"}
         yield {**flow, "t": 0.0, "event": "open"}
+        yield {"t": now, "kind": "icmp", "came": True}
         for number in range(round(now * 100)):
             sent = number / 100
             if any(start <= sent < end for start, end in zip(self.dark[::2], self.dark[1::2])):
@@ -73,6 +74,8 @@ def test_an_outage_is_told_once_the_connections_had_the_time_to_go_on() -> None:
     assert took == pytest.approx(15 + 4 + 5 - 10, abs=1.1)
     assert (result["outage_ms"], result["probes_lost"]) == (4001, 400)
     assert (result["connections"], result["connections_alive"], result["died"]) == (2, 2, [])
+    assert (result["probes"], result["longest_pause_ms"]) == (round(took * 100), 4001)
+    assert result["icmp_errors"] is True
     assert result["addresses"] == ["198.51.100.7"]
     assert [good for _start, _end, good in result["answers"]] == [True, False, True]
     assert result["answers"][1][:2] == [1.0, pytest.approx(4.99)]

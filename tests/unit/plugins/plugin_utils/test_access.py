@@ -54,5 +54,10 @@ def test_all_that_is_missing_is_said_at_once(
     assert ("AWS refuses" in told) == any(part.startswith("AWS refuses") for part in parts)
 
 
+def test_without_a_profile_the_command_has_a_place_for_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("AWS_PROFILE", raising=False)
+    assert "--profile PROFILE " in problem({"sts": Service(EOFError()), "ec2": Service(None)})
+
+
 def test_where_aws_answers_something_else_is_wrong() -> None:
     assert problem({"sts": Service(None), "ec2": Service(None)}) == ""

@@ -9,6 +9,7 @@ import os
 import subprocess
 from types import SimpleNamespace
 from typing import Any
+from unittest import mock
 
 import pytest
 from ansible_collections.amazon.aws.plugins.module_utils import botocore
@@ -50,6 +51,15 @@ def test_the_tasks_options_come_before_its_environment() -> None:
     assert made.reach()["sts"]._client(1.0).meta.region_name == "eu-west-1"
 
 
+def test_a_call_has_its_seconds_and_the_whole_task_has_hours() -> None:
+    made = action({"region": "eu-west-1"}, KEYS)
+    made.options({})
+    ec2 = made.reach()["ec2"]
+    config = ec2._client(1.0).meta.config
+    assert config.connect_timeout + config.read_timeout == pytest.approx(1.0)
+    assert ec2._deadline - ec2._clock.now() > 3600
+
+
 def test_the_tasks_environment_comes_before_the_controllers() -> None:
     os.environ.update(AWS_ACCESS_KEY_ID="AKIAEVERNATSOMEBODY0", AWS_REGION="eu-west-1")
     made = action({}, KEYS)
@@ -82,7 +92,8 @@ def test_a_mac_is_asked_for_its_proxies_by_another_process(
     monkeypatch: pytest.MonkeyPatch, system: dict[str, str], expected: str
 ) -> None:
     def run(command: list[str], **more: Any) -> SimpleNamespace:
-        return SimpleNamespace(stdout=json.dumps(system))
+        assert (more["timeout"] < 60, more["check"]) == (True, False)
+        return SimpleNamespace(stdout=json.dumps(system) if system else "")
 
     monkeypatch.setattr(subprocess, "run", run)
     monkeypatch.setattr(_aws.sys, "platform", "darwin")
@@ -113,6 +124,25 @@ def test_a_failure_is_told_as_it_is_unless_aws_answers_nothing(
     made = action({}, KEYS)
     made._apis = {"ec2": None}
     assert made.plainly(Refused("the call failed")) == told
+
+
+def test_a_question_that_boto3_cannot_ask_is_a_refusal() -> None:
+    made = action({}, KEYS)
+    made._apis = dict.fromkeys(("ec2", "sts"), mock.Mock(**{"within.return_value.ask.side_effect": EOFError}))
+    with pytest.raises(Refused, match="your profile asks for a code"):
+        made.ask("", lambda apis: apis["ec2"].ask("describe_subnets"))
+
+
+def test_a_failure_before_aws_is_reached_is_told_as_it_is() -> None:
+    assert action({}, KEYS).plainly(Refused("no boto3")) == "no boto3"
+
+
+def test_a_process_that_has_left_its_terminal_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_aws, "sys", SimpleNamespace())
+    monkeypatch.setattr(os, "setsid", mock.Mock(side_effect=PermissionError))
+    LEAVE_TERMINAL()
+    with _aws.sys.stdin as keyboard:
+        assert keyboard.read() == ""
 
 
 def test_boto3_finds_no_terminal_at_which_to_wait_for_a_code(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -80,6 +80,7 @@ def test_a_sound_host_has_no_findings() -> None:
             ["may not, or cannot, fence the other host, so a failover from it would never end: denied"],
         ),
         ({"data_path": answer("rule 1\nrule 2", rc=1)}, ["the data path: rule 1; rule 2"]),
+        ({"data_path": answer(rc=1, stderr="nft failed")}, ["the data path: nft failed"]),
         ({"data_path": answer("rule 1", rc=1, stderr="a warning")}, ["the data path: rule 1"]),
         (
             {"data_path": answer(rc=127, stderr="evernat-router: Permission denied")},
@@ -109,6 +110,10 @@ def test_a_sound_host_has_no_findings() -> None:
 )
 def test_each_trouble_is_a_finding(answers: dict[str, Any], findings: list[str]) -> None:
     assert judged(**answers).findings == findings
+
+
+def test_a_standby_says_so_and_nothing_of_what_it_was_not_asked() -> None:
+    assert judge({"host": "nat-b"}, {"status": status()}, []).fine == ["could take the interface from nat-a."]
 
 
 def test_what_was_not_verified_is_told() -> None:

@@ -50,6 +50,8 @@ FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "1
             ["router_sync_address: no link of this host has the address 10.0.1.13."],
         ),
         ({"sync_address": "", "replication": False}, []),
+        ({"sync_peer": "10.0.1"}, ["router_sync_peer: 10.0.1 is no IPv4 address."]),
+        ({"hosts": ["10.0.1.11"]}, ["router_hosts has 10.0.1.11, and not router_sync_peer (10.0.1.12)."]),
         ({"hosts": ["10.0.1.12", "10.0.1.11"]}, []),
         (
             {"hosts": ["10.0.1.12", "10.0.1.13"]},
@@ -64,6 +66,12 @@ def test_a_router(changed: dict[str, Any], said: list[str]) -> None:
 def test_what_a_router_cannot_do_without_is_named() -> None:
     given = {name: value for name, value in ROUTER.items() if name not in ("eni_mac", "client_cidrs")}
     assert judge_router(given, "nat-a", {}) == ["router_eni_mac is missing.", "router_client_cidrs is missing."]
+    assert judge_router({}, "nat-a", {})[0] == "router_eni_ip is missing."
+
+
+def test_without_facts_of_links_only_the_form_of_the_own_address_is_judged() -> None:
+    said = judge_router({**ROUTER, "sync_address": "10.0.1"}, "nat-a", {"python": {"version": 3}})
+    assert said == ["router_sync_address: 10.0.1 is no IPv4 address."]
 
 
 @pytest.mark.parametrize(
@@ -121,6 +129,12 @@ def test_a_clusters_name_is_free_text_that_no_shell_reads(name: str) -> None:
     assert all(each.startswith(f"cluster_name is {name}") for each in problems)
 
 
+def test_what_a_cluster_cannot_do_without_is_named() -> None:
+    needed = ("name", "region", "eni_id", "eni_mac", "eni_ip", "subnet_cidr")
+    said = judge_cluster({**CLUSTER_ALONE, "nodes": []}, "nat-a", {})
+    assert said == [f"cluster_{name} is missing." for name in needed]
+
+
 @pytest.mark.parametrize(
     ("key", "said"),
     [
@@ -157,6 +171,7 @@ def test_a_cluster_of_three(changed: dict[str, Any], said: str) -> None:
     found = " ".join(filter(None, _nodes({**CLUSTER, **changed}, "nat-a", [])))
     assert said in found
     assert bool(said) == bool(found)
+    assert "instance_id" not in found
 
 
 FENCED = {"fencing": "aws", "fencing_delay": 5, "fencing_timeout": 120, "endpoint": "", "wait_for_all": True}
@@ -219,6 +234,7 @@ def test_one_mistake_hides_no_other() -> None:
         ({}, {"address": "10.0.1.4"}, "all addresses must be different"),
         ({"second_address": "10.0.9.4"}, {"second_address": "10.0.9.5"}, ""),
         ({"second_address": "10.0.9.5"}, {"second_address": "10.0.9.4"}, "nat-a has no interface with"),
+        ({"second_address": "10.0.9.4"}, {"second_address": "10.0.9.4"}, "all addresses must be different"),
     ],
 )
 def test_a_cluster_of_two(first: dict[str, str], second: dict[str, str] | None, said: str) -> None:
@@ -228,3 +244,5 @@ def test_a_cluster_of_two(first: dict[str, str], second: dict[str, str] | None, 
     assert judge_cluster(given, "nat-a", {}) == ["cluster_region is missing."]
     found = judge_cluster({**given, "region": "eu-west-1"}, "nat-a", {"all_ipv4_addresses": ["10.0.1.4", "10.0.9.4"]})
     assert [said in each for each in found] == [True] * bool(said), found
+    without_facts = judge_cluster({**given, "region": "eu-west-1"}, "nat-a", {})
+    assert without_facts == [each for each in found if "has no interface" not in each]

@@ -19,6 +19,7 @@ KNOWN = {
     "provision_tags": {"type": "dict"},
     "cluster_fencing": {"type": "str"},
     "cluster_nodes": {"type": "list", "elements": "dict"},
+    "cluster_knet_ping": {"type": "dict"},
     "router_hosts": {"type": "list", "elements": "str"},
     "router_mark": {"type": "int"},
     "monitoring_interval": {"type": "int"},
@@ -75,6 +76,10 @@ def test_a_slip_in_the_first_word_is_seen() -> None:
     (warning,) = warnings
     assert warning.startswith("cluser_fencing is no variable of")
     assert warning.endswith("Did you mean cluster_fencing?")
+
+
+def test_a_longer_first_word_is_not_ours() -> None:
+    assert judge_names({"provisioner": "x", "clusters_size": 3}, KNOWN) == ({}, [])
 
 
 def test_what_the_hosts_are_told_is_declared() -> None:
@@ -140,6 +145,7 @@ def test_no_slip_is_seen_of_what_has_its_value() -> None:
         ("cluster_node", "name=a", True),
         ("cluster_node", 7, False),
         ("cluster_node", "node-7", False),
+        ("cluster_knet_pin", {"interval": 200}, True),
         ("provison_other", "x", False),
     ],
 )

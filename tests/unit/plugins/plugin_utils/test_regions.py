@@ -4,6 +4,11 @@
 
 from __future__ import annotations
 
+import os
+import threading
+from pathlib import Path
+from unittest import mock
+
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
 
@@ -25,6 +30,7 @@ REGIONS = {
         ("frankfurt", "eu-central-1"),
         ("N. Virginia", "us-east-1"),
         ("moon", ""),
+        ("us-north-1", ""),  # not near enough
         ("ir", ""),  # too short for a place
     ],
 )
@@ -53,8 +59,35 @@ def test_where_calls_go_elsewhere_no_name_is_asked_for(monkeypatch: pytest.Monke
     assert _regions.answers("eu-west-4")
 
 
-def test_the_region_is_taken_from_where_boto3_takes_it(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(("environment", "answers"), [({}, False), ({"https_proxy": "http://127.0.0.1:1"}, True)])
+def test_a_region_without_a_name_does_not_answer_but_by_a_proxy(
+    monkeypatch: pytest.MonkeyPatch, environment: dict[str, str], answers: bool
+) -> None:
+    monkeypatch.setattr(os, "environ", environment)
+    monkeypatch.setattr(_regions, "socket", mock.Mock(**{"getaddrinfo.side_effect": OSError}))
+    assert _regions.answers("eu-west-4") is answers
+
+
+def test_a_name_server_that_hangs_keeps_no_process_from_ending() -> None:
+    assert _regions.within(60, lambda: threading.current_thread().daemon)
+
+
+def test_only_regions_are_listed() -> None:
+    assert [name in _regions.listed() for name in ("eu-west-1", "aws-global")] == [True, False]
+
+
+def test_a_region_that_is_right_stays_and_one_that_is_like_none_is_unclear(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("AWS_REGION", "eu-west-1")
+    assert [_regions.judge(text)[0] for text in ("", "moon")] == ["", None]
+
+
+def test_the_region_is_taken_from_where_boto3_takes_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("AWS_REGION", "eu-west-1")
     monkeypatch.setenv("AWS_DEFAULT_REGION", "eu-west-2")
     assert _regions.chosen("us-east-1") == ("provision_region", "us-east-1")
     assert _regions.chosen("") == ("AWS_REGION", "eu-west-1")
+    monkeypatch.delenv("AWS_REGION")
+    assert _regions.chosen("") == ("AWS_DEFAULT_REGION", "eu-west-2")
+    (tmp_path / "config").write_text("[default]\nregion = eu-west-3\n")
+    monkeypatch.setattr(os, "environ", {"AWS_CONFIG_FILE": str(tmp_path / "config"), "HOME": str(tmp_path)})
+    assert _regions.chosen("") == ("The region of your AWS profile", "eu-west-3")

@@ -43,6 +43,13 @@ def test_a_shared_interface_needs_no_tunnel() -> None:
     assert (neighbour["address"], neighbour["daemon"], neighbour["port"]) == ("10.0.1.11", "conntrackd", 3780)
 
 
+def test_a_rules_priority_is_not_its_table() -> None:
+    rules = plan({**in_ring("nat-a"), "rule_priority": 500})["routing_rules"]
+    assert {(priority, table) for priority, _selects, table in rules} == {
+        (500, 100), (501, 100), (502, 101), (502, 102), (500, 103),
+    }  # fmt: skip
+
+
 def test_of_three_hosts_each_replicates_with_both_others() -> None:
     found = plan(in_ring("nat-a"))
     assert found["firewall"] == "nftables"

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import datetime
+from collections import UserString
 from typing import Any
 
 import pytest
@@ -37,6 +38,9 @@ HOSTS = {
         *((value, TEXT, "300") for value in (300, "300", " 300", "300\n", ["300"])),
         (datetime.date(2026, 12, 18), TEXT, "2026-12-18"),
         ("eu-west-1  # checked", TEXT, "eu-west-1"),
+        (" a # secret", {"type": "str", "no_log": True}, " a # secret"),
+        (UserString("a,b"), TEXTS, ["a", "b"]),  # as an encrypted value
+        ("{Name: ['a,b:c']}", TAGS, {"Name": ["a,b:c"]}),
         ("key #2", TEXT, "key #2"),
         ("600 # seconds", NUMBER, 600),
         ("10.0.2.0/24 # office, ground floor", TEXTS, ["10.0.2.0/24"]),
@@ -97,6 +101,10 @@ def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: A
         ("maybe", TRUTH, "x is maybe: it must be true or false."),
         (2, TRUTH, "x is 2: it must be true or false."),
         ([True], TRUTH, "x is a list: it must be true or false."),
+        ({"a": 1}, NUMBER, "x is a dictionary: it must be a whole number"),
+        ({"key": "a", "value": 1}, {**PING, "options": {"key": TEXT}}, "x has an unknown key value."),
+        ({"Pause": 1}, PING, "x has an unknown key Pause."),
+        ({"pause:1": None}, PING, "x has an unknown key pause:1."),
         ("300s", NUMBER, "x is 300s: it must be a whole number, without a unit."),
         *((value, NUMBER, f"x is {value}: it must be a whole number") for value in (2.5, "1.000", True, "yes")),
         (False, TEXT, "x is False, because YAML reads yes, no, on and off as true or false. Put the text in quotes."),

@@ -49,6 +49,7 @@ def test_a_sound_pair_has_a_row_for_each_fault() -> None:
     assert answer == "  Why? so"
     assert result["harm"] == []
     assert result["record"]["faults"]["crash"]["worst_ms"] == 9000
+    assert len(head) == len(moves) == len(crashes)  # the columns are aligned
 
 
 def test_the_ages_of_ec2s_answers_are_a_table_with_the_longest_of_each() -> None:
@@ -73,6 +74,10 @@ def test_the_picture_has_a_row_for_each_run() -> None:
 def test_harm_is_named_with_what_to_do() -> None:
     dead = a_run(connections_alive=1, died=["echo-1: no data"])
     lines = report([dead], {**PAIR, "causes": ["AWS tracks the flows. To end that: do this."]})["lines"]
+    unexplained = report([dead], PAIR)
+    assert unexplained["lines"][3:7:3] == ["What went wrong:", f"  {_trial_report.UNEXPLAINED}"]
+    assert unexplained["lines"][5] == "What to do:"
+    assert (unexplained["record"]["harm"], unexplained["record"]["runs"]) == (unexplained["harm"], [dead])
     assert "  crash of nat-a: 20 of 21 connections died (echo-1: no data)." in lines
     assert "  AWS tracks the flows. To end that: do this." in lines[: lines.index("For the developers of evernat.aws:")]
 
@@ -83,6 +88,7 @@ def test_an_outage_without_an_end_and_a_strange_address_are_harm() -> None:
     assert "EC2's own times were not measured: no root." in endless["lines"]
     assert endless["harm"] == ["crash of nat-a: the client's packets were not answered any more."]
     assert report([a_run(addresses=[])], PAIR)["harm"] == endless["harm"]
+    assert report([a_run(addresses=[])], PAIR)["lines"][1].endswith(" none")
     assert "no end, 21 of 21" in endless["picture"]
     assert len(report([a_run(outage=None, connections_alive=1, died=["echo-1: reset"])], PAIR)["harm"]) == 2
     strange = report([a_run(addresses=["198.51.100.7", "203.0.113.9"])], PAIR)
@@ -119,3 +125,7 @@ def test_the_picture_shows_the_outage_from_its_first_lost_packet_with_a_second_a
     lost = [moment for moment, good in drawn.lanes[0].events if not good]
     assert (lost[0], lost[-1], *drawn.window) == pytest.approx((0, 5.99, -1, 6.99))
     assert len(lost) > 20  # near enough to each other for one bar
+
+
+def test_runs_without_a_lost_packet_have_a_picture_too() -> None:
+    assert "0.0 s, 21 of 21" in report([a_run(outage=0, answers=[[0.0, 9.0, True]])], PAIR)["picture"]
