@@ -26,6 +26,13 @@ two hosts are lost, and are to be absent:
   run: site --check
   with: {hosts: [*a, *b, {name: c, route_table_ids: [rtb-private-3], state: absent}, {name: d, state: absent}]}
   differs: {i-nat-c: gone, nat-c: gone, eni-nat-c: {Attachment: null}, eni-nat-d: {like: eni-nat-c, Attachment: null, Tags: {Name: nat-d}}}
+the routes are put while the interface of an absent host is still there:
+  run: routes
+  with: *without_c
+  differs:
+    i-nat-c: gone
+    eni-nat-a: {PrivateIpAddresses+: {PrivateIpAddress: 10.0.1.99}}
+    eni-nat-b: {PrivateIpAddresses+: {PrivateIpAddress: 10.0.101.99}}
 a host is to be a standby:
   with: &standby {hosts: [*a, *b, {name: c, subnet_id: subnet-public-3}]}
 the routes are put after a host has become a standby:
@@ -47,6 +54,9 @@ a host's interface is still at the one before it:
   answers:
     attach_network_interface: InvalidNetworkInterface.InUse
     describe_network_interfaces by network-interface-id: [{}, {NetworkInterfaces.0.Attachment.InstanceId: i-nat-b}]
+the answer to an attachment is lost, and EC2 does not show the interface:
+  differs: {eni-nat-b: {Attachment: null}}
+  answers: {attach_network_interface: [Timeout, {}], describe_network_interfaces by network-interface-id: {NetworkInterfaces: []}}
 a host's interface lacks an address, and the answer to a further one is lost:
   differs: {eni-nat-b: {PrivateIpAddresses.1: null}}
   until: assign_private_ip_addresses
@@ -81,6 +91,12 @@ the user brings an Elastic IP for clients that nobody serves:
   differs:
     eipalloc-users: {like: eipalloc-nat-a, PublicIp: 198.51.100.90, NetworkInterfaceId: null, Tags: {Name: null, "evernat:pair": null}}
     eipalloc-nat-a: {NetworkInterfaceId: null}
+the user brings Elastic IPs for the clients of two hosts that serve:
+  run: site --check
+  with: {elastic_ips: [198.51.100.90, 198.51.100.91]}
+  differs:
+    eipalloc-users-1: &users {like: eipalloc-nat-a, PublicIp: 198.51.100.90, NetworkInterfaceId: null, Tags: {Name: null, "evernat:pair": null}}
+    eipalloc-users-2: {<<: *users, PublicIp: 198.51.100.91}
 a host that is lost is in a zone that lacks the type:
   differs: {i-nat-b: gone, eni-nat-b: {Attachment: null}}
   answers: {describe_instance_type_offerings: {InstanceTypeOfferings: [{Location: eu-west-1c}]}}
@@ -110,3 +126,9 @@ there is an interface too many:
 two hosts' interfaces lack an address, and one of the hosts is lost:
   run: verify
   differs: {eni-nat-a: {PrivateIpAddresses.1: null}, eni-nat-b: {PrivateIpAddresses.1: null}, eni-nat-c: gone, i-nat-c: gone}
+a host's interface is its first one:
+  run: teardown
+  differs: {eni-nat-a: {Attachment.DeviceIndex: 0}}
+the last host's interface is the first one of an instance of others:
+  run: teardown
+  differs: {eni-nat-c: {Attachment.InstanceId: i-other, Attachment.DeviceIndex: 0}}

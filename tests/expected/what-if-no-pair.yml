@@ -14,6 +14,11 @@ two subnets have the tags:
 a subnet of another VPC has the tags, too:
   with: {vpc_id: vpc-lab, subnet_id: "", subnet_tags: {Name: public}}
   differs: {subnet-other: {like: subnet-public, VpcId: vpc-other}}
+two subnets of the VPC have the tags, and so does one of another VPC:
+  with: {vpc_id: vpc-lab, subnet_id: "", subnet_tags: {Name: public}}
+  differs: {subnet-public-2: {Tags: {Name: public}}, subnet-other: {like: subnet-public, VpcId: vpc-other}}
+one subnet has its tags, and no VPC has those of the VPC:
+  with: {vpc_tags: {Name: none}, subnet_id: "", subnet_tags: {Name: public}}
 two VPCs have the tags:
   with: {vpc_tags: {Name: lab}}
   differs: {vpc-other: {like: vpc-lab}}
@@ -96,6 +101,10 @@ the clients have a NAT gateway:
   differs: &gateway
     rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old, State: active}}
     rtb-private-2: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NatGatewayId: nat-old, State: active}}
+the clients have another pair:
+  differs: {rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NetworkInterfaceId: eni-other, State: active}}}
+  answers:
+    describe_network_interfaces by tag-key: {NetworkInterfaces: [{NetworkInterfaceId: eni-other, TagSet: [{Key: "evernat:pair", Value: other}]}]}
 the clients have a NAT gateway, which the pair may replace:
   with: {replace_default_routes: true}
   differs: *gateway
@@ -153,6 +162,9 @@ the user's Elastic IPs are of a Local Zone:
   differs: {eipalloc-users-*: {NetworkBorderGroup: eu-west-1-abc-1}}
 the zone is a Wavelength Zone:
   answers: {describe_availability_zones: {AvailabilityZones.0.ZoneType: wavelength-zone}}
+the second of two zones is a Wavelength Zone:
+  with: *zones
+  answers: {describe_availability_zones: {AvailabilityZones.1.ZoneType: wavelength-zone}}
 the zone lacks the type:
   answers: {describe_instance_type_offerings: {InstanceTypeOfferings.0: null}}
 both zones lack the type:
@@ -240,12 +252,16 @@ a group takes too few rules:
   with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
 a group takes the clients if the flows are tracked:
   with: {rules_per_group: 5, untracked_flows: false, client_cidrs: [10.0.2.0/24, 10.0.8.0/24]}
+a group takes too few rules for the ports that are opened:
+  with: {rules_per_group: 6, open_ports: [{port: 443, sources: [10.7.0.0/16, sg-0123456789abcdef0]}]}
 a group takes just enough rules:
   with: {rules_per_group: 7, client_cidrs: [10.0.2.0/24, 10.0.8.0/24], monitoring_cidrs: [10.0.9.0/24]}
 
 # --- Elastic IPs
 the user's Elastic IPs are not there:
   with: {elastic_ips: [198.51.100.98, 198.51.100.99], eni_ip: 10.0.1.100, eni_ip_count: 2}
+the user's Elastic IP is not there, which is told at once because a value is wrong:
+  with: {elastic_ips: [198.51.100.98], ssh_port: 0}
 the quota is used up:
   answers: {describe_account_attributes: &two {AccountAttributes.0.AttributeValues.0.AttributeValue: "2"}}
 the quota is used up, but for addresses that do not count:
@@ -261,9 +277,17 @@ EC2 gives one of two:
   run: site
   with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
   answers:
-    allocate_address:
+    allocate_address: &one
       - {PublicIp: 198.51.100.1, AllocationId: eipalloc-users-1}
       - "AddressLimitExceeded: The maximum number of addresses has been reached."
+EC2 gives one of two, and shows it only later:
+  run: site
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
+  answers: {allocate_address: *one, describe_addresses by public-ip: [{Addresses: []}, {}]}
+EC2 gives one of two, and then refuses to show it:
+  run: site
+  with: {eni_ip: 10.0.1.100, eni_ip_count: 2}
+  answers: {allocate_address: *one, describe_addresses by public-ip: UnauthorizedOperation}
 a run that failed has got the Elastic IPs:
   differs:
     eipalloc-users-1: {Tags: {Name: nat, "evernat:pair": nat}}
@@ -284,6 +308,10 @@ values that AWS would refuse:
     tags: {team: a;b}
     ssh_port: 0
     open_ports: [{port: 1, sources: &some [10.0.9.0/24]}, {port: 65535, sources: *some}, {port: 65536, sources: *some}]
+a value is of another type:
+  with: {timeout: soon}
+the region is none:
+  with: {region: mars}
 ids are of another kind, or are names:
   with: {vpc_id: subnet-0123456789abcdef0, subnet_id: public}
 a new network lacks parts:
@@ -294,6 +322,8 @@ a new network has a subnet that is none:
   with: {<<: *network, network: {zone: eu-west-1a, cidr: 10.9.0.0/16, public_cidr: 10.9.1.0/24, private_cidrs: [10.9.2.1/24]}}
 a new network, and an existing subnet:
   with: {<<: *network, subnet_tags: {Name: none}}
+a new network, and the id of an existing subnet:
+  with: {<<: *network, subnet_id: subnet-0123456789abcdef0}
 a host has a name that none can have:
   with: {hosts: [{name: a}, {name: B_1}]}
 three hosts are to share an interface:
@@ -332,6 +362,9 @@ no host was configured, because --check makes none:
 no host was configured:
   run: routes
   options: {is_served: false}
+verify is given a value of another type:
+  run: verify
+  with: {timeout: soon}
 verify may find no pair:
   run: verify
   options: {must_be_sound: false}

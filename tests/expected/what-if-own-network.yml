@@ -11,6 +11,8 @@ a host is lost:
 a host is lost, and its zone no longer has the type:
   differs: {i-nat-b: gone}
   answers: {describe_instance_type_offerings: {InstanceTypeOfferings.0: null}}
+the zone no longer has the type, and no host is lost:
+  answers: {describe_instance_type_offerings: {InstanceTypeOfferings.0: null}}
 AWS is to replace the hosts:
   run: site --check
   with: {replace_hosts: true}
@@ -33,6 +35,8 @@ the clients are left blank:
   with: {client_cidrs: []}
 the clients' route is missing:
   differs: {rtb-nat-private: {Routes.1: null}}
+a table of others has the name of the clients':
+  differs: {rtb-other: {like: rtb-nat-private, Associations: [], Routes: [], Tags: {"evernat:pair": null}}}
 the interface is gone:
   run: site --check
   differs: {eni-nat: gone, eipalloc-nat: {NetworkInterfaceId: null}}

@@ -13,6 +13,8 @@ a host does not start:
   differs: {i-nat-b: {State.Name: pending}}
 the holder gets no public address:
   differs: {i-nat-a: {PublicIpAddress: null}}
+the other host gets no public address:
+  differs: {i-nat-b: {PublicIpAddress: null}}
 a host is lost, and its group starts the next one:
   differs: {i-nat-b: gone, nat-b: {DesiredCapacity: 0}}
   until: set_desired_capacity
@@ -20,6 +22,10 @@ a host is lost, and its group cannot start the next one:
   with: {timeout: 100}
   differs: {i-nat-b: {State.Name: terminated, LifecycleState: Terminating}}
   answers: {describe_scaling_activities: {Activities: [{StatusMessage: There is no capacity.}]}}
+a host is lost, and its group does not say why it starts none:
+  with: {timeout: 100}
+  differs: {i-nat-b: {State.Name: terminated, LifecycleState: Terminating}}
+  answers: {describe_scaling_activities: {Activities: [{}]}}
 a host is lost with its group:
   differs: &lost {i-nat-b: gone, nat-b: gone, eni-nat-b-host: gone, eipalloc-nat-b-host: {NetworkInterfaceId: null, AssociationId: null}}
   until: run_instances
@@ -49,6 +55,10 @@ a host is starting:
 a host is lost, and the hosts get no key:
   with: {use_key: false}
   differs: *lost
+  until: run_instances
+a host is lost with the key pair, and a public key is named:
+  with: {public_key: ssh-rsa AAAAB3}
+  differs: {<<: *lost, key-nat: gone}
   until: run_instances
 a host is lost, and its group has the next one already:
   differs: {nat-b: {DesiredCapacity: 0}}
@@ -119,6 +129,8 @@ the interface has two Elastic IPs of others:
       PrivateIpAddresses+: {PrivateIpAddress: 10.0.1.101, Association: {PublicIp: 198.51.100.2}}
 the pair's Elastic IP is on a host's own interface:
   differs: {eipalloc-nat: {NetworkInterfaceId: eni-nat-a-host}}
+others have the Elastic IPs of both hosts:
+  differs: {eipalloc-nat-*-host: {NetworkInterfaceId: eni-other}}
 the pair's Elastic IP is at another address of the interface:
   differs: {eipalloc-nat: {PrivateIpAddress: 10.0.1.150}}
   until: associate_address
@@ -243,6 +255,9 @@ the interface's group is to get more clients than the quota that is named:
   with: {rules_per_group: 6, client_cidrs: [10.0.2.0/24, 10.0.8.0/24]}
 the access list is closed while the pair serves:
   answers: {describe_network_acls: {NetworkAcls.0.Entries.0.RuleAction: deny}}
+a subnet behind the table is no client while the pair serves:
+  with: {client_cidrs: [10.0.2.0/24]}
+  differs: {subnet-more: {like: subnet-private, CidrBlock: 10.0.8.0/24}, rtb-private: {Associations+: {SubnetId: subnet-more}}}
 other admins are named:
   with: {admin_cidrs: [10.8.0.0/16]}
 
@@ -337,6 +352,9 @@ the clients' default route is dead:
 a group of others has the name of the interface's, and lets nothing in:
   run: verify
   differs: {sg-other: {like: sg-nat-nat, IpPermissions: [], Tags: {"evernat:pair": null}}}
+the interface's group lets only the clients in, so that AWS tracks their flows:
+  run: verify
+  differs: {sg-nat-nat: {IpPermissions: [{IpProtocol: "-1", IpRanges: [{CidrIp: 10.0.2.0/24}]}]}}
 the owner of the VPC does not show the clients' table:
   run: verify
   with: {client_cidrs: [10.0.2.0/24]}
@@ -412,6 +430,10 @@ an image is not finished yet:
   run: replacement
   differs: {ami-nat-b: {State: pending}}
   answers: {describe_images by name: [{Images: []}, {}, {Images.0.State: available}]}
+an image shows its snapshot only when it is finished:
+  run: replacement
+  differs: {ami-nat-b: {State: pending, BlockDeviceMappings: []}}
+  answers: {describe_images by name: {Images.0.State: available, Images.0.BlockDeviceMappings: [{Ebs: {SnapshotId: snap-nat-b}}]}}
 an image is never finished:
   run: replacement
   differs: {ami-nat-b: {State: pending}}
@@ -435,6 +457,9 @@ interfaces are left of earlier hosts:
 a host's interface lacks its tags, and goes with the host:
   run: replacement
   differs: {eni-nat-b-host: {Tags: {"evernat:host": null}, Attachment.DeleteOnTermination: true}}
+a host's interface lacks its tags, which an earlier one has:
+  run: replacement
+  answers: {describe_network_interfaces: {NetworkInterfaces.1.NetworkInterfaceId: eni-earlier}}
 a host has no Elastic IP:
   run: replacement
   differs: {eni-nat-b-host: {Association.IpOwnerId: amazon}, lt-nat-b: gone}
@@ -551,6 +576,9 @@ the caller may make no group:
 EC2 refuses to tell of snapshots:
   run: replacement
   answers: {describe_snapshots: "InvalidParameter: No."}
+EC2 refuses to tell of the type:
+  run: replacement
+  answers: {describe_instance_types: "InvalidParameter: No."}
 nobody is to replace the hosts, and only parts are left:
   run: replacement
   with: {replace_hosts: false}
@@ -634,6 +662,9 @@ there are two key pairs:
 the role and the profile are of others:
   run: teardown
   answers: {get_role: {Role.Tags: {"evernat:pair": other}}, get_instance_profile: {InstanceProfile.Tags: {"evernat:pair": null}}}
+only the role is left, without its profile:
+  run: teardown
+  answers: {get_instance_profile: NoSuchEntity}
 a host takes clients back that had a NAT gateway already:
   run: teardown
   differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.NatGatewayId: nat-new}}
@@ -648,6 +679,17 @@ the hosts are gone, and their interfaces have their Elastic IPs:
 the caller may not end the hosts:
   run: teardown
   answers: {terminate_instances by DryRun: UnauthorizedOperation}
+the caller may not see the images that are to go:
+  run: teardown
+  answers: {describe_images: UnauthorizedOperation}
+EC2 refuses to answer once the hosts have ended:
+  run: teardown
+  answers: {describe_key_pairs: [{}, {}, "InvalidParameter: No."]}
+others have two groups with rules that name the pair's:
+  run: teardown
+  answers:
+    describe_security_groups by ip-permission.group-id:
+      SecurityGroups: [{GroupId: sg-other, GroupName: other}, {GroupId: sg-another, GroupName: another}]
 the rehearsal gets no answer:
   run: teardown
   answers: {terminate_instances by DryRun: Timeout}

@@ -8,6 +8,7 @@ import io
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_pair
@@ -19,6 +20,7 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from settings_of_a_user import inside, module
 
 PAIR = {"name": "nat", "hosts": [{"name": "a"}, {"name": "b"}]}
+ADMINS = ["10.8.0.0/16"]
 ED25519, RSA = "ssh-ed25519 AAAAC3Nz me@laptop", "ssh-rsa AAAAB3Nz me@laptop"
 
 
@@ -39,6 +41,15 @@ def test_advice_on_limit_is_for_who_gave_one(limit: str | None, advice: str) -> 
     assert said.startswith(f"No route was put, because this run has configured none of the hosts of nat. {advice}")
 
 
+def test_the_advice_is_about_the_limit_of_this_run() -> None:
+    variables = {"inventory_hostname": "east", "ansible_limit": "east", "ansible_play_hosts": ["east"], "groups": {}}
+    action = module(ActionModule)
+    action._task = SimpleNamespace(check_mode=False)
+    judged = action.pair_settings(inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
+    with pytest.raises(Refused, match="--limit east leaves them out"):
+        action._refuse(judged, {"routes": "only", "asks": False, "is_served": False}, variables)
+
+
 @pytest.mark.parametrize(
     ("keys", "taken"),
     [
@@ -51,7 +62,7 @@ def test_the_agents_key_is_one_that_ec2_takes(
     keys: list[str], taken: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     program = tmp_path / "ssh-add"
-    program.write_text("#!/bin/sh\ncat <<END\n" + "\n".join(keys) + "\nEND\n")
+    program.write_text('#!/bin/sh\n[ "$*" = -L ] && cat <<END\n' + "\n".join(keys) + "\nEND\n")
     program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
     assert agents_key() == taken
@@ -60,6 +71,11 @@ def test_the_agents_key_is_one_that_ec2_takes(
 def test_without_ssh_add_there_is_no_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     assert agents_key() == ""
+
+
+def test_an_agent_that_does_not_answer_leaves_no_ssh_add_behind(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(nat_pair.subprocess, "run", run := Mock(**{"return_value.stdout": RSA}))
+    assert (agents_key(), run.call_args.kwargs["timeout"]) == (RSA, 5.0)
 
 
 TABLES = ["rtb-1", "rtb-2"]
@@ -118,6 +134,32 @@ def test_the_ssh_agent_is_asked_only_if_there_is_no_other_key(
     assert controller.key_files == ["id.pub", *["the ssh agent"] * (taken == ED25519)]
 
 
+@pytest.mark.parametrize(
+    ("asks", "admins", "is_whole", "is_asked"),
+    [(True, [], True, True), (True, ADMINS, False, True), (True, ADMINS, True, False), (False, [], False, False)],
+)
+def test_the_controllers_address_is_asked_only_if_it_is_needed(
+    asks: bool, admins: list[str], is_whole: bool, is_asked: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """And no ssh agent where there is none."""
+    monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
+    monkeypatch.setattr(nat_pair, "seen_address", lambda url: "192.0.2.50")
+    monkeypatch.setattr(nat_pair, "agents_key", lambda: ED25519)
+    monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
+    action = module(ActionModule)
+    action._look = lambda wanted, looks: SimpleNamespace(found={"keys": []}, is_whole=lambda: is_whole)
+    options = {
+        "routes": "with",
+        "asks": asks,
+        "egress_url": "",
+        "has_own_way": False,
+        "public_key": "",
+        "key_files": [],
+    }
+    controller = action._account({"admin_cidrs": admins, "public_key": ""}, options)
+    assert (controller.address, controller.public_key) == ("192.0.2.50" * is_asked, "")
+
+
 def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
     """The hosts that the run has added are no pairs."""
     same = {"provision_route_table_ids": ["rtb-1"]}
@@ -131,3 +173,9 @@ def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
     )
     with pytest.raises(Refused, match=r"^provision_route_table_ids is the same for several of east, west: rtb-1\."):
         module(ActionModule)._refuse(judged, {"routes": "only", "asks": False, "is_served": True}, variables)
+
+
+def test_a_pair_without_a_name_claims_the_one_that_it_has_in_the_inventory() -> None:
+    hostvars = {"east": {}, "west": {"provision_name": "east"}}
+    pairs = module(ActionModule)._pairs({"groups": {}, "ansible_play_hosts": [*hostvars], "hostvars": hostvars})
+    assert [pair["name"] for pair in pairs.values()] == ["east", "east"]

@@ -35,6 +35,7 @@ def own_network(**changes: Any) -> dict[str, Any]:
         OF_SERVICES,
         {**OF_SERVICES, "hosts": MANY[:8]},
         {**OF_SERVICES, "hosts": [*MANY[:2], ABSENT]},
+        {"hosts": [{"name": "1"}, {"name": "2"}]},
         own_network(),
         {"eni_ip": ""},
         {"spot": True, "replace_hosts": True},
@@ -92,12 +93,19 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
         {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "route_table_ids": ["subnet-01234567"]}]},
         "provision_hosts: route_table_ids of b is subnet-01234567: that is a subnet, not a route table.",
     ),
+    "a route table as a host's subnet": (
+        {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "subnet_id": "rtb-01234567"}]},
+        "provision_hosts: subnet_id of b is rtb-01234567: that is a route table, not a subnet.",
+    ),
+    "a subnet as the second route table": ({"route_table_ids": ["rtb-a", "subnet-01234567"]}, "that is a subnet, not"),
     "a name as an id": (
         {"vpc_id": "main"},
         "provision_vpc_id is main, which is not the id of a VPC. An id is like vpc-0123456789abcdef0. To find it by its"
         " name, set provision_vpc_tags to {Name: main}.",
     ),
     "a name in capitals": ({"name": "My NAT"}, "provision_name is My NAT: it must begin with a letter"),
+    "a name that begins with a digit": ({"name": "2nd"}, "provision_name is 2nd: it must begin with a letter"),
+    "no name": ({"name": ""}, "provision_name is missing"),
     "half a network": (
         {**own_network(), "network": {"zone": "eu-west-1a", "cidr": "10.0.0.0/16"}},
         "provision_network lacks private_cidrs, public_cidr.",
@@ -123,6 +131,7 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
         "provision_network: the subnet 10.7.2.0/23 overlaps 10.7.2.0/24",
     ),
     "no CIDR": ({"client_cidrs": ["10.0.2.0"]}, "10.0.2.0 is no CIDR: it has no prefix length"),
+    "no CIDR to monitor from": ({"monitoring_cidrs": ["10.0.9.0"]}, "provision_monitoring_cidrs: 10.0.9.0 is no CIDR"),
     "host bits": ({"admin_cidrs": ["192.0.2.50/24"]}, "the network is 192.0.2.0/24."),
     "addresses after none": (
         {"eni_ip": "", "eni_ip_count": 2},
@@ -164,6 +173,11 @@ def test_one_mistake_hides_no_other() -> None:
     assert named == [f"provision_{name}" for name in ("admin_cidrs", "network", "eni_ip", "eni_ip_count")]
 
 
+@pytest.mark.parametrize("place", [{"subnet_id": "subnet-a"}, {"subnet_tags": {"Name": "a"}}, {"eni_ip": "10.0.1.7"}])
+def test_one_word_of_its_place_is_enough_to_look_for_a_pair(place: dict[str, Any]) -> None:
+    assert description.identity({"name": "nat", "hosts": [], **place}) == []
+
+
 def test_what_pairs_share_is_named() -> None:
     one, other = {"name": "nat", "route_table_ids": ["rtb-1"]}, {"name": "nat", "route_table_ids": ["rtb-1", "rtb-2"]}
     assert description.shared({"a": one, "b": other}) == [
@@ -171,6 +185,7 @@ def test_what_pairs_share_is_named() -> None:
         "provision_route_table_ids is the same for several of a, b: rtb-1. Each pair needs its own.",
     ]
     assert description.shared({"a": one, "b": {"name": "other", "route_table_ids": ["rtb-2"]}}) == []
+    assert description.shared(dict.fromkeys("ab", {"route_table_tags": {"tier": "clients"}}))
     assert ": rtb-1, rtb-2. " in description.shared({"a": other, "b": other})[1]
 
 

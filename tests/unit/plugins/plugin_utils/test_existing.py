@@ -50,6 +50,7 @@ def test_what_a_document_lacks_is_left_to_the_variables_of_the_roles() -> None:
     """A user may have set them: the clients, or the last of several addresses."""
     told = existing.variables(described(SHARED), "nat-a")
     assert told.keys().isdisjoint({"router_client_cidrs", "router_eni_last_ip", "router_hosts", "cluster_services"})
+    assert "cluster_hosts_replaced" not in told
 
 
 @pytest.mark.parametrize("change", [in_two_zones, in_a_ring])
@@ -63,6 +64,7 @@ def test_the_hosts_are_told_what_site_tells_them(change: Callable[..., None]) ->
         told = existing.variables(document, host["name"])
         assert told == {name: host["variables"][name] for name in told}
         assert len(told) > 10
+        assert "router_hosts" in told
 
 
 def without_clients(node: dict[str, Any]) -> None:
@@ -158,6 +160,16 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
             "cluster_nodes: nat-a: 203.0.113 is no IPv4 address.",
             "cluster_nodes: nat-a: 10.0.2.0 is no CIDR: it has no prefix length, as in 10.0.2.0/24.",
         ],
+    ),
+    "a host's name as its address": (
+        ZONES,
+        lambda settings, nodes: nodes[0].update(address="nat-a"),
+        ["cluster_nodes: nat-a: nat-a is no IPv4 address."],
+    ),
+    "a second route table that another host has": (
+        ZONES,
+        lambda settings, nodes: [node["route_table_ids"].append("rtb-01234567") for node in nodes],
+        ["cluster_nodes: rtb-01234567 is there twice, as the route_table_ids of nat-a and nat-b. Each needs its own."],
     ),
     "an address of another subnet": (
         ZONES,

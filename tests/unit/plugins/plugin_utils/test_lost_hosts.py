@@ -1,13 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which hosts AWS could replace if they were lost."""
+"""Which hosts AWS could replace if they were lost, and how the plans for that are carried out."""
 
 from __future__ import annotations
 
+import threading
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.lost_hosts import _has_elastic_ip
+from ansible_collections.evernat.aws.plugins.module_utils._steps import Plan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.lost_hosts import _carry_out, _has_elastic_ip
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.replacement import Host
 from pair_in_aws import ACCOUNT, instance
 
@@ -20,3 +23,18 @@ def test_a_public_address_that_ec2_has_chosen_is_no_elastic_ip(association: dict
     host = instance("a", 10)
     host["NetworkInterfaces"][0]["Association"] = association
     assert _has_elastic_ip(Host("nat-a", "", host)) is expected
+
+
+def test_no_host_waits_for_the_image_of_another_one() -> None:
+    both = threading.Barrier(2, timeout=60)
+
+    def plan() -> Plan:
+        both.wait()
+        yield []
+
+    assert _carry_out({"nat-a": plan, "nat-b": plan}, {}) == ([], [], [], [])
+
+
+def test_an_error_that_nobody_expected_is_not_taken_for_success() -> None:
+    with pytest.raises(KeyError):
+        _carry_out({"nat-a": Mock(side_effect=KeyError)}, {})

@@ -261,6 +261,14 @@ def test_the_clients_of_an_absent_host_are_a_matter_of_the_next_two() -> None:
     assert {(each["link"], each["port_offset"]) for host in hosts for each in host["router_services"]} == {(1, 0)}
 
 
+def test_no_service_gets_the_address_of_another_in_whatever_order_ec2_tells_them() -> None:
+    def in_order(wanted: dict[str, Any], found: dict[str, Any]) -> None:
+        without_the_third(wanted, found)
+        found["interfaces"][0]["PrivateIpAddresses"].reverse()
+
+    assert told(look(in_order)) == told(look(without_the_third))
+
+
 def test_a_host_that_lacks_an_address_for_new_clients_makes_no_whole_pair() -> None:
     def grown(wanted: dict[str, Any], found: dict[str, Any]) -> None:
         in_a_ring(wanted, found)
@@ -317,3 +325,4 @@ def test_the_addresses_that_a_failed_first_run_has_got_are_used() -> None:
     wanted, begun = {**WANTED, "replace_hosts": True}, {**FOUND, "instances": [], "interfaces": [], "addresses": [got]}
     assert read(wanted, begun).spare == []
     assert read(wanted, {**begun, "interfaces": FOUND["interfaces"]}).spare == [got]
+    assert read(wanted, {**begun, "instances": [instance("b", 11)]}).spare == [got]

@@ -88,6 +88,13 @@ def test_a_first_run_makes_all_of_it_and_a_second_one_nothing() -> None:
     assert taken(keep(WANTED, made())) == []
 
 
+def test_a_template_is_the_same_in_whatever_order_aws_tells_of_it() -> None:
+    data = made().template_data
+    tags = [dict(reversed(each.items())) for each in reversed(data["TagSpecifications"][0]["Tags"])]
+    told = [{"Tags": tags, "ResourceType": kind} for kind in ("volume", "instance")]
+    assert taken(keep(WANTED, replace(made(), template_data={**data, "TagSpecifications": told}))) == []
+
+
 def test_the_old_image_goes_once_the_template_names_the_new_one() -> None:
     changed = Host(**{**made().__dict__, "revision": "2c3d"})
     steps = taken(keep(WANTED, changed), describe_images={"Images": [image(2, "2c3d")]})
