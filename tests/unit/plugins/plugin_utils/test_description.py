@@ -185,7 +185,7 @@ def test_what_pairs_share_is_named() -> None:
         "provision_route_table_ids is the same for several of a, b: rtb-1. Each pair needs its own.",
     ]
     assert description.shared({"a": one, "b": {"name": "other", "route_table_ids": ["rtb-2"]}}) == []
-    assert description.shared(dict.fromkeys("ab", {"route_table_tags": {"tier": "clients"}}))
+    assert description.shared({pair: {"route_table_tags": {"tier": "clients"}} for pair in "ab"})
     assert ": rtb-1, rtb-2. " in description.shared({"a": other, "b": other})[1]
 
 
