@@ -10,6 +10,7 @@ import subprocess
 import time
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
@@ -21,7 +22,8 @@ FAILED = None  # as a holder: nobody serves, because a start has failed
 
 def told(holder: str | None, name: str = "", is_ready: bool = True) -> dict[str, Any]:
     hosts = [{"name": host, "ready": is_ready} for host in ("nat-a", "nat-b")]
-    return {"name": name, "holder": holder, "hosts": hosts, "troubles": [{"kind": "failed"}] * (holder is FAILED)}
+    said = {"holder": holder, "hosts": hosts, "troubles": [{"kind": "failed"}] * (holder is FAILED)}
+    return {**said, "name": name} if name else said  # an interface has none
 
 
 def in_zones(*holders: str) -> dict[str, Any]:
@@ -113,7 +115,7 @@ def play(patch: pytest.MonkeyPatch, capsys: Any, typed: str, *said: Any) -> tupl
 
     patch.setattr(subprocess, "run", run)
     patch.setattr(time, "time", clock.now)
-    patch.setattr(time, "sleep", clock.sleep)
+    patch.setattr(time, "sleep", Mock(side_effect=clock.sleep))
     code = PROGRAM["main"](["--json", "--timeout=30", *typed.split()])
     assert left[1:] == []
     return code, json.loads(capsys.readouterr().out), asked
@@ -152,6 +154,7 @@ def test_it_says_why_nothing_moves(monkeypatch: Any, capsys: Any, typed: str, sa
 def test_it_ends_in_time_where_no_host_serves_any_more(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     code, answer, _asked = play(monkeypatch, capsys, "", told("nat-a"), told(FAILED))
     assert (code, answer["refused"]) == (1, "The interface did not go to nat-b: see its journal. Served by no host.")
+    assert time.sleep.call_count > 10  # between its looks
 
 
 def test_a_move_that_fails_does_not_hide_the_next_one(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:

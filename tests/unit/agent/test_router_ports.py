@@ -34,7 +34,7 @@ def test_closed_connections_are_forgotten_sooner_while_there_are_many(
 
 
 def test_the_hosts_own_time_comes_back_after_a_burst(tmp_path: Path) -> None:
-    main, counts, seen = runpy.run_path(str(PROGRAM))["main"], [20_000, 20_000, 100], []
+    main, counts, seen = runpy.run_path(str(PROGRAM))["main"], [20_000, 10_000, 100], []
     closed, tracked, sweep = tmp_path / "nf_conntrack_tcp_timeout_time_wait", tmp_path / "nf_conntrack_count", Mock()
     closed.write_text("90")
     tracked.write_text("100")

@@ -62,6 +62,13 @@ def test_without_one_the_name_services_error_is_told(monkeypatch: pytest.MonkeyP
         addresses.connect(NAME, port, 3.0)
 
 
+def test_what_is_no_name_is_told_as_that(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=UnicodeError("label empty or too long")))
+    with pytest.raises(UnicodeError):
+        addresses.connect("ec2..test", 443, 60.0)
+    socket.getaddrinfo.assert_called_once_with("ec2..test", 443, type=socket.SOCK_STREAM)  # each address once
+
+
 def test_a_name_that_is_resolved_counts_more(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
     found = [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))]
     monkeypatch.setattr(socket, "getaddrinfo", for_the_name(lambda *arguments, **more: found))
@@ -104,6 +111,17 @@ def test_without_a_last_good_address_the_name_service_has_all_the_time(monkeypat
     monkeypatch.setattr(socket, "create_connection", Mock())
     addresses.connect(NAME, 443, 60.0)
     question.join.assert_called_once_with(60.0)
+
+
+def test_after_the_last_good_address_the_name_service_has_what_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
+    question = Mock(found=[], error=None)
+    monkeypatch.setattr(addresses, "_Question", Mock(return_value=question))
+    monkeypatch.setattr(addresses, "time", Mock(**{"monotonic.side_effect": [100.0, 101.0, 120.0]}))
+    monkeypatch.setattr(socket, "create_connection", Mock(side_effect=ConnectionRefusedError))
+    addresses.remember(NAME, "127.0.0.2")
+    with pytest.raises(socket.timeout):
+        addresses.connect(NAME, 443, 60.0)
+    question.join.assert_called_with(40.0)
 
 
 def test_a_name_without_an_answer_is_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -55,3 +55,9 @@ def test_an_instance_of_another_account_has_no_id() -> None:
     client, _server, _fetches = client_of((200, text))
     assert found
     assert client.describe("eni-0123456789abcdef0", 3.0).attachment.instance_id == "unknown"
+
+
+def test_an_attachment_without_a_device_index_is_read() -> None:
+    text, found = re.subn(rb"<deviceIndex>[^<]*</deviceIndex>", b"", DESCRIBED)
+    client, _server, _fetches = client_of((200, text))
+    assert (found, client.describe("eni-0123456789abcdef0", 3.0).attachment.device_index) == (1, 0)

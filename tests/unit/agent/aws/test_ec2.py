@@ -145,6 +145,8 @@ def test_describe_names_the_address_too_where_it_is_known() -> None:
     assert "Filter.2.Name=private-ip-address&Filter.2.Value.1=10.0.1.100" in server.bodies[0]
     with pytest.raises(ApiError, match=r"no eni-0123456789abcdef0 with the address 10\.0\.1\.100 in eu-west-1"):
         client.describe("eni-0123456789abcdef0", 3.0)
+    with pytest.raises(ApiError, match="there is no eni-1 in eu-west-1"):
+        client_of((200, b"<r><networkInterfaceSet/></r>"))[0].describe("eni-1", 3.0)
 
 
 def test_an_interface_whose_address_is_a_secondary_one_is_asked_for_by_its_mac() -> None:

@@ -9,6 +9,7 @@ import io
 import socket
 import threading
 import time
+from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
 
@@ -123,3 +124,15 @@ def test_a_secure_connection_has_its_time_and_is_closed_if_tls_fails(monkeypatch
     connect.return_value.setsockopt.assert_called_once_with(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     connect.return_value.close.assert_called_once_with()
     assert HttpServer("http://ec2.test", "EC2")._connect(3.0).timeout == 3.0
+
+
+@pytest.mark.parametrize(("folder", "loads_all"), [(".", False), ("missing", True), (None, True)])
+def test_all_authorities_are_loaded_only_without_a_folder_of_hashed_names(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, folder: str | None, loads_all: bool
+) -> None:
+    """That takes longer than to load Python."""
+    (tmp_path / "5ad8a5d6.0").touch()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("ssl.get_default_verify_paths", lambda: Mock(capath=folder))
+    monkeypatch.setattr("ssl.create_default_context", lambda: "all of them")
+    assert (http_server.tls_context() == "all of them") == loads_all

@@ -171,6 +171,8 @@ def test_without_settings_it_ends(monkeypatch: pytest.MonkeyPatch, capsys: pytes
     monkeypatch.setattr(cloudwatch, "SETTINGS", "/nonexistent/cloudwatch.json")
     assert cloudwatch.main([]) == 3
     assert "monitoring_cloudwatch_namespace is not set" in capsys.readouterr().err
+    monkeypatch.setattr(cloudwatch, "SETTINGS", "/dev/null")  # as a full disk leaves them
+    assert cloudwatch.main([]) == 3
 
 
 def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -207,12 +209,14 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     monkeypatch.setattr(cloudwatch, "SETTINGS", str(settings))
     monkeypatch.setattr(cloudwatch, "CURRENT", str(current))
     monkeypatch.setattr(cloudwatch, "Log", Mock())
+    monkeypatch.setattr(cloudwatch, "Sender", Mock(wraps=cloudwatch.Sender))
     monkeypatch.setattr(cloudwatch, "Minutes", Mock(return_value=minutes))
     monkeypatch.setattr(cloudwatch.connections, "Ends", MagicMock)
     monkeypatch.setattr(connection, "to_service", connect)
     monkeypatch.setattr(time, "sleep", sleep)
     assert cloudwatch.main([]) == 0
     connect.assert_called_once_with("monitoring", "eu-west-1")
+    assert cloudwatch.Sender.call_args.args[1] is cloudwatch.Log.return_value  # for what CloudWatch refuses
     assert cloudwatch.Minutes.call_args.args[0] == {"namespace": "NAT", "region": "eu-west-1"}
     assert connect.return_value.ask.call_args.args[0]["Namespace"] == "NAT"
     assert (connect.return_value.server.close.call_count, sleep.call_args.args) == (1, (60,))

@@ -200,8 +200,8 @@ def test_an_error_with_one_service_does_not_leave_the_other_one_off(both: Mock) 
     both.b.bring_back.assert_called_once_with()
 
 
-def seen(service: str, here: bool) -> Any:
-    return SimpleNamespace(service=Service(service), here=here, cluster=True, settings=SETTINGS)
+def seen(service: str, here: bool, cluster: Any = True, settings: Any = SETTINGS) -> Any:
+    return SimpleNamespace(service=Service(service), here=here, cluster=cluster, settings=settings)
 
 
 def test_each_service_that_is_here_is_measured_or_the_one_that_is_named() -> None:
@@ -215,6 +215,8 @@ def test_each_service_that_is_here_is_measured_or_the_one_that_is_named() -> Non
         ([own, other], "nat-c", "no service nat-c: the hosts serve the clients of nat-a and the clients of nat-b"),
         ([interface], "nat-a", "no service nat-a: the hosts serve the interface"),
         ([seen("", False)], "", "the one that serves the interface"),
+        ([seen("", True, cluster=None)], "", "evernat status"),
+        ([seen("", True, settings=None)], "", "evernat status"),
     ):
         with pytest.raises(Refused, match=why):
             choose(surveys, name)

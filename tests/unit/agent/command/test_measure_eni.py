@@ -81,9 +81,9 @@ def test_without_interrupt_ec2_is_only_asked(here: Host, capsys: Any) -> None:
     here.connect.assert_called_once_with(here.settings.region, None, ANY, private_ip=here.settings.private_ip)
     here.may_detach.assert_called_once_with("eni-attach-1", ANY)
     here.may_attach.assert_called_once_with(ENI, OWN, 1, ANY)
-    assert (
-        "detach and attach the interface.\nWith --interrupt, the clients lose NAT 10 times" in capsys.readouterr().out
-    )
+    told = capsys.readouterr().out
+    assert "detach and attach the interface.\nWith --interrupt, the clients lose NAT 10 times" in told
+    assert told.endswith("Established connections survive.\n")
 
 
 def test_an_endpoint_and_an_instance_id_that_are_set_are_taken(here: Host) -> None:
@@ -127,6 +127,13 @@ def test_after_a_signal_pacemaker_looks_again(here: Host, monkeypatch: pytest.Mo
     signal.signal(number, lambda *given: pytest.fail("the signal would have ended the command"))
     monkeypatch.setattr(measure, "_tell_pacemaker", tell)
     assert (measure.main(["--interrupt"]), told) == (1, ["--delete"])
+
+
+def test_a_hangup_that_comes_twice_interrupts_once() -> None:
+    signal.signal(signal.SIGHUP, measure._interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        signal.raise_signal(signal.SIGHUP)
+    assert signal.getsignal(signal.SIGHUP) == signal.SIG_IGN
 
 
 def test_under_nohup_it_goes_on_after_a_hangup(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -186,7 +193,9 @@ def test_with_a_full_disk_the_times_are_on_the_screen(here: Host, capsys: Any) -
 
 def test_without_out_the_times_are_on_the_screen_alone(here: Host, capsys: Any) -> None:
     assert measure.main(["--interrupt", "--runs", "1"]) == 0
-    assert capsys.readouterr().out.startswith("t3.small in ")
+    told = capsys.readouterr()
+    assert told.out.startswith("t3.small in ")
+    assert told.err.startswith("run 1 of 1: ")
 
 
 @pytest.mark.parametrize(
@@ -215,6 +224,19 @@ def test_a_run_whose_link_comes_too_late_has_no_times(here: Host, capsys: Any, m
     monkeypatch.setattr(host, "wait_for_link", Mock(side_effect=[None, "link"]))
     assert measure.main(["--interrupt", "--runs", "1"]) == 1
     assert "link did not come within 120 s" in capsys.readouterr().err
+
+
+def test_a_link_that_comes_after_ec2s_answer_is_waited_for(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    thread = Mock(side_effect=lambda target, daemon: Mock(join=lambda seconds: target()))
+    monkeypatch.setattr(measure_eni, "threading", Mock(Thread=thread))
+    assert measure.main(["--interrupt", "--runs", "1"]) == 0
+    assert thread.call_args.kwargs["daemon"]  # after Ctrl-C it is not
+
+
+def test_ec2_is_not_asked_without_a_pause(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(time, "sleep", Mock(side_effect=here.sleep))
+    assert measure.main(["--interrupt", "--runs", "1"]) == 0
+    time.sleep.assert_any_call(measure_eni.LOOK_AGAIN)
 
 
 def test_a_detach_that_does_not_end_is_left_to_pacemaker(here: Host, capsys: Any) -> None:

@@ -272,6 +272,14 @@ def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -
     made = move.Move(seen(), "nat-a", "nat-b")
     move._carry_out(made, Deadline(0.0))
     assert made.failed == "Pacemaker did not take the request: refused"
+    assert move._did(made).startswith(f"nat-b did not take over the interface: {made.failed}.")
+
+
+def test_what_pacemaker_says_to_the_end_of_a_request_is_not_shown(pacemaker: Path, capfd: Any) -> None:
+    """It would stand before the JSON."""
+    (pacemaker / "attrd_updater").write_text("#!/bin/sh\necho done; echo a warning >&2\n")
+    move.Request(seen().service, "nat-b").end()
+    assert capfd.readouterr() == ("", "")
 
 
 def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) -> None:
@@ -405,6 +413,7 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
         (move, "_rests", lambda: False, "Pacemaker was still busy"),
         (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
         (survey, "take", lambda is_root: [Survey()], "Pacemaker does not answer on this host"),
+        (survey, "take", lambda is_root: [Survey()], "Try it on the other one."),
     ],
 )
 def test_what_is_refused_changes_nothing(

@@ -49,6 +49,7 @@ def test_both_hosts_serve_and_that_is_no_trouble(here: str) -> None:
     told = samples(surveys)
     assert [name for name, value in told.items() if name.startswith("evernat_trouble") and value] == []
     for home in ("nat-a", "nat-b"):
+        assert told[f'evernat_served_since_timestamp_seconds{{home="{home}"}}'] > 0
         assert told[f'evernat_holder{{home="{home}"}}'] == (home == here)
         assert told[f'evernat_at_home{{home="{home}"}}'] == 1
         assert told[f'evernat_home_ready{{home="{home}"}}'] == 1
@@ -141,6 +142,12 @@ def test_a_service_that_nobody_serves_is_named() -> None:
     data = status.as_data(surveys, troubles.find_all(surveys))
     assert data["served"] is False
     assert [trouble["service"] for trouble in data["troubles"]] == ["nat-b"]
+
+
+def test_a_ban_is_from_a_services_elastic_ip() -> None:
+    surveys = seen_in_zones()
+    surveys[0].cluster.banned = {"nat-b": "cli-ban-eip-nat-a-on-nat-b"}
+    assert troubles.find_all(surveys)[0].said == "nat-b is banned from the Elastic IP of nat-a, by crm_resource"
 
 
 def test_a_remedy_names_the_service_and_does_not_restart_it() -> None:

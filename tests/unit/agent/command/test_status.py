@@ -349,6 +349,9 @@ def test_json_has_what_the_screen_has() -> None:
     assert data["troubles"][0]["kind"] == "crowded"
     assert data["troubles"][0]["remedy"]
     assert data["barred"] is True
+    found.barred, found.unseen = None, ["the rules", "the watcher"]
+    assert status.as_data([found], [])["barred"] is None
+    assert list(status.as_text([found], [], NOW))[-2:] == ["Not checked: the rules.", "Not checked: the watcher."]
 
 
 def test_numbers_for_prometheus() -> None:

@@ -346,3 +346,10 @@ def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
 def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(survey, "_read", lambda path: "")
     assert here.seen("uptime") == (float("inf"),)
+
+
+def test_files_of_any_bytes_tell_nothing(here: Host) -> None:
+    here.said.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB)})
+    for name in ("ELASTIC_IP", "MACHINES", "STORED_CIB"):
+        (here.folder / name).write_bytes(b"\xff\xfe")
+    assert here.seen("elastic_ip", "machines", "settings") == ("", {}, None)

@@ -117,6 +117,13 @@ def test_connections_without_counters_are_told() -> None:
     assert top.INCOMPLETE not in top.as_text(seen, 5.0, True, top.Options())
 
 
+def test_the_clients_of_one_service_stand_without_its_name() -> None:
+    """Also beside the host's own connections."""
+    seen = traffic([])
+    seen.close(table((CLIENT, 1, (1, 10, 1, 20)), ("192.0.2.99", 2, (1, 10, 1, 20))))
+    assert list(top.as_text(seen, 5.0, True, top.Options()))[2].startswith(f"{CLIENT}  ")
+
+
 def test_the_largest_come_first() -> None:
     seen = traffic([])
     seen.close(table((CLIENT, 1, (1, 9000, 1, 1)), (OTHER, 2, (50, 100, 1, 1)), (OTHER, 3, (50, 100, 1, 1))))

@@ -108,6 +108,9 @@ def test_people_read_the_obstacle_with_its_remedy_and_need_root(
     monkeypatch.setattr(trace.survey, "settings_here", lambda: [(SimpleNamespace(name=""), None)])
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     assert (trace.main([]), capsys.readouterr().out) == (BLOCKED, "a chain drops them\n    remove it\n")
+    monkeypatch.setattr(trace, "find", lambda settings, url: None)
+    monkeypatch.setattr(trace, "_known", lambda settings: None)
+    assert (trace.main([]), capsys.readouterr().out) == (PASSES, "A client reaches the internet.\n")
     monkeypatch.setattr(trace.os, "geteuid", lambda: 1000)
     assert trace.main([]) == UNKNOWN
     assert "sudo evernat trace" in capsys.readouterr().err

@@ -60,6 +60,7 @@ CHECK, ACL = "cut-off: the source/dest check is on", "cut-off: the network ACL a
         ({"here": "nat-b", "pair": NOBODY, "barred_why": "", "b": {"attributes": {"replica": "0"}}}, ["unserved "]),
         ({"a": STANDBY, "b": STANDBY}, ["host-standby nat-a", "host-standby nat-b"]),
         ({"pair": {"banned": {"nat-a": "my-own", "nat-b": "my-other"}}}, ["by-hand nat-a", "by-hand nat-b"]),
+        ({"pair": {"preferred": ["nat-a", "nat-b"]}}, ["by-hand nat-a", "by-hand nat-b"]),
         ({"pair": {"fencing": ["nat-a", "nat-b"]}}, ["fencing nat-a", "fencing nat-b"]),
         ({"b": {"complaint": "so"}}, ["elsewhere nat-b"]),
         ({"clock": ["10 min behind"]}, ["clock nat-a"]),

@@ -46,7 +46,9 @@ def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
     assert updates.may_restart(found)
 
 
-def test_what_apt_reads_and_what_waits(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_what_apt_reads_and_what_waits(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     for name in ("SETTINGS", "WAITING"):
         monkeypatch.setattr(updates, name, str(tmp_path / name))
     monkeypatch.setattr(outdated, "OLD", str(tmp_path / "OLD"))
@@ -58,6 +60,7 @@ def test_what_apt_reads_and_what_waits(monkeypatch: pytest.MonkeyPatch, tmp_path
     assert (tmp_path / "OLD").exists()
     assert updates.settings(restart=True) == "Unattended-Upgrade::Package-Blacklist {  };\n"
     assert updates.main([]) == 2
+    assert capsys.readouterr().err.startswith("usage: evernat updates")
 
 
 @pytest.mark.parametrize(("holder", "is_held"), [("nat-a", True), ("nat-b", False)])

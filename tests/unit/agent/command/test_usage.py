@@ -26,6 +26,7 @@ FILES = Path(survey.__file__).parents[4]
     ("typed", "said"),
     [
         (["stat"], "There is no command 'stat'. Did you mean: evernat status\n"),
+        (["st"], "There is no command 'st'. Did you mean: evernat status\n"),
         (["mvoe"], "There is no command 'mvoe'. Did you mean: evernat move\n"),
         (["STATUS"], "There is no command 'STATUS'. Did you mean: evernat status\n"),
         (["frobnicate"], "There is no command 'frobnicate'.\n"),

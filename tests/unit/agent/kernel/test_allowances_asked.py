@@ -38,7 +38,9 @@ def test_only_links_whose_driver_counts_are_told(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(Netlink, "links", lambda self: links)
     monkeypatch.setattr(allowances, "fcntl", Mock(ioctl=driver))
     monkeypatch.setattr(proc, "link_counter", lambda *asked: counted[asked])
+    monkeypatch.setattr(allowances, "_ask", Mock(wraps=allowances._ask))
     assert allowances.read() == {3: {"conntrack": 2, "packets": 120}}
+    assert [each.args[3] for each in allowances._ask.call_args_list[-2:]] == [5 * 32, 5 * 8]  # room for all
 
 
 def test_there_is_room_for_the_counters_of_queues_that_come_meanwhile(monkeypatch: pytest.MonkeyPatch) -> None:

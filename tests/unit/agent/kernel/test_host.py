@@ -433,6 +433,21 @@ def test_a_monitor_judges_the_links_own_address_and_switches(wanted: LinkConfig,
     assert wanted.is_up(kernel)
 
 
+def test_a_link_that_is_renamed_meanwhile_is_read_once_more(wanted: LinkConfig, kernel: Mock) -> None:
+    kernel.links.side_effect = [[Link(3, "eth0", MAC, True, True)], kernel.links(), kernel.links()]
+    assert host.look(wanted).link.name == "ens6"
+
+
+def test_a_link_that_is_up_without_its_address_is_still_stopped(wanted: LinkConfig, kernel: Mock) -> None:
+    assert (host.tear_down(wanted), kernel.set_link.call_args_list) == (True, [call(3, up=False)])
+
+
+def test_a_rule_for_fewer_packets_does_not_stand_in_for_ours(wanted: LinkConfig, kernel: Mock) -> None:
+    kernel.rules.return_value = [Rule(100, 100, source="10.0.1.100"), Rule(100, 100, link="ens6", plain=False)]
+    host.configure(wanted)
+    assert [each.args[0].link for each in kernel.add_rule.call_args_list] == ["ens6"]
+
+
 def test_a_link_that_goes_meanwhile_is_told_as_gone(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.links.side_effect = [kernel.links(), [], []]
     assert host.look(wanted).link is None
@@ -440,9 +455,11 @@ def test_a_link_that_goes_meanwhile_is_told_as_gone(wanted: LinkConfig, kernel: 
         host.configure(wanted)
 
 
-def test_the_size_of_packets_is_not_taken_from_the_loopback(wanted: LinkConfig, kernel: Mock) -> None:
+def test_the_size_of_packets_is_not_taken_from_the_loopback_or_the_link_itself(
+    wanted: LinkConfig, kernel: Mock
+) -> None:
     kernel.links.return_value += [Link(1, "lo", "", True, True, 65536), Link(2, "ens5", "02:aa", True, True, 9001)]
-    kernel.routes.return_value = [Route(netlink.MAIN_TABLE, "0.0.0.0", 0, index=2, source="10.0.1.4")]
+    kernel.routes.return_value = [Route(254, "0.0.0.0", 0, index=index, source="10.0.1.4") for index in (3, 2)]
     host.configure(wanted)
     kernel.set_mtu.assert_called_once_with(3, 9001)
 

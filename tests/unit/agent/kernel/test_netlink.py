@@ -54,6 +54,7 @@ def iptables_rule(target: str, address: str) -> bytes:
         (iptables_rule("SNAT", "10.0.1.100"), True),
         (iptables_rule("DNAT", "10.0.1.100"), False),
         (iptables_rule("SNAT", "10.0.1.10"), False),
+        (expression("match", b"SNAT\0" + socket.inet_aton("10.0.1.100")), False),
         (expression("cmp", socket.inet_aton("10.0.1.100")) + iptables_rule("SNAT", "10.0.1.10"), False),
         (expression("cmp", socket.inet_aton("10.0.1.100")) + nft_rule("10.0.1.101", 0), False),
         (expression("immediate", socket.inet_aton("10.0.1.100")) + nft_rule("0.0.0.80", 0), True),  # then a port

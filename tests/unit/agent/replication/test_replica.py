@@ -163,6 +163,20 @@ def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: s
     assert daemon.asked.count("-F") == 1
 
 
+@pytest.mark.parametrize("clears", ["-F", "-D"], ids=["one service", "several"])
+def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, clears: str
+) -> None:
+    run = Mock(return_value=STATISTICS.format(flows=1, received=1))
+    monkeypatch.setattr(conntrackd, "identity", lambda link=1: link)
+    daemon.follower = Follower(run) if clears == "-F" else OneOfSeveral("eipalloc-1", "198.51.100.1", daemon.alone, run)
+    monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
+    Path(notes.MARK).mkdir()
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(3)
+    assert clears in [each.args[0][1] for each in run.call_args_list]
+
+
 # The judgement
 
 
@@ -285,6 +299,7 @@ def test_each_change_wakes_it_and_nothing_else(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_a_peer_that_is_heard_again_is_asked_at_once_for_what_is_forgotten(daemon: Conntrackd) -> None:
+    daemon.flows = 20
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
     for silence, asked in ((5, ["-n"]), (13, ["-n", "-n", "-f", "-n"])):
@@ -304,6 +319,7 @@ def test_a_peer_that_falls_silent_is_noticed_and_asked_again_when_it_is_back(dae
     assert daemon.follower.whole
     daemon.steps(1)
     assert not daemon.follower.whole
+    assert daemon.follower.why == "conntrackd of the other host was not heard for 10 s"
     daemon.peer_runs = True
     daemon.steps(15)
     assert daemon.follower.whole
@@ -456,11 +472,13 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
 
 def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
     """A planned move: the start begins before three probes in a row were lost."""
+    daemon.before_clearing = Mock()
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(60)
     Commit(daemon, lambda: daemon.now).join(Deadline(10))
     daemon.steps(3)
     assert "-F" not in daemon.asked
+    daemon.before_clearing.assert_not_called()  # nor is a start held up
     daemon.follower.observe(here=True, answers=False)
     daemon.steps(60)
     daemon.follower.observe(here=False, answers=False)
