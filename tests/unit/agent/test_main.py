@@ -47,10 +47,10 @@ def test_each_agent_gets_its_action(monkeypatch: pytest.MonkeyPatch, name: str, 
 def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("pacemaker.fencing.main", lambda arguments, options: options)
+    monkeypatch.setattr("pacemaker.fencing.main", lambda arguments, options: (arguments, options))
     monkeypatch.setattr("events.alert.tell", lambda environ: environ["CRM_alert_kind"])
     monkeypatch.setattr("command.status.main", lambda arguments: "usage")
-    assert (started(monkeypatch, "gone"), started(monkeypatch)) == (sys.stdin, "usage")
+    assert (started(monkeypatch, "gone", *MORE), started(monkeypatch)) == ((MORE, sys.stdin), "usage")
     monkeypatch.setenv("CRM_alert_kind", "node")
     assert (started(monkeypatch), started(monkeypatch, "status")) == ("node", "usage")
 

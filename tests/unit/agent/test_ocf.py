@@ -129,6 +129,11 @@ def test_an_unexpected_error_is_a_generic_failure_with_a_reason(capsys: pytest.C
     assert capsys.readouterr().err == "ocf-exit-reason:start failed: RuntimeError: two lines\n"
 
 
+def test_what_does_not_run_needs_no_reason(capsys: pytest.CaptureFixture[str]) -> None:
+    agent = agent_of(Mock(side_effect=Failure("no link", ocf.OCF_NOT_RUNNING)))
+    assert (agent.main(["start"], {"HA_LOGFACILITY": "none"}), capsys.readouterr().err) == (7, "")
+
+
 def test_sigterm_ends_an_action_with_a_reason(capsys: pytest.CaptureFixture[str]) -> None:
     def slow(call: ocf.Call) -> int:
         os.kill(os.getpid(), signal.SIGTERM)
@@ -159,7 +164,7 @@ def test_stop_goes_on_with_a_bad_parameter() -> None:
 )
 def test_unknown_actions(arguments: list[str], code: int, capsys: pytest.CaptureFixture[str]) -> None:
     assert ENI.main(arguments, {}) == code
-    assert "usage: eni {start|stop|monitor|reload-agent|validate-all|meta-data}" in "".join(capsys.readouterr())
+    assert "usage: eni {start|stop|monitor|reload-agent|validate-all|meta-data}\n" in "".join(capsys.readouterr())
 
 
 @pytest.mark.parametrize(
@@ -276,6 +281,19 @@ def test_pacemaker_learns_each_parameters_type_and_whether_a_change_needs_a_stop
     assert told == {"on": ("boolean", None), "name": ("string", None), "count": ("integer", "1")}
 
 
+def test_meta_data_describes_the_agent_and_its_parameters() -> None:
+    class Named(ocf.Settings):
+        name: str = parameter("A name. Any.", str, required=True)
+        mark: str = parameter("A mark.", str, default="x", unique=True)
+
+    root = ElementTree.fromstring(Agent("toy", "short", "long", Named, []).meta_data())
+    assert (root.get("name"), root.findtext("longdesc").strip()) == ("toy", "long")
+    assert [(each.attrib, each[1].text, each[2].get("default")) for each in root.iter("parameter")] == [
+        ({"name": "name", "unique": "0", "required": "1"}, "A name", None),
+        ({"name": "mark", "unique": "1", "required": "0", "reloadable": "1"}, "A mark.", "x"),
+    ]
+
+
 @pytest.mark.parametrize("end", [0, Failure("no link")])
 def test_a_late_sigterm_does_not_replace_the_result(monkeypatch: pytest.MonkeyPatch, log: Any, end: Any) -> None:
     monkeypatch.setattr(ocf, "Log", lambda *_unused: log)
@@ -308,3 +326,9 @@ def test_a_lock_tells_what_it_was_held_for_last(monkeypatch: pytest.MonkeyPatch,
             assert is_locked("eni-1")
         assert not is_locked("eni-1")
     assert last_deed("eni-1") == "stop"
+
+
+def test_a_full_disk_keeps_nobody_from_the_lock(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "ftruncate", Mock(side_effect=OSError(28, "No space left on device")))
+    with Lock("eni-1", Deadline(0.0), "stop") as locked:
+        assert locked

@@ -200,9 +200,17 @@ def test_a_witness_claims_its_own_elastic_ip_at_its_own_endpoint(monkeypatch: py
     monkeypatch.setattr(witness, "find_instance_id", lambda service, seconds: "i-1")
     monkeypatch.setattr("eip.client.time", clock := VirtualClock())
     monkeypatch.setattr("module_utils._call.time", clock)
-    witness.Witness(call.settings).claim(0)
+    made = witness.Witness(call.settings)
+    made.claim(0)
     assert to_ec2.call_args.args == ("eu-west-1", "https://ec2.example")
     to_ec2.return_value.ask.assert_called_once_with(claim.write(EIP, "i-1", 0), witness.CLAIM_SECONDS)
+    to_ec2.return_value.ask.side_effect, began = ApiError("RequestLimitExceeded"), clock.now()
+    with pytest.raises(ApiError):
+        made.claim(0)
+    assert 2.0 < clock.now() - began <= witness.CALL_SECONDS, "it is tried again while EC2 throttles"
+    with pytest.raises(ApiError):
+        made.claimed_for(is_patient=False)
+    assert to_ec2.return_value.ask.call_args.args[1] == witness.TRY_SECONDS, "a question has more time than a claim"
 
 
 @pytest.mark.parametrize("is_patient", [True, False])

@@ -55,6 +55,7 @@ def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
     seen = Association("eipalloc-1", "eipassoc-1", "eni-1", "10.0.1.20")
     places = (("eni-1", "10.0.1.20"), ("eni-1", "10.0.1.21"), ("eni-2", "10.0.1.20"))
     assert [seen.leads_to(*place) for place in places] == [True, False, False]
+    assert str(Association("eipalloc-1")) == "eipalloc-1 leads to nobody"
 
 
 @pytest.fixture
@@ -72,6 +73,14 @@ def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock
     clock.sleep(0.5)
     ec2.ask(claim.write(EIP, "i-other", 7), 1.0)
     assert Client(ec2, EIP).describe_anew(A, 10.0).claim == "i-other 7"
+
+
+def test_answers_that_stay_old_are_given_up_in_time(clock: VirtualClock) -> None:
+    ec2: Any = OldEc2(clock, 60.0)
+    began = clock.now()
+    with pytest.raises(ApiError, match="for 10 s, EC2 did not show what was written before"):
+        Client(ec2, EIP).describe_anew(A, 10.0)
+    assert clock.now() - began <= 10.0
 
 
 def test_who_has_no_patience_is_told_the_first_error(clock: VirtualClock) -> None:

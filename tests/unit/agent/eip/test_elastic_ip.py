@@ -270,7 +270,9 @@ def test_an_end_without_an_answer_is_no_reason_to_wait(bench: Callable[..., Benc
     made = bench(PEER)
     made.ec2.errors["disassociate"] = ["Timeout"]
     made.ec2.before = lambda action: made.ec2.end() if ended and action == "disassociate" else None
+    began = made.clock.now()
     made.take()
+    assert made.clock.now() == began
     assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
     assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
 
@@ -301,6 +303,7 @@ def test_what_was_read_long_ago_is_read_again_before_an_end(bench: Callable[...,
     made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 40
     made.take()
     assert made.ec2.calls.count("describe") >= 4
+    assert made.ec2.calls.count("mark") == 1  # the same trouble all along
 
 
 def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) -> None:
@@ -370,6 +373,7 @@ def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Ben
     made.take()
     assert made.ec2.place[2] == ME
     assert made.clock.now() - began == pytest.approx(elastic_ip.LOOK_SECONDS)
+    assert "mark" not in made.ec2.calls  # an old answer is no trouble of EC2's
 
 
 @pytest.mark.parametrize(
@@ -764,8 +768,11 @@ def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> N
     assert sorted((each["table"], each["interface"]) for each in routes) == [(table, OWN_ENI) for table in TABLES]
 
 
-def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(bench: Callable[..., Bench]) -> None:
+@pytest.mark.parametrize(("action", "times"), [("disassociate", 3), ("describe", 1)])
+def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(
+    bench: Callable[..., Bench], action: str, times: int
+) -> None:
     made = bench(PEER)
-    made.ec2.errors, began = {"disassociate": ["RequestLimitExceeded"] * 3}, made.clock.now()
+    made.ec2.errors, began = {action: ["RequestLimitExceeded"] * times}, made.clock.now()
     made.take()
     assert (made.ec2.place[2], made.clock.now() > began) == (ME, True)

@@ -709,6 +709,17 @@ def test_a_link_that_never_comes_and_cannot_be_given_back(bench: Callable[..., B
         made.start()
 
 
+@pytest.mark.parametrize("error", [ApiError("Timeout", "no id"), ocf.Failure("no id")])
+def test_why_it_cannot_be_given_back_does_not_hide_why_the_start_failed(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, error: Exception
+) -> None:
+    made = bench()
+    made.ec2.plugs = False
+    monkeypatch.setattr(interface.Interface, "give_back", Mock(side_effect=error))
+    with pytest.raises(ocf.Failure, match=r"no link with the MAC .* could not be detached again: .*no id"):
+        made.start()
+
+
 def test_a_configuration_that_does_not_hold_is_taken_down(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.host.found = ["rp_filter is strict on ens6"]
@@ -1063,6 +1074,16 @@ def test_an_api_error_is_a_soft_failure_of_start(bench: Callable[..., Bench], ac
     assert caught.value.code == ocf.OCF_ERR_GENERIC
     assert code in caught.value.reason
     assert not caught.value.reason.startswith("None")
+
+
+@pytest.mark.parametrize(
+    ("reason", "before"), [("no time to attach", "attach answered Unavailable; "), ("Unavailable", "")]
+)
+def test_a_failed_start_names_ec2s_last_error_once(bench: Callable[..., Bench], reason: str, before: str) -> None:
+    made = bench()
+    mover = interface.Interface(made.call("start"), made.tools)
+    mover._last_error = "attach answered Unavailable"
+    assert mover._explain(interface.MoveError(reason, "Timeout")) == before + reason
 
 
 @pytest.mark.parametrize("code", API_ERRORS)

@@ -191,6 +191,7 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     assert delivery.explain(spooled, lambda: 1061.0) == spooled  # what Pacemaker says by now may be another one's
     monkeypatch.setattr(commands, "begin", lambda argv: pytest.fail("there is nothing to ask for"))
     assert delivery.explain(explained, lambda: 1001.0) == explained
+    assert delivery.explain({"text": event.text}) == {"text": event.text}  # of unknown age
 
 
 def test_the_reason_is_that_of_the_events_service(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -405,14 +406,14 @@ def test_only_an_error_that_may_quote_the_webhooks_url_is_hidden(
 def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path, log: Recorder) -> None:
     receiver, waited = Receiver(), []
     target = delivery.Target(spools.WEBHOOK, receiver.send, log)
-    for away in (700, 1):
+    for away in (1, 700, 1):
         receiver.back_at = receiver.now + away
         spools.keep({"number": away}, spools.WEBHOOK)
         delivery.deliver([target], lambda: receiver.now, receiver.sleep)
         waited.append(receiver.now - receiver.back_at)
-    assert waited[0] <= 60
-    assert waited[1] <= 5
-    assert len(log.lines) == 2
+    assert waited[1] <= 60
+    assert max(waited[0], waited[2]) <= 5
+    assert len(log.lines) == 3
 
 
 def test_an_event_is_sent_again_after_an_error_of_this_host(spool: Path, log: Recorder) -> None:

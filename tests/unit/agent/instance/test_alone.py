@@ -17,6 +17,7 @@ from eni.witness import AILING, NOBODY, OFF, OURS, RUNS, Sight
 from instance import alone
 from kernel.netlink import Link, Netlink
 from module_utils._call import ApiError
+from ocf import Failure
 
 CIB = Path(__file__).parents[1] / "pacemaker" / "cib.xml"
 
@@ -36,9 +37,10 @@ def test_the_other_host_is_given_the_time_to_boot() -> None:
     assert alone.look(lambda: False, None) == ("", "")
 
 
-def test_without_ec2_it_waits() -> None:
+@pytest.mark.parametrize("error", [ApiError("Unreachable", "no answer"), Failure("no answer")])
+def test_without_ec2_it_waits(error: Exception) -> None:
     def ask() -> Sight:
-        raise ApiError("Unreachable", "no answer")
+        raise error
 
     found, problem = alone.look(lambda: False, ask)
     assert not found

@@ -345,5 +345,6 @@ def test_a_new_host_waits_for_its_cluster_and_then_listens_for_notices(monkeypat
     assert group.main([]) == 0
     # Without the join, the end of the program would end the listening.
     assert [each[0] for each in steps.mock_calls] == ["sleep", "Thread", "Thread().start", "boot", "Thread().join"]
+    steps.sleep.assert_called_once_with(min(group.AGAIN_SECONDS))
     listens = steps.Thread.call_args.kwargs
     assert (listens["target"], [type(each) for each in listens["args"]]) == (spot.follow, [metadata.Metadata, Log])

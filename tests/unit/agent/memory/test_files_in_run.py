@@ -14,6 +14,7 @@ from broken import broken, outcome
 from hypothesis import given
 from hypothesis import strategies as st
 
+import lock
 from kernel import data_path
 from memory import api_errors, failed_starts, findings, moves, throttled
 from replication import notes
@@ -31,6 +32,7 @@ FILES: dict[str, tuple[Any, Callable[[], object], bytes]] = {
     "api errors": (api_errors, lambda: [api_errors.read(), api_errors.count("other")], b"Unavailable 7\nother 1\n"),
     "failed starts": (failed_starts, lambda: failed_starts.begin("eni-1"), b"3 995\n"),
     "findings": (findings, lambda: findings.worst_first("eni-1"), b"the source/dest check is on\n"),
+    "lock": (lock, lambda: lock.last_deed("eni-1"), b"start"),
     "moves": (moves, lambda: moves.note({"seconds": 1.5}), b'{"number": 7, "seconds": 1.5}\n'),
     "throttled": (throttled, lately, THROTTLED),
     "repairs": (data_path, lambda: data_path.DataPath(None, "eni-1").complaints(), b"990 995 999\nnft 12\nrule 100"),

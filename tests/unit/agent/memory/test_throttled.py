@@ -83,6 +83,10 @@ def test_a_warning_ends_though_nobody_reads_any_more() -> None:
     assert [state.lately(now) for now in (180.0, 659.0, 661.0)] == [["pps"], ["pps"], []]
 
 
+def test_what_was_reached_long_ago_is_not_kept() -> None:
+    assert throttled.advance(throttled.State(60.0, {}, {}, {"pps": [60.0]}), {}, 661.0).reached == {}
+
+
 def test_the_totals_stay_while_no_link_has_counters() -> None:
     state = throttled.advance(None, {5: link(100, pps=7)}, 0.0)
     assert throttled.advance(state, {}, 60.0).totals == state.totals

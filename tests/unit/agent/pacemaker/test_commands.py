@@ -158,3 +158,10 @@ def test_a_command_is_found_in_sbin_speaks_english_and_gets_its_input(
     monkeypatch.setattr(commands, "PATH", str(tmp_path))
     said = commands.end(commands.begin(argv, takes_input=True), Deadline(600.0), "<cib/>\n")
     assert said == (0, f"{asked} C /run ann <cib/> \ufffd")
+
+
+def test_a_user_who_may_not_write_to_run_keeps_pacemakers_own_folder_for_shadows(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(commands, "os", mock.Mock(environ={}, access=lambda path, mode: False))
+    assert "CIB_shadow_dir" not in commands._environment()

@@ -256,7 +256,10 @@ def test_a_wrong_option_is_named(options: dict[str, str], said: str, capsys: pyt
     assert capsys.readouterr().err == f"{said}\n"
 
 
-@pytest.mark.parametrize(("arguments", "options"), [(["-o", "metadata"], {}), ([], {"action": "metadata"})])
+@pytest.mark.parametrize(
+    ("arguments", "options"),
+    [(["-o", "metadata"], {}), *((words, {"action": "metadata"}) for words in ([], ["-o"], ["-v", "off"]))],
+)
 def test_it_tells_what_it_is(arguments: list[str], options: dict[str, str], capsys: pytest.CaptureFixture[str]) -> None:
     assert run(*arguments, **options) == 0
     root = ElementTree.fromstring(capsys.readouterr().out)

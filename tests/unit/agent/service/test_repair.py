@@ -164,6 +164,14 @@ def test_the_command_is_asked_only_when_the_kernel_has_changed(machine: Machine,
     assert machine.steps == ["check"]
 
 
+def test_a_monitor_that_finds_all_as_it_was_takes_no_lock(
+    monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monitor()
+    monkeypatch.setattr(repair, "Lock", lambda *_unused: pytest.fail("a stop would wait for it"))
+    assert monitor() == ocf.OCF_SUCCESS
+
+
 def test_without_a_command_only_the_host_is_judged(machine: Machine, monitor: Callable[..., int]) -> None:
     machine.missing, machine.faults = [RULE], list(FAULT)
     assert monitor(data_path=None) == ocf.OCF_SUCCESS
@@ -225,6 +233,14 @@ def test_rules_that_cannot_be_read_are_told(monitor: Callable[..., int], monkeyp
     assert monitor() == ocf.OCF_SUCCESS
     monkeypatch.setattr(data_path, "fingerprint", Mock(side_effect=PathError("Cannot allocate memory")))
     assert monitor() == ocf.OCF_DEGRADED
+
+
+def test_a_kernel_that_does_not_answer_the_second_look_is_named(
+    machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(host, "look", Mock(side_effect=[machine, host.HostError("no buffer space")]))
+    with pytest.raises(ocf.Failure, match=r"^no buffer space$"):
+        monitor()
 
 
 def test_a_command_that_does_not_work_is_told_and_fails_nothing(

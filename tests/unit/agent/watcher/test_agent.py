@@ -178,6 +178,7 @@ def test_a_host_that_is_back_during_a_takeover_bars_nobody_until_that_is_decided
     script = [serves, *[silent] * 12, *[serves] * 6]
     assert verdicts_of(script, is_starting=lambda: next(starts)) == [1, 0, 1]
     assert verdicts_of([serves, *[silent] * 12, *[serves] * 5, taken], is_starting=lambda: True) == [1, 0, 0]
+    assert verdicts_of([serves, *[silent] * 12, serves, silent], is_starting=lambda: True) == [1, 0, 0]
 
 
 def test_a_service_that_starts_again_is_no_sign_of_lost_probes() -> None:
@@ -448,6 +449,16 @@ def test_a_monitor_does_without_pacemakers_answer(
     assert log.lines == []
 
 
+@pytest.mark.parametrize("node", ["nat-a", ""], ids=["Pacemaker has them", "it is run by hand"])
+def test_a_monitor_with_no_attribute_to_write_does_not_wait(
+    call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch, node: str
+) -> None:
+    daemon(value="1 1")
+    monkeypatch.setattr(agent, "time", Mock())
+    agent._keep_attributes(call("monitor", OCF_RESKEY_CRM_meta_on_node=node))
+    assert (attrd.asked, agent.time.sleep.called) == ([], False)
+
+
 def test_what_the_cib_says_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     answer = """<transient_attributes id="1">
       <nvpair id="status-1-barred-nat-b" name="barred-nat-b" value="1"/>
@@ -481,6 +492,16 @@ def test_start_replaces_a_daemon_that_hangs(
     monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon())
     assert agent.start(call("start")) == ocf.OCF_SUCCESS
     assert lock_holder(agent._path(call("start"))) not in (None, hung)
+
+
+def test_a_start_sleeps_until_the_daemon_is_ready(
+    call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(daemon_module, "spawn", Mock())
+    monkeypatch.setattr(agent, "time", Mock(monotonic=lambda: 0.0, sleep=lambda seconds: daemon()))
+    starting = call("start")
+    starting.deadline = Mock(left=Mock(side_effect=[2.0, 1.0, 0.0]), spent=lambda: 2.0)
+    assert agent.start(starting) == ocf.OCF_SUCCESS
 
 
 @pytest.mark.parametrize(("runs", "reason"), [(False, "did not run"), (True, "could not write the attribute barred")])
@@ -700,6 +721,8 @@ def test_a_daemon_without_a_group_of_its_own_is_killed_alone(
     monkeypatch.setattr(agent, "os", system)
     agent._signal(-4711, signal.SIGKILL)
     system.kill.assert_called_once_with(target, signal.SIGKILL)
+    agent._signal(4711, signal.SIGTERM)
+    system.kill.assert_called_with(4711, signal.SIGTERM)
 
 
 def test_a_replaced_daemon_counts_as_a_repair_until_a_probe(

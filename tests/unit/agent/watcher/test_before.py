@@ -31,6 +31,11 @@ def test_a_subnet_that_was_deleted_is_forgotten() -> None:
     assert found(before, OURS, 0) == found(before, None, 1) == found(before, NOWHERE, 2) == []
 
 
+def test_a_subnet_whose_route_table_is_not_shown_was_not_led_away() -> None:
+    before, acls = Before(), [{"NetworkAclId": "acl-1", "Associations": [{"SubnetId": "subnet-1"}]}]
+    assert found(before, OURS, 0) == before.judge([], acls, ["rtb-ours"], 1e6 + 1) == []
+
+
 def test_a_subnet_behind_the_main_route_table_is_known_by_its_network_acl() -> None:
     before, acls = Before(), [{"NetworkAclId": "acl-1", "Entries": [], "Associations": [{"SubnetId": "subnet-1"}]}]
     told = before.judge([{**OURS, "Associations": [{"Main": True}]}], acls, ["rtb-ours"], 0.0)

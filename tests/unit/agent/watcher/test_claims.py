@@ -444,11 +444,11 @@ def test_who_stood_still_and_is_alone_asks_who_has_it(world: World) -> None:
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
 
 
-@pytest.mark.parametrize("heard", [0.0, 0.5])
-def test_a_claim_that_holds_leaves_no_doubt(world: World, heard: float) -> None:
+@pytest.mark.parametrize(("heard", "missed"), [(0.0, False), (0.5, False), (0.5, True)])
+def test_a_claim_that_holds_leaves_no_doubt(world: World, heard: float, missed: bool) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(3, here=True)
-    world.rounds(heard, here=True, host_answers=True)
+    world.rounds(heard, here=True, host_answers=True, missed=missed)
     world.time += 5  # it stands still, and the other host reads its claim
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
 
@@ -538,6 +538,7 @@ def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log
     assert after(299) == 0
     assert after(2) == 1
     assert after(1, here=True) == 0
+    assert after(1) == 0  # it has left again: from the beginning
 
 
 def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -691,6 +692,12 @@ def test_a_claim_that_is_about_to_end_is_asked_for_again_within_half_a_second(wo
     world.others = 0
     assert 0 < seconds_until_free(world) <= 0.5
     assert len(world.asked) <= 3
+
+
+def test_a_claim_that_is_about_to_end_is_not_asked_for_in_each_round(world: World) -> None:
+    world.others = 0.1
+    world.rounds(ASK_AFTER + 3, here=False)
+    assert len(world.asked) <= 10
 
 
 def test_where_both_serve_a_question_that_failed_is_asked_again_at_once(world: World) -> None:

@@ -98,6 +98,10 @@ def test_the_attributes_of_a_service_end_with_its_name(begin: Begin) -> None:
     assert names == ["barred-nat-b", "replica-nat-b", "path-nat-b", "wanted-nat-b"]
 
 
+def test_an_attribute_of_another_name_leaves_the_others_as_they_are(begin: Begin) -> None:
+    assert begin(replication="true", attribute="must-keep-off").replica.attribute.name == "replica"
+
+
 def test_the_heartbeat_has_the_attributes_and_the_reason(begin: Begin, tmp_path: Path) -> None:
     watcher = begin()
     watcher.attribute.why = UNHEARD

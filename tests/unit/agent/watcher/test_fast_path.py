@@ -166,6 +166,14 @@ def test_a_broken_one_stays_off_until_the_operator_wants_it_again(world: World) 
     assert world.told == [*told, OFF]
 
 
+def test_a_new_link_is_not_blamed_for_what_the_last_one_swallowed(world: World) -> None:
+    for _unused in range(LOOKS + 2):
+        world.look(100, 0)
+    for here in (False, True, True, True):
+        world.look(100, 100, here)
+    assert (world.told, fast_path.why_off()) == (["", OFF, ""], "")
+
+
 def test_the_router_is_asked_again_when_rules_have_changed(world: World) -> None:
     """Somebody may have loaded some that are to see all packets."""
     world.look(1, 1)
@@ -176,6 +184,13 @@ def test_the_router_is_asked_again_when_rules_have_changed(world: World) -> None
         for _again in range(int(RULES_SECONDS / INTERVAL) + 1):
             world.look(1, 1)
     assert world.told == ["", AGAIN, AGAIN]
+
+
+def test_rules_that_change_just_after_the_link_has_come_are_noticed(world: World) -> None:
+    for _unused in range(int(RULES_SECONDS / INTERVAL) + 2):
+        world.look(1, 1)
+        world.rules = 2
+    assert world.told == ["", AGAIN]
 
 
 def test_rules_that_change_all_the_time_are_no_burden(world: World) -> None:
@@ -204,6 +219,12 @@ def test_packets_of_the_host_itself_are_not_counted(shared_link: World) -> None:
     look = fast_path.read_counters("ens6")
     assert look is not None
     assert (look.packets, look.received, look.sent, look.slow) == (7, 7, 5, 0)
+
+
+def test_a_link_of_its_own_is_judged_by_its_bytes(world: World) -> None:
+    world.own = {"slow": 2}
+    world.look(7, 5)
+    assert vars(fast_path.read_counters("ens6")) == vars(Look(7, 7 * PACKET, 5 * PACKET, 2, [7, 2]))
 
 
 @pytest.mark.parametrize("place", [INGRESS, EGRESS])
@@ -297,6 +318,13 @@ def test_counters_that_cannot_be_read_change_nothing(world: World, monkeypatch: 
 def test_rules_that_were_loaded_anew_are_noticed_though_the_filters_count_on(shared_link: World) -> None:
     before = fast_path.read_counters("ens6")
     shared_link.own = {"own_in": 0, "own_out": 0}
+    assert fast_path.read_counters("ens6").is_anew(before)
+
+
+@pytest.mark.parametrize("place", [INGRESS, EGRESS])
+def test_a_filter_that_was_made_anew_is_noticed(shared_link: World, place: int) -> None:
+    before = fast_path.read_counters("ens6")
+    shared_link.seen[place] = 0
     assert fast_path.read_counters("ens6").is_anew(before)
 
 

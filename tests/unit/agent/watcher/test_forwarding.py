@@ -137,6 +137,13 @@ def test_it_is_over_where_clients_are_answered_after_the_rules_were_loaded_anew(
     assert world.run(12) == []
 
 
+def test_it_is_over_where_the_rules_count_no_more(world: World) -> None:
+    world.works, world.obstacle = False, FOUND
+    assert world.run(45) == FOUND
+    world.watcher._count = lambda: ""
+    assert world.run(12) == []
+
+
 def test_what_cannot_be_written_down_is_in_the_log(
     world: World, log: Recorder, monkeypatch: pytest.MonkeyPatch
 ) -> None:

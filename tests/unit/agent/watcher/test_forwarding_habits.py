@@ -90,10 +90,17 @@ def test_a_cut_is_a_reason_to_look_at_once(
         assert any(HOUR <= now <= HOUR + seconds for now in looks(clients, HOUR + 5 * MINUTE, seed)), seed
 
 
+def test_one_connection_without_an_answer_is_chance_and_many_after_a_pause_are_not() -> None:
+    habit, readings = Habit(), [(0, 0, 0), (10, 1, 1), (20, 2, 2), (30, 3, 2), (100, 4, 2), (110, 54, 2)]
+    said = [habit.take(f"asked={asked} left=0 answered={answered}", now) for now, asked, answered in readings]
+    assert said == [False] * 5 + [True]
+
+
 def test_rules_that_are_loaded_anew_count_from_nought() -> None:
     habit = Habit()
-    for number, (asked, answered) in enumerate([(900, 900), (950, 950), (20, 20), (60, 60), (100, 100)]):
+    for number, (asked, answered) in enumerate([(0, 0), (900, 900), (950, 950), (20, 20), (60, 60), (100, 100)]):
         assert not habit.take(f"asked={asked} left=0 answered={answered}", number * 10.0)
+        assert not habit.is_low
     assert not habit.take("", 60.0)
     assert not habit.take("asked=100 left=0 answered=100", 70.0)
 

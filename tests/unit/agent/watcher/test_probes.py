@@ -132,6 +132,9 @@ def test_the_primary_link_is_looked_up_now_and_then_and_the_old_sockets_are_clos
     for now in (100.0, 104.0, 106.0):
         probes.ask(now)
     assert (len(FakeEcho.made), FakeEcho.close.call_count) == (4, 2)
+    monkeypatch.setattr(host, "read_primary", lambda mac: None)
+    now = 112.0
+    assert probes.ask(now) == (False, False), "it has lost its address"
 
 
 def test_an_answer_that_comes_after_the_wait_counts(probes: Probes, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -70,11 +70,14 @@ def test_the_last_good_address_serves_until_the_name_service_answers(monkeypatch
     assert [each.args[:2] for each in connect.call_args_list] == [((f"127.0.0.{n}", 443), 0.5) for n in (1, 1, 2, 3)]
 
 
-def test_a_name_without_an_address_is_resolved_again_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    resolve, now = Mock(side_effect=socket.gaierror()), [100.0]
+@pytest.mark.parametrize(("found", "times"), [(socket.gaierror(), 2), ([(socket.AF_INET, ("127.0.0.1", 443))], 1)])
+def test_only_a_name_without_an_address_is_resolved_again_soon(
+    monkeypatch: pytest.MonkeyPatch, found: Any, times: int
+) -> None:
+    resolve, now = Mock(side_effect=[found] * 3), [100.0]
     monkeypatch.setattr(socket, "getaddrinfo", resolve)
     way = Server("ec2.example", 443, lambda: now[0])
     for now[0] in (100.0, 104.0, 106.0):
         way.refresh()
         way._thread.join()
-    assert resolve.call_count == 2
+    assert resolve.call_count == times

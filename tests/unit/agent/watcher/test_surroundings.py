@@ -113,6 +113,7 @@ def told(**answers: Any) -> list[str]:
 def test_a_sound_pair_has_none() -> None:
     assert told() == []
     assert account_of().look().lacking == ""
+    assert account_of(DescribeVpcBlockPublicAccessExclusions=ApiError("UnauthorizedOperation")).look().lacking == ""
 
 
 CUTS: dict[str, tuple[dict[str, Any], str]] = {
@@ -298,8 +299,9 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     answers = {**SOUND, "DescribeRouteTables": tables(private=route(ENI) + route("eni-9", "10.0.9.0/24"))}
     account._connect = lambda: (Vpc(**answers), lambda timeout: HERE)  # type: ignore[assignment, return-value]
     assert ["leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())] == [True] * is_told
-    answers["DescribeRouteTables"] = tables(private=route("igw-1") + route("eni-9", "10.0.9.0/24"))
-    assert any("leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())) == is_told
+    for default in ("igw-1", "eni-9"):
+        answers["DescribeRouteTables"] = tables(private=route(default) + route("eni-9", "10.0.9.0/24"))
+        assert any("leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())) == is_told
     answers["DescribeRouteTables"] = tables(private=route("eni-9") + route(ENI, "10.0.9.0/24"))
     assert any(f"leads to {ENI} of the pair" in reason for reason in drift.reasons(account.find()))
 
@@ -324,6 +326,12 @@ def test_the_role_of_an_earlier_release_gets_a_hint_and_no_trouble_but_that() ->
     assert "may not call ec2:DescribeNetworkAcls and ec2:DescribeSecurityGroups" in outcome.lacking
     assert account_of(**rights).rehearse() == ""
     assert len(told(**rights, DescribeRouteTables=tables(private=route("eni-9", state="blackhole")))) == 1
+
+
+def test_a_pair_without_routes_of_its_own_needs_no_right_to_read_them() -> None:
+    account = account_of(DescribeRouteTables=ApiError("UnauthorizedOperation"))
+    account.expected = drift.Expected(ENI, "10.0.1.100")
+    assert account.look().trouble == ""
 
 
 def test_an_ec2_that_throttles_is_no_finding() -> None:

@@ -98,6 +98,13 @@ def test_what_nobody_has_is_free_soon() -> None:
     assert not rig.rounds(10 + FREE_SECONDS + 2)
 
 
+def test_ec2_is_asked_often_for_as_long_as_nobody_has_it() -> None:
+    rig = Rig()
+    assert rig.rounds(8)
+    rig.sees = NOBODY
+    assert not rig.rounds(FREE_SECONDS + 3)
+
+
 def test_between_detach_and_attach_it_is_not_free() -> None:
     rig = Rig(NOBODY)
     assert rig.rounds(3)
