@@ -55,7 +55,7 @@ def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -
         try:
             _remove(found, options, apis)
         except (ApiError, Refused) as error:
-            raise Failure(f"{name} is removed in part: {error}. {AGAIN}") from error
+            raise Failure(f"{name} is removed in part: {str(error).rstrip('.')}. {AGAIN}") from error
     return result
 
 
