@@ -59,13 +59,13 @@ ELSEWHERE = {
     "plugins/module_utils/_addresses.py": ACTIONS_IF,
     "plugins/module_utils/_drift.py": "tests/unit/agent/watcher/test_slow_check.py",
     "plugins/module_utils/_look.py": ACTIONS_IF,
-    "plugins/module_utils/_questions.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/module_utils/_traffic/": "tests/lab/test_traffic.py",
     "plugins/modules/": "tests/roles",
-    "plugins/modules/eni_move.py": "tests/lab/test_modules.py",
-    "plugins/modules/nat_addresses.py": "tests/lab/test_modules.py",
-    "plugins/modules/nat_pair_info.py": "tests/lab/test_modules.py",
-    "plugins/modules/nat_sourcedest.py": "tests/lab/test_modules.py",
+    "plugins/modules/eni_move.py": "tests/unit/plugins/module_utils/test_moving.py",
+    "plugins/modules/nat_host_revision.py": "tests/unit/plugins/module_utils/test_host_revision.py",
+    "plugins/modules/nat_sourcedest.py": "tests/unit/plugins/module_utils/test_sourcedest.py",
+    "plugins/modules/trial_questions.py": "tests/unit/plugins/modules/test_trial_modules.py",
+    "plugins/modules/trial_traffic.py": "tests/unit/plugins/modules/test_trial_modules.py",
     "plugins/plugin_utils/": "tests/unit/plugins/plugin_utils",
     "plugins/plugin_utils/_host.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/plugin_utils/_pair/": "tests/unit/plugins/plugin_utils/test_pair.py",
@@ -129,6 +129,12 @@ ALSO = {
     "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/"],
     "tests/expected/test_expected.py::test_what_the_dashboard_asks_for": ["roles/monitoring/files/grafana.json"],
     "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/interfaces.py"],
+    "tests/unit/plugins/plugin_utils/test_host_answers.py": ["plugins/module_utils/_questions.py"],
+    "tests/unit/plugins/modules/test_nat_addresses.py": ["plugins/module_utils/_addresses.py"],
+    "tests/unit/plugins/modules/test_nat_pair_info.py": ["plugins/module_utils/_look.py"],
+    "tests/unit/plugins/module_utils/test_pair_troubles.py": ["plugins/module_utils/_drift.py"],
+    "tests/unit/plugins/module_utils/test_trial_picture.py": ["plugins/module_utils/_traffic/"],
+    "tests/unit/plugins/module_utils/test_trial_traffic.py": ["plugins/module_utils/_traffic/"],
     "tests/unit/plugins/module_utils/test_ec2.py": ["plugins/module_utils/_call.py"],
     "tests/unit/plugins/module_utils/test_eni_plan.py": ["plugins/module_utils/_call.py"],
     "tests/unit/agent/aws/test_ec2.py": [f"{LIBRARY}aws/{name}.py" for name in ("answers", "http_server", "metadata")],
@@ -155,7 +161,10 @@ ALSO = {
     "tests/unit/agent/watcher/test_slow_check.py": [f"{LIBRARY}watcher/account.py", f"{LIBRARY}eni/watched.py"],
     "tests/unit/agent/watcher/test_surroundings.py": [f"{LIBRARY}watcher/before.py", f"{LIBRARY}watcher/talkers.py"],
     "tests/collection/test_specs.py": [f"roles/{role}/{part}/" for role in ROLES for part in ("defaults", "meta")],
-    "tests/unit/plugins/action/test_role_settings.py": [f"roles/{role}/defaults/" for role in ROLES],
+    "tests/unit/plugins/action/test_role_settings.py": [
+        *(f"roles/{role}/defaults/" for role in ROLES),
+        *(f"plugins/plugin_utils/_{name}.py" for name in ("ids", "regions")),
+    ],
     ROLES_IF: [
         "playbooks/site.yml",
         "playbooks/trial.yml",
@@ -168,14 +177,12 @@ ALSO = {
     "tests/expected/test_expected.py::test_what_a_playbook_does[site]": [
         f"plugins/action/nat_{name}.py" for name in ("pair", "pair_verify", "replacement")
     ],
-    **{
-        f"tests/lab/test_modules.py::test_{name}": ["plugins/module_utils/_look.py"]
-        for name in ("all_that_aws_knows_of_a_pair_is_told", "the_policies_of_the_hosts_roles_are_told")
-    },
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
     "tests/lab/test_modules.py": [
-        f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "moving", "pairs", "sourcedest")
+        *(f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "look", "moving", "pairs")),
+        "plugins/module_utils/_sourcedest.py",
+        *(f"plugins/modules/{name}.py" for name in ("eni_move", "nat_addresses", "nat_pair_info", "nat_sourcedest")),
     ],
     "tests/lab/test_removal.py": ["plugins/action/nat_pair_removal.py"],
     "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],
