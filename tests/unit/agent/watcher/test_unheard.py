@@ -105,6 +105,14 @@ def test_ec2_is_asked_often_for_as_long_as_nobody_has_it() -> None:
     assert not rig.rounds(FREE_SECONDS + 3)
 
 
+def test_ec2_is_asked_often_again_if_it_comes_free_late() -> None:
+    rig = Rig()
+    assert rig.rounds(18)  # the next question comes within 3 s
+    rig.sees = NOBODY
+    assert rig.rounds(FREE_SECONDS)
+    assert not rig.rounds(4)
+
+
 def test_between_detach_and_attach_it_is_not_free() -> None:
     rig = Rig(NOBODY)
     assert rig.rounds(3)

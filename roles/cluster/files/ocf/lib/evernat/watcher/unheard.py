@@ -109,6 +109,8 @@ class Unheard:
 
     def _take(self, seen: Sight, now: float) -> None:
         self._free_since = (self._free_since or now) if seen.who == NOBODY else None
+        if self._free_since is not None:
+            self._due = min(self._due, now + ASK_SECONDS)
         if self._free_since is not None and now - self._free_since >= FREE_SECONDS:
             self._until = 0.0
         elif self._may_be_dead(seen):
