@@ -225,7 +225,8 @@ def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer:
     [
         (commands.MONITOR, (102, ""), "ended with 102"),
         (commands.MONITOR, (0, "?"), "no XML"),
-        (commands.CIB, (1, ""), ""),
+        (commands.CIB, (1, ""), "cibadmin ended with 1"),
+        (commands.CIB, (124, "no answer within 5 s"), "no answer within 5 s"),
     ],
 )
 def test_half_an_answer_of_pacemaker_is_none(here: Host, command: Any, answer: Any, why: str) -> None:

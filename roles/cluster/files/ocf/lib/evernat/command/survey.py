@@ -211,7 +211,9 @@ def _look_at_cluster(survey: Survey, answers: Mapping[str, tuple[int, str]]) -> 
         except ValueError as error:
             survey.no_cluster = str(error)
     else:
-        survey.no_cluster = one_line(_essence(monitor)) or f"crm_mon ended with {code}"
+        failed = "monitor" if code else "cib"
+        code, said = answers[failed]
+        survey.no_cluster = one_line(_essence(said)) or f"{COMMANDS[failed][0]} ended with {code}"
     if survey.cluster:
         survey.pair, parameters = survey.cluster.name, survey.cluster.parameters
     else:
