@@ -64,7 +64,9 @@ def watch(seconds):
 
     router = ["sh", "/etc/evernat/evernat-router", "fast-path"]
     part = FastPath(
-        lambda: "eni", lambda word: subprocess.run([*router, word], check=False), lambda *_unused, **_values: None
+        lambda: "eni",
+        lambda word: subprocess.run([*router, word], stdout=subprocess.DEVNULL, check=False),
+        lambda *_unused, **_values: None,
     )
     end = time.monotonic() + float(seconds)
     while time.monotonic() < end:
