@@ -17,6 +17,7 @@ CALLS = "tests/expected/test_calls.py"
 ACTIONS_IF = "tests/expected/test_what_if.py::test_what_the_actions_do_if"
 ROLES_IF = "tests/expected/test_what_if.py::test_what_the_roles_do_if"
 ON_A_HOST = "tests/expected/test_expected.py::test_what_is_written_on_a_host"
+MODULES = "tests/expected/test_expected.py::test_what_modules_do"
 TRIAL = "tests/expected/test_expected.py::test_what_a_trial_does"
 LIBRARY = "roles/cluster/files/ocf/lib/evernat/"
 CALLED = ("addresses", "ec2", "firewalls", "host", "look", "network", "pair_troubles", "pairs", "routes", "steps")
@@ -62,6 +63,8 @@ ELSEWHERE = {
     "plugins/module_utils/_traffic/": "tests/lab/test_traffic.py",
     "plugins/modules/": "tests/roles",
     "plugins/modules/eni_move.py": "tests/unit/plugins/module_utils/test_moving.py",
+    "plugins/modules/nat_host.py": MODULES,
+    "plugins/modules/nat_host_verify.py": MODULES,
     "plugins/modules/nat_host_revision.py": "tests/unit/plugins/module_utils/test_host_revision.py",
     "plugins/modules/nat_sourcedest.py": "tests/unit/plugins/module_utils/test_sourcedest.py",
     "plugins/modules/trial_questions.py": "tests/unit/plugins/modules/test_trial_modules.py",
@@ -121,11 +124,11 @@ ELSEWHERE = {
 }
 # Tests that see files or folders at work with others. The quicker ones come first.
 ALSO = {
-    "tests/expected/test_expected.py::test_what_modules_do": [
+    MODULES: [
         "plugins/modules/",
         *(f"plugins/module_utils/_{name}.py" for name in ("ec2", "host", "moving", "sourcedest")),
     ],
-    "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/"],
+    "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/", f"{LIBRARY}ocf.py"],
     "tests/expected/test_expected.py::test_what_the_dashboard_asks_for": ["roles/monitoring/files/grafana.json"],
     "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/interfaces.py"],
     "tests/unit/plugins/plugin_utils/test_host_answers.py": ["plugins/module_utils/_questions.py"],
@@ -151,7 +154,6 @@ ALSO = {
     "tests/unit/agent/eni/test_agent_actions.py": [f"{LIBRARY}eni/watched.py"],
     "tests/unit/agent/eip/test_agent.py": [f"{LIBRARY}eip/rehearsal.py", f"{LIBRARY}eip/witness.py"],
     "tests/unit/agent/command/test_status.py": [f"{LIBRARY}memory/moves.py", f"{LIBRARY}pacemaker/daemons.py"],
-    "tests/unit/agent/watcher/test_background.py": [f"{LIBRARY}watcher/"],
     "tests/unit/agent/instance/test_restarts.py": [f"{LIBRARY}memory/restarts.py"],
     "tests/unit/agent/test_ocf.py": [f"{LIBRARY}log.py", f"{LIBRARY}parsers.py"],
     "tests/unit/agent/test_takeover_with_old_answers.py": [f"{LIBRARY}eip/watched.py"],
@@ -178,12 +180,15 @@ ALSO = {
     ],
     ACTIONS_IF: CALLERS,
     CALLS: CALLERS,
+    # A file is also at work in the tests of those that use it. Each of these folders takes less than a minute.
+    "tests/unit/agent": [LIBRARY],
+    "tests/unit/plugins": [f"plugins/{kind}/" for kind in ("action", "filter", "module_utils", "plugin_utils")],
     "tests/lab/test_modules.py": [
         *(f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "look", "moving", "pairs")),
         "plugins/module_utils/_sourcedest.py",
         *(f"plugins/modules/{name}.py" for name in ("eni_move", "nat_addresses", "nat_pair_info", "nat_sourcedest")),
     ],
-    "tests/lab/test_removal.py": ["plugins/action/nat_pair_removal.py"],
+    "tests/lab/test_pair_removal.py": ["plugins/action/nat_pair_removal.py"],
     "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],
     "tests/roles/test_host_steps.py": ["plugins/action/nat_host_ready.py"],
     "tests/roles/test_verify.py": ["plugins/action/nat_host_verify.py"],

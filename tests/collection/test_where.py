@@ -34,4 +34,5 @@ def test_a_file_has_its_own_test_first_and_then_the_others() -> None:
         "tests/unit/agent/command/test_move.py",
         "tests/unit/agent/command/test_move_connections.py",
         "tests/expected/test_expected.py::test_what_commands_print",
+        "tests/unit/agent",
     ]

@@ -62,12 +62,10 @@ def watch(seconds):
     """The watcher's part, as its daemon runs it."""
     from watcher.fast_path import FastPath
 
-    router = ["sh", "/etc/evernat/evernat-router", "fast-path"]
-    part = FastPath(
-        lambda: "eni",
-        lambda word: subprocess.run([*router, word], stdout=subprocess.DEVNULL, check=False),
-        lambda *_unused, **_values: None,
-    )
+    def tell_router(word):
+        subprocess.run(["sh", "/etc/evernat/evernat-router", "fast-path", word], stdout=subprocess.DEVNULL, check=False)
+
+    part = FastPath(lambda: "eni", tell_router, lambda *_unused, **_values: None)
     end = time.monotonic() + float(seconds)
     while time.monotonic() < end:
         part.work(True)

@@ -558,6 +558,12 @@ def test_what_has_just_changed_is_looked_at_again_soon(looks: Looks) -> None:
     assert looks.told() == []
 
 
+def test_what_was_repaired_is_looked_at_again_soon(looks: Looks) -> None:
+    looks.outcome = Outcome([], repaired=["the check is on"])
+    looks.run(3600)
+    assert looks.looks > 55  # else each 72 s
+
+
 def test_while_ec2_is_silent_the_last_finding_holds_and_then_says_that_it_is_old(looks: Looks, log: Recorder) -> None:
     looks.outcome = found("the check is on")
     looks.run(FIRST)
