@@ -158,3 +158,64 @@ tests:
             exp_annotations:
               summary: "NAT pair nat: b no longer updates its metrics"
               description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on b shows why."
+
+  - name: what one host sees is one alert whatever the others see, and comes on time
+    interval: 15s
+    input_series:
+      - {series: 'evernat_trouble{pair="zones", home="nat-a", kind="unserved", level="critical", instance="a"}', values: 1x20}
+      - {series: 'evernat_trouble{pair="zones", home="nat-a", kind="unserved", level="critical", instance="b"}', values: 1x20}
+      - {series: 'evernat_trouble{pair="zones", home="nat-a", kind="unserved", level="critical", instance="c"}', values: 0x20}
+      - {series: 'evernat_trouble{pair="zones", home="nat-b", kind="by-hand", level="warning", instance="a"}', values: 1x20}
+      - {series: 'evernat_trouble{pair="zones", home="nat-b", kind="by-hand", level="warning", instance="b"}', values: 1x20}
+      - {series: 'evernat_trouble{pair="zones", home="nat-b", kind="by-hand", level="warning", instance="c"}', values: 0x20}
+    alert_rule_test:
+      - {alertname: EvernatCritical, eval_time: 15s, exp_alerts: []}
+      - alertname: EvernatCritical
+        eval_time: 30s
+        exp_alerts:
+          - exp_labels: {pair: zones, home: nat-a, kind: unserved, severity: critical}
+            exp_annotations:
+              summary: "NAT pair zones, clients of nat-a: unserved"
+              description: >-
+                The clients of nat-a have no NAT, or may lose it at any moment. `sudo evernat status` on its hosts shows what is wrong and what to do.
+      - {alertname: EvernatWarning, eval_time: 1m45s, exp_alerts: []}
+      - alertname: EvernatWarning
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {pair: zones, home: nat-b, kind: by-hand, severity: warning}
+            exp_annotations:
+              summary: "NAT pair zones, clients of nat-b: by-hand"
+              description: >-
+                zones has NAT, but the next fault can interrupt it. `sudo evernat status` on its hosts shows what is wrong and what to do.
+
+  - name: the latest move counts, whichever host tells it
+    interval: 15s
+    input_series:
+      - {series: 'evernat_last_move_timestamp_seconds{pair="nat", instance="a"}', values: 30x80}
+      - {series: 'evernat_last_move_timestamp_seconds{pair="nat", instance="b"}', values: 30x39 600x40}
+    alert_rule_test:
+      - {alertname: EvernatMoved, eval_time: 9m45s, exp_alerts: []}
+      - alertname: EvernatMoved
+        eval_time: 10m
+        exp_alerts: &moved
+          - exp_labels: {pair: nat, severity: info}
+            exp_annotations:
+              summary: "NAT pair nat: the interface has moved"
+              description: Another host has served nat for less than five minutes. `sudo evernat status` there shows why.
+      - {alertname: EvernatMoved, eval_time: 14m45s, exp_alerts: *moved}
+      - {alertname: EvernatMoved, eval_time: 15m, exp_alerts: []}
+
+  - name: a host is silent once its newest number is old, and that comes on time
+    interval: 15s
+    input_series:
+      - {series: 'evernat_looked_timestamp_seconds{pair="nat", instance="a", job="one"}', values: 60x40}
+      - {series: 'evernat_looked_timestamp_seconds{pair="nat", instance="a", job="other"}', values: 15x40}
+    alert_rule_test:
+      - {alertname: EvernatSilent, eval_time: 4m, exp_alerts: []}
+      - alertname: EvernatSilent
+        eval_time: 4m15s
+        exp_alerts:
+          - exp_labels: {pair: nat, instance: a, severity: warning}
+            exp_annotations:
+              summary: "NAT pair nat: a no longer updates its metrics"
+              description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on a shows why."
