@@ -128,7 +128,7 @@ def test_a_host_in_standby_is_not_replaced_by_its_group(monkeypatch: pytest.Monk
     clients = {"ec2": Mock(), "autoscaling": Mock()}
     monkeypatch.setattr(connection, "to_ec2", lambda *place: clients["ec2"])
     monkeypatch.setattr(connection, "to_service", lambda name, *place: clients[name])
-    monkeypatch.setattr(group, "find_instance_id", lambda service, seconds: type(service) is metadata.Metadata and OWN)
+    monkeypatch.setattr(group, "find_instance_id", lambda asked, seconds: isinstance(asked, metadata.Metadata) and OWN)
     monkeypatch.setattr(group, "read_status", lambda answer: ("running", set()))
     aws = group.Aws({"region": "eu-west-1"})
     aws.status(1.0)

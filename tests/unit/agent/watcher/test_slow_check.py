@@ -582,7 +582,7 @@ def test_while_ec2_is_silent_the_last_finding_holds_and_then_says_that_it_is_old
 def test_all_that_a_look_brings_is_logged(looks: Looks, log: Recorder) -> None:
     for looks.outcome in (found("a", "b"), Outcome([], repaired=["c", "d"])):
         looks.run(SERVING)
-    told = [" ".join([*fields.items()][1]) for _level, fields in log.lines]
+    told = [f"{key} {text}" for _level, fields in log.lines for key, text in fields.items() if key != "action"]
     assert told == ["found a", "found b", "repaired c", "repaired d", "gone a", "gone b"]
 
 

@@ -36,9 +36,9 @@ class Aws:
 
     meta = SimpleNamespace(region_name="eu-west-1")
 
-    def __init__(self, *interfaces: Any, hosts: Any = HOSTS, **more: Any) -> None:
+    def __init__(self, *interfaces: Any, hosts: Any = tuple(HOSTS), **more: Any) -> None:
         found = {"RouteTables": FOUND["tables"], "SecurityGroups": FOUND["groups"], "Subnets": FOUND["subnets"], **more}
-        self._answer = {"NetworkInterfaces": [*interfaces], "Reservations": [{"Instances": hosts}], **found}
+        self._answer = {"NetworkInterfaces": [*interfaces], "Reservations": [{"Instances": [*hosts]}], **found}
         self.asked: dict[str, Any] = {}
 
     def __getattr__(self, operation: str) -> Any:
