@@ -13,3 +13,9 @@
   ansible.builtin.command:
     cmd: sh -c 'mkdir -p {{ other }} && cp -r /etc/evernat {{ other }}/{{ kind.name }} && cp /usr/local/sbin/evernat-router {{ other }}/{{ kind.name }}'
     creates: "{{ other }}/{{ kind.name }}"
+
+# A quick machine gets through all kinds within 10 s, and systemd allows five starts in that time.
+- name: "Have systemd forget the router's starts: {{ kind.name }}"
+  ansible.builtin.command:
+    argv: [systemctl, reset-failed, evernat-router.service]
+  changed_when: true
