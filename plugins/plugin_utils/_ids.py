@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
 
 KINDS = {
     "acl": "a network ACL",
@@ -42,8 +41,3 @@ def problem(name: str, text: str, kind: str) -> str:
     other = KINDS[text.partition("-")[0]] if re.fullmatch(ID, text) else ""
     said = f": that is {other}, not {KINDS[kind]}" if other else f", which is not the id of {KINDS[kind]}"
     return f"{name} is {text}{said}. An id is like {kind}-0123456789abcdef0."
-
-
-def of_kind(texts: Iterable[str], kind: str) -> list[str]:
-    """The texts that have no `problem`."""
-    return [text for text in texts if not problem("", text, kind)]

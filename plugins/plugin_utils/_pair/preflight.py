@@ -17,7 +17,6 @@ from ansible_collections.evernat.aws.plugins.filter.address_problem import addre
 from ansible_collections.evernat.aws.plugins.filter.public_subnet_problem import public_subnet_problem
 from ansible_collections.evernat.aws.plugins.module_utils import _pairs
 from ansible_collections.evernat.aws.plugins.module_utils._pairs import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils import _ids
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair import (
     addresses,
     groups,
@@ -132,7 +131,7 @@ def _place(account: Account) -> Iterator[str]:
         )
     places = {each["SubnetId"]: each["VpcId"] for each in pair.found["subnets"]}
     with_ipv4 = [each["SubnetId"] for each in pair.found["subnets"] if each.get("CidrBlock")]
-    for subnet in _ids.of_kind(pair.subnet_ids, "subnet"):  # the description has told of any other text
+    for subnet in pair.subnet_ids:
         if subnet not in places:
             name = "provision_subnet_id" if subnet == wanted["subnet_id"] else "provision_hosts"
             yield f"There is no subnet {subnet} ({name}) in {account.region}."

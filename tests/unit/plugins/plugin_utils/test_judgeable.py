@@ -23,7 +23,12 @@ MORE = {
 
 
 # What these have beside their mistake is not in the account, and the sentence says so.
-ABSENT = ("There is no subnet subnet-", "There is no route table rtb-", "provision_subnet_tags: Name=public must be on")
+ABSENT = (
+    "There is no subnet subnet-",
+    "There is no subnet rtb-01234567 (provision_hosts)",  # this sentence keeps later judges from a subnet that is none
+    "There is no route table rtb-",
+    "provision_subnet_tags: Name=public must be on",
+)
 
 
 @pytest.mark.parametrize("case", [*CASES, *MORE])
