@@ -67,7 +67,7 @@ locals {
 resource "aws_s3_bucket" "pair" {
   bucket_prefix = "${var.name}-" # S3 encrypts what it stores
   force_destroy = true
-  tags          = local.tags
+  tags          = merge(var.tags, { "evernat:pair" = var.name })
 }
 
 resource "aws_s3_bucket_public_access_block" "pair" {

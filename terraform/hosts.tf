@@ -4,11 +4,6 @@
 # Each host is an Auto Scaling group of one. A new instance gets the lost one's interface, and with it its address.
 # So nothing here may have create_before_destroy: the interface would be in use still.
 
-data "aws_ec2_instance_type" "this" {
-  for_each      = toset(var.instance_types)
-  instance_type = each.key
-}
-
 data "aws_ami" "debian" {
   owners      = ["136693071363"]
   most_recent = true
@@ -19,9 +14,12 @@ data "aws_ami" "debian" {
 }
 
 locals {
-  is_arm        = [for each in data.aws_ec2_instance_type.this : contains(each.supported_architectures, "arm64")]
+  is_arm        = [for type in var.instance_types : can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", type))]
   architecture  = alltrue(local.is_arm) ? "arm64" : "amd64"
   host_programs = "/usr/local/lib/evernat-apply"
+  # With three or more instances, each two neighbors replicate on a port of their own.
+  sync_port      = try(tonumber(var.settings.router_sync_port), 3780)
+  last_sync_port = local.sync_port + (length(local.hosts) > 2 ? length(local.hosts) - 1 : 0)
   # AWS may take all spot instances of a zone back at once. So each service has a host that is none.
   is_spot = { for number, name in keys(local.hosts) : name => var.spot && number % 2 == 1 }
 }
@@ -32,7 +30,7 @@ resource "aws_network_interface" "host" {
   subnet_id         = var.subnet_ids[each.value]
   security_groups   = [aws_security_group.hosts.id]
   source_dest_check = false
-  tags              = merge(var.tags, { Name = "${each.key} host", "evernat:host" = var.name })
+  tags              = merge(var.tags, { Name = "${each.key} host", "evernat:host" = var.name, "evernat:owner" = aws_s3_bucket.pair.id })
   lifecycle { ignore_changes = [attachment] }
 }
 
@@ -40,7 +38,7 @@ resource "aws_eip" "host" {
   for_each          = local.hosts
   domain            = "vpc"
   network_interface = aws_network_interface.host[each.key].id
-  tags              = merge(var.tags, { Name = "${each.key} host", "evernat:host" = var.name })
+  tags              = merge(var.tags, { Name = "${each.key} host", "evernat:host" = var.name, "evernat:owner" = aws_s3_bucket.pair.id })
 }
 
 resource "aws_security_group" "hosts" {
@@ -54,12 +52,13 @@ resource "aws_security_group" "hosts" {
     to_port     = 0
     cidr_blocks = ["0.0.0.0/0"]
   }
+  lifecycle { ignore_changes = [vpc_id] } # unknown at plan time if the module has depends_on
 }
 
 # Objects of their own, so that you can add some.
 resource "aws_vpc_security_group_ingress_rule" "hosts" {
   for_each = merge(
-    { Corosync = ["udp", 5405, 5405], conntrackd = ["udp", 3780, 3780], Echo = ["icmp", 8, -1] },
+    { Corosync = ["udp", 5405, 5405], conntrackd = ["udp", local.sync_port, local.last_sync_port], Echo = ["icmp", 8, -1] },
     local.has_zones ? { Tunnel = ["udp", 4789, 4789] } : {},
   )
   description                  = each.key
@@ -134,6 +133,8 @@ resource "aws_autoscaling_group" "host" {
   max_size           = 1
   desired_capacity   = 1
   force_delete       = true # also while it is stopped
+  # Otherwise one failed launch taints the group, and the next apply replaces all instances at once.
+  ignore_failed_scaling_activities = true
   mixed_instances_policy {
     instances_distribution {
       on_demand_allocation_strategy            = "prioritized"
@@ -165,7 +166,7 @@ resource "aws_autoscaling_group" "host" {
     replace_triggered_by = [terraform_data.spot[each.key]]
   }
   depends_on = [
-    aws_eip.host, aws_eip_association.nat, aws_vpc_security_group_ingress_rule.hosts,
+    aws_route.clients_of_zone, aws_eip.host, aws_eip_association.nat, aws_vpc_security_group_ingress_rule.hosts,
     aws_iam_role_policy.hosts, aws_s3_bucket_policy.pair, aws_s3_object.pair, aws_s3_object.collection,
   ]
 }

@@ -18,7 +18,7 @@ data "aws_eip" "given" {
 locals {
   has_zones = length(var.subnet_ids) > 1
   clients   = length(var.client_cidrs) > 0 ? var.client_cidrs : [data.aws_vpc.this.cidr_block]
-  tags      = merge(var.tags, { "evernat:pair" = var.name })
+  tags      = merge(var.tags, { "evernat:pair" = var.name, "evernat:owner" = aws_s3_bucket.pair.id })
 
   # Each with the number of its subnet.
   hosts    = { for number in range(max(2, length(var.subnet_ids))) : "${var.name}-${substr("abcdefgh", number, 1)}" => local.has_zones ? number : 0 }
@@ -39,6 +39,7 @@ resource "aws_network_interface" "nat" {
   security_groups   = [aws_security_group.nat.id]
   source_dest_check = false
   tags              = merge(local.tags, { Name = each.key })
+  depends_on        = [aws_eip.nat] # deleting the ENI first frees the address, wherever a failover has put it
   lifecycle {
     ignore_changes = [attachment] # the hosts attach it
     precondition {
@@ -128,4 +129,5 @@ resource "aws_security_group" "nat" {
     to_port     = 0
     cidr_blocks = ["0.0.0.0/0"]
   }
+  lifecycle { ignore_changes = [vpc_id] } # unknown at plan time if the module has depends_on
 }

@@ -4,7 +4,7 @@
 # What the hosts may do in AWS.
 
 locals {
-  is_ours    = { StringEquals = { "aws:ResourceTag/evernat:pair" = var.name } }
+  is_ours    = { StringEquals = { "aws:ResourceTag/evernat:owner" = aws_s3_bucket.pair.id } }
   ec2        = "arn:${data.aws_partition.here.partition}:ec2:*:*"
   interfaces = values(aws_network_interface.nat)[*].arn
   addresses  = [for each in values(local.elastic_ips) : "${local.ec2}:elastic-ip/${each.id}"]
@@ -66,7 +66,7 @@ resource "aws_iam_role_policy" "hosts" {
         Effect    = "Allow"
         Action    = local.moves
         Resource  = "${local.ec2}:instance/*"
-        Condition = local.is_ours
+        Condition = { ArnEquals = { "ec2:InstanceProfile" = aws_iam_instance_profile.hosts.arn } } # older instances lack the owner tag
       },
       {
         Sid       = "KeepAStoppedHost"
