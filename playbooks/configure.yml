@@ -3,6 +3,11 @@
 ---
 # Makes a pair of hosts and interfaces that exist already:  ansible-playbook -i existing.yml evernat.aws.configure
 # inventory/existing.yml and existing-zones.yml show what the inventory holds. In AWS it changes nothing, so the controller needs no credentials.
+#
+# Every run validates the settings first. Tags select what follows:
+#   --tags check        nothing: the run changes nothing
+#   --tags router       that role only; likewise cluster and monitoring
+#   --skip-tags verify  everything but the final verification
 - name: Configure the hosts
   hosts: evernat_hosts
   strategy: ansible.builtin.linear
@@ -17,23 +22,31 @@
     - name: Judge what was set, before anything is changed
       evernat.aws.nat_pair_parts:
       register: __configure_part
+      tags: [always, check]
 
-    # Ansible does this once for all hosts.
+    # Ansible does this once for all hosts. hostvars has no role defaults, so it shows whether the inventory sets cluster_managed_by.
     - name: Tell each host its part
-      ansible.builtin.add_host: "{{ hostvars[item].__configure_part.variables | combine({'name': item}) }}"
+      ansible.builtin.add_host: >-
+        {{ hostvars[item].__configure_part.variables
+           | combine({'name': item, 'cluster_managed_by': hostvars[item].cluster_managed_by | default('configure', true)}) }}
       loop: "{{ ansible_play_hosts }}"
       changed_when: false
+      tags: [always, check]
 
     - name: Wait until the hosts can be reached and cloud-init is done
       evernat.aws.nat_host_ready:
+      tags: [always, check]
 
     - name: Look at the hosts
       ansible.builtin.setup:
         gather_subset: ["!all", "!min", distribution, hardware, network]
+      tags: [always, check]
 
     - name: Check the settings
       evernat.aws.role_settings:
         roles: [router, cluster, monitoring]
+      register: __configure_wanted
+      tags: [always, check]
 
     - name: Check that each host has its interface, with a host per zone
       ansible.builtin.assert:
@@ -47,21 +60,25 @@
         __configure_macs: >-
           {{ ansible_facts | dict2items | map(attribute='value') | selectattr('macaddress', 'defined') | map(attribute='macaddress')
              | reject('equalto', '00:00:00:00:00:00') | unique | list }}
+      tags: [always, check]
 
     - name: Make it a router
       ansible.builtin.import_role:
         name: evernat.aws.router
         rolespec_validate: false
+      tags: [router]
 
     - name: Make it a member of the cluster
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         rolespec_validate: false
+      tags: [cluster]
 
     - name: Let it be watched
       ansible.builtin.import_role:
         name: evernat.aws.monitoring
         rolespec_validate: false
+      tags: [monitoring]
 
     - name: Verify the pair
       ansible.builtin.import_role:
@@ -69,5 +86,7 @@
         tasks_from: verify
         rolespec_validate: false
       vars:
+        __cluster_wanted: "{{ __configure_wanted.cluster }}"
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
       when: not ansible_check_mode
+      tags: [verify]

@@ -45,12 +45,14 @@ class Expected:
         elastic_ip: str = "",
         groups: Iterable[str] = (),
         tables: Iterable[str] = (),
+        may_create_routes: bool = True,
     ) -> None:
         self.interface_id = interface_id
         self.private_ip = private_ip
         self.elastic_ip = elastic_ip  # its allocation id
         self.groups = frozenset(groups)
         self.tables = tuple(tables)
+        self.may_create_routes = may_create_routes  # False: a missing route is reported, but not repaired
 
 
 class Seen:
@@ -157,7 +159,7 @@ def _route(expected: Expected, seen: Seen, table: str) -> list[Finding]:
     # An internet gateway lets nobody out who has no public address.
     is_cut = leads_nowhere(led_to) or led_to.startswith("igw-")
     text = f"{way_of(table, led_to)}, and should lead to the interface"
-    return [Finding(ROUTE, text, repair, cuts_off=is_cut)]
+    return [Finding(ROUTE, text, repair if led_to or expected.may_create_routes else None, cuts_off=is_cut)]
 
 
 def way_of(table: str, led_to: str) -> str:

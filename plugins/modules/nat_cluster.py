@@ -11,6 +11,7 @@ version_added: 0.2.0
 short_description: Bring the cluster of a NAT pair into service, and wait for it
 description:
   - The role C(evernat.aws.cluster) runs it on both hosts, after Corosync and Pacemaker have been started.
+  - Several hosts may run it at the same time. A step that conflicts with another host's is retried.
   - Each step is left out if its option is. The task fails if a step is not done within O(timeout).
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -104,15 +105,27 @@ class Cluster:
             self._fail(f"This host did not see {' and '.join(members)} within {self._timeout} s", _last(said))
 
     def forget(self, host: str) -> None:
-        """A host whose controller still takes the other one for a member refuses."""
-        said = self._wait(["crm_node", "--force", "--remove", host], lambda said: said.code == 0)
-        if said.code:
+        """Remove a node. Pacemaker refuses while it is still a member, or if another node has just removed it."""
+        remove = ["crm_node", "--force", "--remove", host]
+        said = self._wait(remove, lambda said: said.code == 0 or self._is_forgotten(host))
+        if said.code and not self._is_forgotten(host):
             self._fail(f"Pacemaker did not forget {host} within {self._timeout} s", _last(said))
+
+    def _is_forgotten(self, host: str) -> bool:
+        said = Said(*self._module.run_command(["crm_node", "--list"]))
+        names = [name for line in said.output.splitlines() for name in line.split()[1:2]]
+        return said.code == 0 and bool(names) and host not in names
+
+    def wait_for_election(self) -> None:
+        """Wait until the CIB names a DC. Until then, a node that joins still has its own CIB, not the cluster's."""
+        said = self._wait(["cibadmin", "--query"], lambda said: ELECTED in said.output)
+        if ELECTED not in said.output:
+            self._fail(f"Pacemaker's hosts did not elect one of them within {self._timeout} s", "see crm_mon -1")
 
     def compare(self, program: str) -> str:
         """The patch that is needed. Pacemaker may be at an election, and not answer."""
-        said = self._wait(["sh", "-c", program], lambda said: said.code in (SAME, DIFFERENT))
-        if said.code not in (SAME, DIFFERENT):
+        said = self._wait(["sh", "-c", program], _is_comparison)
+        if not _is_comparison(said):
             self._fail(f"Pacemaker's settings could not be compared within {self._timeout} s", _last(said))
         return said.output if said.code == DIFFERENT else ""
 
@@ -122,15 +135,20 @@ class Cluster:
         Each command of Pacemaker, and the scheduler of a host that takes over, would convert older settings again: that
         costs 0.2 s of a processor. New hosts elect one of them first, and until then the order is lost.
         """
-        said = self._wait(["cibadmin", "--query"], lambda said: ELECTED in said.output)
-        if ELECTED not in said.output:
-            self._fail(f"Pacemaker's hosts did not elect one of them within {self._timeout} s", "see crm_mon -1")
         code, output, errors = self._module.run_command(["cibadmin", "--upgrade", "--force"])
         if code:
             self._module.warn(f"Pacemaker's settings keep their older schema: {(errors or output).strip()}")
 
-    def change(self, patch: str) -> None:
-        self._module.run_command(["cibadmin", "--patch", "--xml-pipe"], data=patch, check_rc=True)
+    def change(self, program: str) -> None:
+        """Patch the CIB. A patch fails if another node changed the CIB after the comparison, so compare again then."""
+        end = time.monotonic() + self._timeout
+        while patch := self.compare(program):
+            said = Said(*self._module.run_command(["cibadmin", "--patch", "--xml-pipe"], data=patch))
+            if said.code == 0:
+                return
+            if time.monotonic() >= end:
+                self._fail(f"The CIB could not be patched within {self._timeout} s", said.errors.strip() or _last(said))
+            time.sleep(PAUSE)
 
     def wait_until_served(self, command: str) -> None:
         said = self._wait([command, "status", "--json"], lambda said: bool(read({"stdout": said.output}).get("served")))
@@ -151,6 +169,11 @@ class Cluster:
 
     def _fail(self, what: str, last: str) -> None:
         self._module.fail_json(msg=f"{what}: {last}")
+
+
+def _is_comparison(said: Said) -> bool:
+    """Return whether the program finished. A command that fails in it may also exit with 1, but prints no patch."""
+    return said.code == SAME or (said.code == DIFFERENT and bool(said.output.strip()))
 
 
 def _last(said: Said) -> str:
@@ -177,10 +200,12 @@ def main() -> None:
         cluster.wait_for(wanted["members"])
     for host in wanted["forget"] if acts else ():
         cluster.forget(host)
+    if wanted["patch"] and acts:
+        cluster.wait_for_election()
     patch = cluster.compare(wanted["patch"]) if wanted["patch"] else ""
     if patch and acts:
         cluster.upgrade_schema()
-        cluster.change(cluster.compare(wanted["patch"]))
+        cluster.change(wanted["patch"])
     if wanted["status"] and acts:
         cluster.wait_until_served(wanted["status"])
     more = {"diff": {"prepared": patch}} if patch and module._diff else {}

@@ -65,7 +65,7 @@ def judge_router(settings: Settings, host: str, facts: Mapping[str, Any]) -> lis
     problems = [*_router_values(settings)]
     if not MAC.match(settings["eni_mac"]):
         problems.append(f"router_eni_mac: {settings['eni_mac']} is no MAC address.")
-    if not settings["client_cidrs"]:
+    if not settings["client_cidrs"] and not settings.get("services"):
         problems.append("router_client_cidrs is empty: nobody could use the NAT.")
     if settings["replication"]:
         own = settings["sync_address"]

@@ -84,6 +84,7 @@ SETTINGS = {
     "cluster_path_targets": ["192.0.2.1:443", "192.0.2.2:443"],
     "cluster_repair_drift": ["route", "elastic_ip"],
     "cluster_hosts_replaced": "yes",
+    "cluster_managed_by": "terraform",
     "cluster_data_path": "/usr/local/sbin/own-data-path",
     "monitoring_pair": "nat-of-events",
     "monitoring_region": "eu-west-2",
@@ -103,6 +104,15 @@ ALTERNATIVE = {
     "verify_egress_url": "https://checkip.example.com",
 }
 IN_ZONES = {**NUMBERS, "verify_egress_url": "", "cluster_hosts_replaced": True, "router_fast_path": True}
+# As the Terraform module's program passes them, for egress IPs that have no clients yet.
+WITHOUT_CLIENTS = {
+    "__cluster_waits": "false",
+    "cluster_managed_by": "terraform",
+    "cluster_nodes": [
+        {key: value for key, value in {**node, "client_cidrs": []}.items() if key != "route_table_ids"}
+        for node in OF_ZONES["vars"]["cluster_nodes"]
+    ],
+}
 FENCED = {
     "cluster_fencing": "aws",
     "cluster_nodes": [

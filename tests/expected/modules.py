@@ -76,7 +76,7 @@ SYSTEMD = {"systemctl show": [(0, UNIT.format("active"))]}
 CASES = [
     Case("a cluster is brought into service", "nat_cluster", {**CLUSTER, "reread": "HERE/read"}, READY),
     Case("the same in check mode", "nat_cluster", {**CLUSTER, "reread": "HERE/read"}, READY, check_mode=True),
-    Case("nothing is to be changed", "nat_cluster", {"patch": "compare"}, {"sh -c": [(0, "")]}),
+    Case("nothing is to be changed", "nat_cluster", {"patch": "compare"}, {**READY, "sh -c": [(0, "")]}),
     Case(
         "the other host does not come",
         "nat_cluster",

@@ -23,6 +23,7 @@ from inventories import (
     TRIAL_IN_ZONES,
     TWO_PAIRS,
     VERIFIED,
+    WITHOUT_CLIENTS,
     ZONES,
 )
 from world import (
@@ -54,6 +55,12 @@ SCENES = {
     "configure-alternative": Scene("configure", variables=ALTERNATIVE, inventory=EXISTING, cluster=NO_CLUSTER),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
+    "configure-tags-check": Scene("configure", ["--tags", "check"], {}, ZONES),
+    "configure-tags-router": Scene("configure", ["--tags", "router"], {}, ZONES),
+    "configure-tags-cluster": Scene("configure", ["--tags", "cluster,verify"], {}, EXISTING, cluster=DEBIANS_OWN),
+    "configure-one-node": Scene(
+        "configure", ["--limit", "nat-a", "--skip-tags", "verify"], WITHOUT_CLIENTS, ZONES, cluster=NO_CLUSTER
+    ),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
     "upgrade": Scene(

@@ -64,6 +64,26 @@ def test_what_a_playbook_does(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)
 
 
+@pytest.mark.parametrize(
+    ("playbook", "line"),
+    [
+        ("site", "==> /etc/evernat/managed_by state=absent\n"),
+        ("configure-zones", "==> /etc/evernat/managed_by state=file\nconfigure\n"),
+        ("configure-one-node", "==> /etc/evernat/managed_by state=file\nterraform\n"),
+    ],
+)
+def test_a_node_stores_which_tool_built_it(playbook: str, line: str, notes: Notes) -> None:
+    assert line in written(notes(playbook)[:-1], "nat-a")
+
+
+@pytest.mark.parametrize("playbook", ["configure-one-node"])
+def test_egress_ips_without_clients_get_empty_sets_and_no_route_tables(playbook: str, notes: Notes) -> None:
+    text = written(notes(playbook)[:-1], "nat-a")
+    assert "        auto-merge\n    }" in text
+    assert "elements = {  }" not in text  # a syntax error for nft
+    assert 'name="route_tables"' not in text
+
+
 @pytest.mark.parametrize("playbook", TRIALS)
 def test_what_a_trial_does(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)

@@ -19,7 +19,7 @@ from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_pro
 from ansible_collections.evernat.aws.plugins.plugin_utils._host_settings import MAC, lacking
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair import parts
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.description import MOST_HOSTS
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.parts import OF_CLIENTS, OF_INTERFACE
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.parts import OF_CLIENTS, OF_EGRESS_IP, OF_INTERFACE
 
 Raw = Mapping[str, Any]
 
@@ -109,7 +109,8 @@ def _others(settings: Raw) -> Iterator[str]:
 def _lacking(nodes: Sequence[Raw]) -> Iterator[str]:
     for node in nodes:
         has_clients = any(node.get(key) for key in OF_CLIENTS)
-        missing = [key for key in ("address", *OF_INTERFACE, *(OF_CLIENTS if has_clients else ())) if not node.get(key)]
+        needed = ("address", *OF_INTERFACE, *(OF_EGRESS_IP if has_clients else ()))
+        missing = [key for key in needed if not node.get(key)]
         if missing:
             yield f"{node['name']} has no {' and no '.join(missing)}. Add what EC2 shows."
 
@@ -144,8 +145,8 @@ def _unfit(nodes: Sequence[Raw]) -> Iterator[str]:
         homes = ring.homes_served_by(node["name"])
         if not homes:
             yield (
-                f"{node['name']} would serve nobody. Give {', '.join(OF_CLIENTS)} to it, or to the host before it in"
-                " the list."
+                f"{node['name']} would serve nobody. Give {' and '.join(OF_EGRESS_IP)} to it, or to the host before it"
+                " in the list."
             )
         elif len(node["private_ips"]) < len(homes):
             yield (
@@ -164,4 +165,6 @@ def variables(settings: Raw, host: str) -> dict[str, Any]:
     told = parts.variables(settings, host)
     if not parts.has_zones(settings):
         del told["router_hosts"]  # in another order than the default's, it would restart conntrackd on pairs that run
-    return {name: value for name, value in told.items() if value not in ("", [], False)}
+    # Required by the role router, and empty while no egress IP has clients.
+    kept = {"router_client_cidrs"} if parts.has_zones(settings) else set()
+    return {name: value for name, value in told.items() if name in kept or value not in ("", [], False)}

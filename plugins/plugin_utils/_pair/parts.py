@@ -24,7 +24,9 @@ FIRST_MARK = 70  # of the packets of the first service's clients
 # What a node has: for all hosts; and with a host per zone of its interface, and of its own clients.
 OF_HOST = ("name", "address", "second_address", "instance_id", "zone")
 OF_INTERFACE = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
-OF_CLIENTS = ("public_ip", "allocation_id", "route_table_ids", "client_cidrs")
+OF_EGRESS_IP = ("public_ip", "allocation_id")
+CLIENT_LISTS = ("route_table_ids", "client_cidrs")  # empty or missing while an egress IP has no clients
+OF_CLIENTS = (*OF_EGRESS_IP, *CLIENT_LISTS)
 
 
 def has_zones(pair: Raw) -> bool:
@@ -131,7 +133,8 @@ def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
         {
             "name": home,
             "home": ring.hosts_of(home)[0],
-            **{key: by_name[home][key] for key in OF_CLIENTS},
+            **{key: by_name[home][key] for key in OF_EGRESS_IP},
+            **{key: by_name[home].get(key) or [] for key in CLIENT_LISTS},
             "mark": FIRST_MARK + place,
             "hosts": {host: _at(host, home, ring, by_name) for host in ring.present if host in ring.hosts_of(home)},
         }

@@ -32,6 +32,7 @@ cluster_failure_timeout: 60
 cluster_timeout: 240
 cluster_services: []
 cluster_hosts_replaced: false
+cluster_managed_by: site
 cluster_home_after: 300
 cluster_switchover_from: ""
 cluster_switchover_service: ""

@@ -68,11 +68,11 @@ argument_specs:
           route_table_ids:
             type: list
             elements: str
-            description: Ids of these clients' route tables.
+            description: Ids of these clients' route tables. Empty or omitted if the Elastic IP has no clients yet.
           client_cidrs:
             type: list
             elements: str
-            description: CIDRs of these clients.
+            description: CIDRs of these clients. Empty or omitted if the Elastic IP has no clients yet.
       cluster_region:
         type: str
         required: true
@@ -119,7 +119,7 @@ argument_specs:
             type: list
             elements: str
             required: true
-            description: Ids of its clients' route tables.
+            description: Ids of its clients' route tables. May be empty.
           mark:
             type: int
             required: true
@@ -139,6 +139,14 @@ argument_specs:
         description:
           - Whether each host is in an Auto Scaling group of its own, which starts a new instance if the host is lost. The playbook C(site) sets it.
           - A host that a person stops then tells its group that it is to stay.
+      cluster_managed_by:
+        type: str
+        choices: [site, configure, terraform]
+        default: site
+        description:
+          - The tool that built the cluster. C(evernat status) suggests only fixes that apply to it.
+          - The playbook C(configure) sets V(configure) unless the inventory sets a value. The Terraform module sets V(terraform).
+          - With V(terraform), the instances replace default routes but never create one, so they do not need C(ec2:CreateRoute).
       cluster_home_after:
         type: int
         default: 300

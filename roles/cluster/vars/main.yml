@@ -10,6 +10,9 @@ __cluster_fence_package: "{{ 'fence-agents' if ansible_facts.distribution_major_
 __cluster_speaker: "{{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | first }}"
 __cluster_speaks: "{{ inventory_hostname == __cluster_speaker }}"
 __cluster_authkey_length: 256
+# Pass -e __cluster_waits=false if each node configures itself and the caller waits for the other members and for working NAT.
+# A change of the key still waits for the members: ending maintenance mode without them would split the cluster.
+__cluster_waits: true
 # What configure/look.yml has found when the run began.
 __cluster_was_installed: "{{ 'installed' in __cluster_ours.stdout_lines }}"
 __cluster_was_started: "{{ 'started' in __cluster_ours.stdout_lines }}"

@@ -30,7 +30,7 @@ argument_specs:
         type: list
         elements: str
         required: true
-        description: CIDRs of the clients, whose packets are forwarded.
+        description: CIDRs of the clients, whose packets are forwarded. May be empty with O(router_services).
       router_services:
         type: list
         elements: dict
@@ -55,7 +55,7 @@ argument_specs:
             type: list
             elements: str
             required: true
-            description: CIDRs of its clients.
+            description: CIDRs of its clients. Empty if it has none yet.
           peer:
             type: str
             description: Private IPv4 address of the other host that may serve them. By default, O(router_sync_peer).

@@ -60,12 +60,14 @@ def _keep_signals() -> Iterator[None]:
 def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """What the agents remember goes into the test's folder, and no metadata service answers."""
     import lock
+    import managed
     from aws import metadata
     from kernel import data_path
     from memory import api_errors, folder, moves, throttled
 
     monkeypatch.setattr(metadata, "METADATA_URL", "http://127.0.0.1:9")
     monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(managed, "FILE", str(tmp_path / "managed_by"))
     monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
     monkeypatch.setattr(folder, "PATH", str(tmp_path))
     monkeypatch.setattr(moves, "FILE", f"{tmp_path}/moves")

@@ -47,6 +47,10 @@
       - path: /etc/evernat/elastic_ip
         content: "{{ cluster_egress_ip }}\n"
         when: "{{ cluster_egress_ip != '' }}"
+      # For the agents and `evernat` (managed.py). No file means site.
+      - path: /etc/evernat/managed_by
+        content: "{{ __cluster_wanted.managed_by }}\n"
+        state: "{{ 'absent' if __cluster_wanted.managed_by == 'site' else 'file' }}"
       # The first election would wait 20 s by Pacemaker's own settings. Those of a cluster that runs replace these.
       - path: /var/lib/pacemaker/cib/cib.xml
         content: "{{ lookup('ansible.builtin.template', 'first_cib.xml.j2') }}"

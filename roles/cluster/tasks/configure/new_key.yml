@@ -60,4 +60,4 @@
   evernat.aws.nat_cluster:
     status: "{{ __cluster_command }}"
     timeout: "{{ cluster_timeout }}"
-  when: __cluster_speaks
+  when: __cluster_speaks and __cluster_waits | bool

@@ -28,6 +28,11 @@
     __cluster_left_out: "{{ __cluster_replaced }}"
     __cluster_second_addresses: []
 
+# Corosync may refuse while another node's reload is in progress.
 - name: Have Corosync forget the old addresses
   ansible.builtin.command: corosync-cfgtool -R
+  register: __cluster_reloaded
+  until: __cluster_reloaded is succeeded
+  retries: "{{ cluster_timeout | int }}"
+  delay: 1
   changed_when: true

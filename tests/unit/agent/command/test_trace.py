@@ -57,10 +57,10 @@ def test_one_service_that_is_blocked_is_enough(
 )
 def test_it_plays_a_client_of_its_own_service(monkeypatch: pytest.MonkeyPatch, network: str, client: str) -> None:
     told = ["10.0.3.0/24 10.0.1.101", "half", f"{network} 10.0.1.100"]
-    monkeypatch.setattr(DataPath, "tell", lambda self, verb: {("router", "clients"): told}[self.command, verb])
+    monkeypatch.setattr(DataPath, "answer", lambda self, verb: {("router", "clients"): told}[self.command, verb])
     assert trace._client(Mock(private_ip="10.0.1.100", data_path="router")) == client
     with pytest.raises(CannotTry, match="does not tell the clients' networks"):
-        trace._client(Mock(private_ip="10.0.1.102", data_path="router"))
+        trace._client(Mock(private_ip="10.0.1.102", ip_elsewhere="10.0.1.102", data_path="router"))
 
 
 def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.MonkeyPatch) -> None:

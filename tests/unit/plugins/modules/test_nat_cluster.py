@@ -58,3 +58,59 @@ def test_an_older_schema_is_only_a_warning() -> None:
     module = Module({**DIFFERS, "cibadmin --upgrade": BROKEN})
     assert module.run(nat_cluster, **PATCH)["changed"] is True
     assert module.warnings == ["Pacemaker's settings keep their older schema: broken"]
+
+
+class Changing(Module):
+    """A node on which a command gives the next of several answers each time, and then repeats the last."""
+
+    def __init__(self, answers: dict[str, list[tuple[int, str, str]]]) -> None:
+        super().__init__({})
+        self._answers = {"cibadmin --query": [DIFFERS["cibadmin --query"]], **answers}
+        self.patches: list[str] = []
+
+    def run_command(self, command: Any, check_rc: bool = False, data: str = "") -> tuple[int, str, str]:
+        words = " ".join(command)
+        self.commands.append(words)
+        self.patches += [data] if "--patch" in command else []
+        left = next((left for start, left in self._answers.items() if words.startswith(start)), [(0, "", "")])
+        return left.pop(0) if len(left) > 1 else left[0]
+
+
+FIRST, SECOND, NO_DIFFERENCE = (1, "<first/>", ""), (1, "<second/>", ""), (0, "", "")
+
+
+@pytest.fixture(autouse=True)
+def _no_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(nat_cluster, "PAUSE", 0)
+
+
+@pytest.mark.parametrize(
+    ("comparisons", "sent"),
+    [
+        pytest.param([FIRST, NO_DIFFERENCE], [], id="another node patched before the second comparison"),
+        pytest.param([FIRST, FIRST, NO_DIFFERENCE], ["<first/>"], id="another node applied the same patch first"),
+        pytest.param([FIRST, FIRST, SECOND], ["<first/>", "<second/>"], id="another node applied another patch"),
+        pytest.param([(1, "", "busy"), FIRST], ["<first/>", "<first/>"], id="a failed comparison exits with 1"),
+    ],
+)
+def test_nodes_that_patch_at_the_same_time_all_succeed(comparisons: list[Any], sent: list[str]) -> None:
+    module = Changing({"sh -c": [*comparisons], "cibadmin --patch": [BROKEN, NO_DIFFERENCE]})
+    assert "failed" not in module.run(nat_cluster, timeout=5, **PATCH)
+    assert module.patches == sent
+
+
+def test_a_joining_node_compares_only_after_the_election() -> None:
+    module = Changing({"cibadmin --query": [BROKEN, (0, "<cib>", ""), DIFFERS["cibadmin --query"]]})
+    assert module.run(nat_cluster, timeout=5, **PATCH)["changed"] is False
+    assert module.commands == [*["cibadmin --query"] * 3, "sh -c compare"]
+
+
+@pytest.mark.parametrize(("known", "fails"), [("1 nat-a member\n", False), ("1 nat-a member\n3 nat-c lost\n", True)])
+def test_a_node_that_another_one_has_removed_counts_as_removed(known: str, fails: bool) -> None:
+    module = Module({"crm_node --force": BROKEN, "crm_node --list": (0, known, "")})
+    assert module.run(nat_cluster, forget=["nat-c"], timeout=0).get("failed", False) == fails
+
+
+def test_a_reload_that_collides_with_another_one_is_retried(tmp_path: Path) -> None:
+    module = Changing({"corosync-cfgtool": [BROKEN, NO_DIFFERENCE]})
+    assert "failed" not in module.run(nat_cluster, reread=str(tmp_path / "read"), timeout=5)

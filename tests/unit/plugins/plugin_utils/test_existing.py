@@ -145,7 +145,7 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
         lambda settings, nodes: (nodes[0].pop("mac_address"), nodes[1].update(allocation_id="", client_cidrs=[])),
         [
             "cluster_nodes: nat-a has no mac_address. Add what EC2 shows.",
-            "cluster_nodes: nat-b has no allocation_id and no client_cidrs. Add what EC2 shows.",
+            "cluster_nodes: nat-b has no allocation_id. Add what EC2 shows.",
         ],
     ),
     "a MAC address that YAML took for a number": (
@@ -203,8 +203,8 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
         ZONES,
         lambda settings, nodes: [without_clients(node) for node in nodes],
         [
-            f"cluster_nodes: {name} would serve nobody. Give public_ip, allocation_id, route_table_ids, client_cidrs to"
-            " it, or to the host before it in the list."
+            f"cluster_nodes: {name} would serve nobody. Give public_ip and allocation_id to it, or to the host"
+            " before it in the list."
             for name in NAMES
         ],
     ),
@@ -245,3 +245,18 @@ def test_two_hosts_cannot_both_have_this(key: str) -> None:
 def test_a_host_per_zone_needs_each_of_these(key: str) -> None:
     said = existing.problems(described(ZONES, lambda settings, nodes: nodes[1].pop(key)), "nat-a", NAMES)
     assert said == [f"cluster_nodes: nat-b has no {key}. Add what EC2 shows."]
+
+
+@pytest.mark.parametrize("emptied", [["route_table_ids"], ["client_cidrs"], ["route_table_ids", "client_cidrs"]])
+@pytest.mark.parametrize("is_omitted", [False, True])
+def test_an_egress_ip_may_have_no_clients_yet(emptied: list[str], is_omitted: bool) -> None:
+    settings = described(ZONES)
+    for node in settings["nodes"]:
+        for key in emptied:
+            node[key] = []
+            if is_omitted:
+                del node[key]
+    assert existing.problems(settings, "nat-a", NAMES) == []
+    told = existing.variables(settings, "nat-a")
+    assert [service[key] for service in told["cluster_services"] for key in emptied] == [[]] * 2 * len(emptied)
+    assert (told["router_client_cidrs"] == []) == ("client_cidrs" in emptied)

@@ -13,6 +13,7 @@ CONNECT_SECONDS = 3.0
 # Beside EC2: what each is called in messages, and the version of its API.
 SERVICES = {
     "autoscaling": ("Auto Scaling", "2011-01-01"),
+    "cloudformation": ("CloudFormation", "2010-05-15"),
     "monitoring": ("CloudWatch", "2010-08-01"),
     "sns": ("SNS", "2010-03-31"),
 }

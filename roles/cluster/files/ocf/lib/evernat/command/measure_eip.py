@@ -64,7 +64,7 @@ class Subject:
         calls = [
             {"Action": "DisassociateAddress", "AssociationId": self._association()},
             associate(settings.allocation_id, settings.interface_id, settings.private_ip),
-            *(default_route("ReplaceRoute", table, settings.interface_id) for table in settings.route_tables),
+            *(default_route("ReplaceRoute", table, settings.interface_id) for table in settings.route_tables or ()),
         ]
         for call in calls:
             self.client.ec2.rehearse(call, CALL_SECONDS)
@@ -80,7 +80,8 @@ class Subject:
         on = self._until(True, ON_SECONDS)
         called = self._now()
         self._put_routes()
-        return {"call": call, "off": off, "on": on, "route": (self._now() - called) / len(settings.route_tables)}
+        route = (self._now() - called) / len(settings.route_tables) if settings.route_tables else 0.0
+        return {"call": call, "off": off, "on": on, "route": route}
 
     def bring_back(self) -> None:
         """Whatever has happened: the Elastic IP and the routes lead here, unless another host has them."""
@@ -107,7 +108,7 @@ class Subject:
         return seen.association_id
 
     def _put_routes(self) -> None:
-        for table in self.settings.route_tables:
+        for table in self.settings.route_tables or ():
             self.client.put_route(table, self.settings.interface_id, CALL_SECONDS)
 
     def _until(self, flows: bool, seconds: float) -> float:

@@ -47,6 +47,10 @@ class Obstacle:
         self.remedy = remedy
 
 
+class NoClients(Exception):
+    """The egress IP has no client networks yet, so there is nothing to trace."""
+
+
 def main(arguments: Sequence[str]) -> int:
     """Try it for each service of this host, and print what keeps its clients' connections back."""
     as_json, urls = "--json" in arguments, [each for each in arguments if each != "--json"]
@@ -58,11 +62,14 @@ def main(arguments: Sequence[str]) -> int:
     if os.geteuid() != 0:
         print("Only root may send packets as a client does. Run: sudo evernat trace", file=sys.stderr)
         return UNKNOWN
-    told, reasons = [], []
+    told, reasons, unused = [], [], []
     for service, settings in survey.settings_here():
         try:
             # Programs ask for connections alone: `status` tells them the rest.
             obstacle = find(settings, url) or (None if as_json else _known(settings))
+        except NoClients:
+            unused.append(f"The egress IP of {service.name} has no clients yet.")
+            continue
         except (CannotTry, OSError, ValueError) as error:
             reasons.append(f"it could not be tried whether clients' connections pass this host: {error}")
             continue
@@ -70,7 +77,7 @@ def main(arguments: Sequence[str]) -> int:
         told.append({"service": service.name or None, "passes": obstacle is None, "text": text, "remedy": remedy})
     if as_json:
         print(json.dumps(told))
-    elif not told and not reasons:
+    elif not (told or reasons or unused):
         print("This host serves no clients.")
     else:
         for each in told:
@@ -78,6 +85,8 @@ def main(arguments: Sequence[str]) -> int:
             print(
                 f"A client {whose}reaches the internet." if each["passes"] else f"{each['text']}\n    {each['remedy']}"
             )
+        for line in unused:
+            print(line)
     for reason in reasons:
         print(reason, file=sys.stderr)
     if not all(each["passes"] for each in told):
@@ -93,7 +102,7 @@ def _server(url: str) -> str:
 def find(settings: Settings, url: str = "") -> Obstacle | None:
     """What keeps back a connection that is begun as by a client. url: a server that answers, by default EC2's.
 
-    Raises CannotTry, OSError, and ValueError for a server that has no address.
+    Raises NoClients, CannotTry, OSError, and ValueError for a server that has no address.
     """
     client = _client(settings)
     name, port = address_of(url or ec2_endpoint(settings.endpoint, settings.region))
@@ -158,13 +167,18 @@ def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Obstac
 def _client(settings: Settings) -> str:
     """An address of the service's clients that none of them has: of a subnet, AWS keeps the first one for its router.
 
-    Raises CannotTry where the data path's command does not tell the networks, as an earlier release's.
+    Raises NoClients, or CannotTry where the data path's command does not tell the networks, as an earlier release's.
     """
-    told = data_path.DataPath(settings.data_path, settings.service_id).tell("clients")
+    told = data_path.DataPath(settings.data_path, settings.service_id).answer("clients")
+    if told is None:
+        raise CannotTry(f"{settings.data_path} does not tell the clients' networks")
     for network, served_by in (line.split() for line in told if len(line.split()) == 2):
         if served_by == settings.private_ip:
             address, _unused, prefix = network.partition("/")
             return address if prefix in ("", "31", "32") else host.first_address((address, int(prefix)))
+    # The router lists the networks of all services. Only the agent eip has a service that may lack them.
+    if settings.ip_elsewhere != settings.private_ip:
+        raise NoClients
     raise CannotTry(f"{settings.data_path} does not tell the clients' networks")
 
 

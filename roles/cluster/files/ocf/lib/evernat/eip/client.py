@@ -9,6 +9,7 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
 
+import managed
 from aws import answers
 from early import Early
 from eip import claim
@@ -145,12 +146,12 @@ class Client:
         )
 
     def put_route(self, table: str, interface_id: str, timeout: float) -> None:
-        """Have a table's default route lead to an interface, whether it has one or not."""
+        """Have a table's default route lead to an interface. Create a missing route unless Terraform owns it."""
         end = time.monotonic() + timeout
         try:
             self.ec2.ask(default_route("ReplaceRoute", table, interface_id), timeout)
         except ApiError as error:
-            if NO_ROUTE not in error.message.lower():
+            if NO_ROUTE not in error.message.lower() or not managed.may_create_routes():
                 raise
             self.ec2.ask(default_route("CreateRoute", table, interface_id), end - time.monotonic())
 

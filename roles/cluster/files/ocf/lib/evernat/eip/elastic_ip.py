@@ -224,6 +224,8 @@ class ElasticIp(Mover):
     def _put_routes(self, until: Deadline) -> None:
         """All tables at once. One that EC2 refuses to change keeps no other clients waiting."""
         tables = self._settings.route_tables
+        if not tables:
+            return
         unfinished: list[str] = []
 
         def put(client: Client, table: str) -> None:

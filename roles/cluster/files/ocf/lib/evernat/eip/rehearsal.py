@@ -7,6 +7,7 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
+import managed
 from eip import claim
 from eip.association import associate, default_route
 from module_utils._call import DENIED, ApiError
@@ -24,10 +25,11 @@ NO_TAGS = "if the hosts lose contact, a host learns late or never that the other
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:
     """What a takeover, or a cut between the zones, may need. EC2 has no DryRun of DescribeAddresses: that is asked."""
     ends = {"Action": "DisassociateAddress", "AssociationId": seen.association_id}
+    actions = ("ReplaceRoute", "CreateRoute") if managed.may_create_routes() else ("ReplaceRoute",)
     return [
         *([ends] if seen.association_id else []),
         associate(seen.allocation_id, interface_id, private_ip),
-        *(default_route(action, table, interface_id) for table in tables for action in ("ReplaceRoute", "CreateRoute")),
+        *(default_route(action, table, interface_id) for table in tables for action in actions),
         claim.write(seen.allocation_id, "", 0),
         claim.mark(seen.allocation_id, "", 0),
     ]

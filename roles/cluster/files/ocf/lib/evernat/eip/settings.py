@@ -22,10 +22,10 @@ class Settings(service.settings.Settings):
         parsers.ipv4,
         required=True,
     )
-    route_tables: list[str] = parameter(
-        "Ids of the clients' route tables, separated by commas. Their default routes lead to the host that serves.",
+    route_tables: list[str] | None = parameter(
+        "Ids of the clients' route tables, separated by commas. Their default routes lead to the host that serves."
+        " Empty: the Elastic IP has no clients yet.",
         parsers.several(parsers.aws_id("rtb")),
-        required=True,
         reloadable=True,
     )
     mark: int = parameter(

@@ -26,7 +26,7 @@ def validate(call: Call, tools: Tools | None = None) -> int:
         if missing:
             raise Failure("; ".join(missing))
         seen = tools.elastic_ip.describe(call.deadline.left())
-        calls = rehearsal.calls(seen, settings.interface_id, settings.private_ip, settings.route_tables)
+        calls = rehearsal.calls(seen, settings.interface_id, settings.private_ip, settings.route_tables or ())
         refused = rehearsal.refused(tools.elastic_ip.ec2, calls, call.deadline.left())
         if refused:
             raise Failure(rehearsal.told(refused))

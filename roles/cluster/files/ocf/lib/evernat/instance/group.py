@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 
 STANDBY, IN_SERVICE = "Standby", "InService"
+# A launch lifecycle hook holds an instance in these states for some minutes after its launch or ExitStandby.
+PENDING = ("Pending", "Pending:Wait", "Pending:Proceed")
 ENDING = {"instance-stop", "instance-retirement"}  # of the events that AWS plans
 OFF = {"poweroff.target", "halt.target"}  # what systemd goes to; a reboot has another one
 JOBS = ["systemctl", "list-jobs", "--plain", "--no-legend"]
@@ -142,7 +144,7 @@ def rejoin(aws: Aws, log: Log) -> str:
             log("notice", action="boot", group=group, reason="AWS replaces this host again if it is lost")
     except ApiError as error:
         return f"AWS may not replace this host if it is lost: {error}"
-    return "" if state in ("", STANDBY, IN_SERVICE) else f"this host is {state} in its group {group}"
+    return "" if state in ("", STANDBY, IN_SERVICE, *PENDING) else f"this host is {state} in its group {group}"
 
 
 def introduce(aws: Aws) -> bool:

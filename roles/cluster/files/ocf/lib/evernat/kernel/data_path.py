@@ -84,10 +84,14 @@ class DataPath:
 
     def tell(self, verb: str) -> list[str]:
         """What the command answers to another question; nothing where it knows none, as an earlier release's."""
+        return self.answer(verb) or []
+
+    def answer(self, verb: str) -> list[str] | None:
+        """Return the command's output, which may be empty, or None if there is no command or it fails."""
         if not self.command:
-            return []
+            return None
         done = programs.run([self.command, verb], CHECK_SECONDS)
-        return done.stdout.splitlines() if done.returncode == 0 else []
+        return done.stdout.splitlines() if done.returncode == 0 else None
 
     def note_repair(self) -> None:
         memory = self.recall()

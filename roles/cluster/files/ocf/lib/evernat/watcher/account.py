@@ -11,6 +11,7 @@ import time
 from contextlib import contextmanager
 from functools import partial
 
+import managed
 from kernel.data_path import DataPath
 from module_utils import _drift as drift
 from module_utils._drift import Expected, Finding, Seen
@@ -141,7 +142,8 @@ class Account:
         client, _unused = self._connect()
         with _as_expected():
             attachment = self.read(client, end).attachment_id
-        worst = Seen(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, ""))
+        target = "" if self.expected.may_create_routes else "another target"  # CreateRoute, or ReplaceRoute
+        worst = Seen(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, target))
         for repair, _why in drift.calls(drift.compare(self.expected, worst, ""), self._allowed):
             client.rehearse(repair, end - self._now())
         return _clock(client.clock_error)
@@ -227,6 +229,7 @@ def of(settings: Settings) -> Account:
         settings.elastic_ip or "",
         settings.security_groups or (),
         settings.route_tables or (),
+        managed.may_create_routes(),
     )
 
     path = DataPath(settings.data_path, settings.service_id)

@@ -1,0 +1,27 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The tool that built this cluster, as the role variable cluster_managed_by names it.
+
+It is a file and not a resource parameter, so changing it never makes Pacemaker reload or restart anything.
+"""
+
+from __future__ import annotations
+
+FILE = "/etc/evernat/managed_by"
+SITE, CONFIGURE, TERRAFORM = "site", "configure", "terraform"
+TOOLS = (SITE, CONFIGURE, TERRAFORM)
+
+
+def by() -> str:
+    """Return one of TOOLS. The role writes no file for the default, `site`."""
+    try:
+        with open(FILE, encoding="ascii") as file:
+            tool = file.read(64).strip()
+    except (OSError, ValueError):
+        return SITE
+    return tool if tool in TOOLS else SITE
+
+
+def may_create_routes() -> bool:
+    """Return False if Terraform decides which routes exist: a failover during `destroy` would recreate them."""
+    return by() != TERRAFORM
