@@ -37,6 +37,7 @@ from lab.aws.listener import Listener, bound_socket
 from lab.aws.server import Aws
 from lab.aws.settings import DEBIAN_12_AMI, DEBIAN_13_AMI, AwsSettings
 from lab.aws.snapshot import InstanceRecord, InterfaceRecord, Snapshot
+from lab.aws.stacks import signal_host
 from lab.cluster import node_name
 from lab.hosts import host as hosts
 from lab.hosts import image
@@ -64,7 +65,7 @@ STOP_LIMIT = 60.0  # seconds; a host that is asked to shut down has half of them
 STOPPED_FOR = 5.0  # seconds before an operator starts a stopped instance: a fence agent that polls must have seen it
 # The same while it has the interface still: EC2 gives no public address to an instance that starts with two.
 STOPPED_WITH_TWO_FOR = 45.0
-AWS_SERVICES = ("ec2", "sts", "sns", "monitoring", "autoscaling", "s3")  # what a host may call
+AWS_SERVICES = ("ec2", "sts", "sns", "monitoring", "autoscaling", "s3", "cloudformation")  # what a host may call
 FIRST_SLOT = 5  # of the PCI bus: where the interface of device index 0 is
 KERNELS_NAME = "eth%d"  # eth0, or the next that is free
 CHECK_IP_NAME = "checkip.amazonaws.com"
@@ -140,6 +141,7 @@ class Lab:
                 scaling_delay=delays.scaling,
                 dead_detach=settings.dead_detach,
                 architectures=("x86_64",),  # what its hosts are
+                instances_report_ready=False,  # the hosts complete their lifecycle hooks and send their signals
             ),
             hooks=_Realiser(self),
         )
@@ -263,9 +265,8 @@ class Lab:
 
     def _serve(self) -> None:
         """The API: on loopback for the lab itself, over TLS under AWS's names for all others. IMDS for the hosts."""
-        region = self.aws.settings.region
         authority = tls.make_ca(self.state / "ca")
-        names = [f"{service}.{region}.amazonaws.com" for service in AWS_SERVICES]
+        names = api_names(self.aws.settings.region)
         context = tls.server_context(tls.make_cert(authority, names, [API_ADDRESS, ENDPOINT_ADDRESS]))
         host, port = self.aws.listen("127.0.0.1", 0)
         self._endpoint = f"http://{host}:{port}"
@@ -352,8 +353,7 @@ class Lab:
 
     def files_for(self, instance: InstanceRecord) -> dict[str, str | bytes | File]:
         """What DNS and the AMI's trust store would have given a host. cloud-init asks for the rest."""
-        region = self.aws.settings.region
-        names = " ".join(f"{service}.{region}.amazonaws.com" for service in AWS_SERVICES)
+        names = " ".join(api_names(self.aws.settings.region))
         return {
             "/etc/hosts": f"127.0.0.1 localhost\n{self._api_address} {names}\n{CHECK_IP_ADDRESS} {CHECK_IP_NAME}\n",
             TRUSTED: self._trusted(self._releases[instance.image_id]),
@@ -620,6 +620,11 @@ class _Realiser(Hooks):
     def network_changed(self, snapshot: Snapshot) -> None:
         if hasattr(self._lab, "account"):
             self._lab.fabric.apply(network_of(snapshot, self._lab.account.vpc_id))
+
+
+def api_names(region: str) -> list[str]:
+    """Return the host names at which the hosts reach the emulated AWS."""
+    return [*(f"{service}.{region}.amazonaws.com" for service in AWS_SERVICES), signal_host(region)]
 
 
 def tell_address(environ: dict[str, Any], start_response: Any) -> list[bytes]:

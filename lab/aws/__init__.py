@@ -33,6 +33,7 @@ from lab.aws.snapshot import (
     RouteTableRecord,
     SecurityGroupRecord,
     Snapshot,
+    StackRecord,
     SubnetRecord,
     VpcRecord,
 )
@@ -64,6 +65,7 @@ __all__ = [
     "RouteTableRecord",
     "SecurityGroupRecord",
     "Snapshot",
+    "StackRecord",
     "SubnetRecord",
     "VpcRecord",
 ]

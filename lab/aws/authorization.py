@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from typing import Any
 
-from lab.aws import emulation, policy, scaling, store
+from lab.aws import emulation, policy, scaling, stacks, store
 from lab.aws.authentication import Caller, Denied
 from lab.aws.settings import ACCOUNT_ID, AwsSettings
 from lab.aws.validation import request_tags
@@ -221,6 +221,8 @@ def resources(service: str, action: str, parameters: Parameters, backend: Any) -
         return iam_resources(action, parameters) or [Resource("*")]
     if service == "autoscaling":
         return list(_groups(action, parameters, backend)) or [Resource("*")]
+    if service == "cloudformation":
+        return [_stack(parameters, backend)]
     finder = FINDERS.get(action) if service == "ec2" else None
     found = list(finder(parameters, backend)) if finder else []
     return found or [Resource("*")]
@@ -282,7 +284,7 @@ def _groups(action: str, parameters: Parameters, backend: Any) -> Iterator[Resou
         group.name
         for group in known.values()
         for member in group.members
-        if member.instance.id == parameters.get("InstanceId")  # TerminateInstanceInAutoScalingGroup names no group
+        if action == "TerminateInstanceInAutoScalingGroup" and member.instance.id == parameters.get("InstanceId")
     }
     keys = _tag_keys(_member_tags(parameters))
     for name in sorted(names):
@@ -294,6 +296,19 @@ def _groups(action: str, parameters: Parameters, backend: Any) -> Iterator[Resou
         place = f"{backend.region_name}:{ACCOUNT_ID}"
         arn = group.arn if group else f"arn:aws:autoscaling:{place}:autoScalingGroup:*:autoScalingGroupName/{name}"
         yield Resource(arn, of_group)
+
+
+# --- CloudFormation --------------------------------------------------------------------------------------------------
+
+
+def _stack(parameters: Parameters, backend: Any) -> Resource:
+    """Return the stack that a call names. A stack that does not exist has a wildcard for its ID, and no tags."""
+    name = parameters.get("StackName", "*")
+    stack = stacks.find(backend, name)
+    if stack is not None:
+        return Resource(stack.id, {f"aws:resourcetag/{key}": [value] for key, value in stack.tags.items()})
+    prefix = f"arn:aws:cloudformation:{backend.region_name}:{ACCOUNT_ID}:stack"
+    return Resource(name if name.startswith("arn:") else f"{prefix}/{name}/*")
 
 
 # --- EC2 -------------------------------------------------------------------------------------------------------------

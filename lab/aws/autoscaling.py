@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Auto Scaling's API: what calls ask for, what AWS refuses, and what it tells. `scaling` does the rest.
 
-"Guide" is the user guide of Amazon EC2 Auto Scaling. Launch configurations, scaling policies, lifecycle hooks, load
-balancers and warm pools are not emulated: their calls are answered with LabNotImplemented.
+"Guide" is the user guide of Amazon EC2 Auto Scaling. Launch configurations, scaling policies, load balancers and warm
+pools are not emulated: their calls are answered with LabNotImplemented. `lifecycle_api` adds the lifecycle hooks.
 """
 
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
@@ -20,8 +21,8 @@ from moto.core.errors import COMMON_ERROR_CODES
 from moto.core.exceptions import ServiceException
 from moto.core.responses import ActionResult, EmptyResult
 
-from lab.aws import emulation, scaling
-from lab.aws.errors import refusal
+from lab.aws import emulation, lifecycle, scaling
+from lab.aws.errors import invalid, refusal
 from lab.aws.scaling import NAME_TAG, PROCESSES, Group, Member, Template
 from lab.aws.world import world
 
@@ -34,13 +35,9 @@ DISTRIBUTION = {
     "SpotAllocationStrategy": "lowest-price", "SpotInstancePools": 2,
 }  # fmt: skip
 NOT_EMULATED = {
-    "LaunchConfigurationName", "InstanceId", "LifecycleHookSpecificationList", "LoadBalancerNames", "TargetGroupARNs",
-    "TrafficSources", "MaxInstanceLifetime", "DeletionProtection", "InstanceLifecyclePolicy",
+    "LaunchConfigurationName", "InstanceId", "LoadBalancerNames", "TargetGroupARNs", "TrafficSources",
+    "MaxInstanceLifetime", "DeletionProtection", "InstanceLifecyclePolicy",
 }  # fmt: skip
-
-
-def _invalid(message: str) -> ServiceException:
-    return refusal("ValidationError", message)
 
 
 class Call:
@@ -51,13 +48,13 @@ class Call:
         self.ec2 = emulation.ec2(response.region, response.current_account)
         self.groups = scaling.groups_of(self.ec2)
 
-    def group(self, name: str | None = None) -> Group:
+    def group(self, name: str | None = None, include_deleting: bool = False) -> Group:
         name = name or self.asked["AutoScalingGroupName"]
         found = self.groups.get(name)
         if found is None:
-            raise _invalid(f"AutoScalingGroup name not found - {name}")
-        if found.is_leaving:
-            raise _invalid(f"AutoScalingGroup {name} is pending delete")
+            raise invalid(f"AutoScalingGroup name not found - {name}")
+        if found.is_leaving and not include_deleting:
+            raise invalid(f"AutoScalingGroup {name} is pending delete")
         return found
 
     def members(self, group: Group) -> list[Member]:
@@ -65,7 +62,7 @@ class Call:
         by_id = {member.instance.id: member for member in group.members}
         for instance_id in self.asked.get("InstanceIds") or []:
             if instance_id not in by_id:
-                raise _invalid(f"The instance {instance_id} is not part of Auto Scaling group {group.name}.")
+                raise invalid(f"The instance {instance_id} is not part of Auto Scaling group {group.name}.")
         return [by_id[instance_id] for instance_id in self.asked.get("InstanceIds") or []]
 
 
@@ -76,10 +73,12 @@ def create_group(call: Call) -> None:
     asked, name = call.asked, call.asked["AutoScalingGroupName"]
     if name in call.groups:
         raise refusal("AlreadyExists", f"AutoScalingGroup by this name already exists - A group named {name} exists")
-    tags = asked.pop("Tags", [])
+    tags, hooks = asked.pop("Tags", []), asked.pop("LifecycleHookSpecificationList", [])
     group = Group(call.ec2, name, {**DEFAULTS, "DesiredCapacity": asked.get("MinSize"), **asked})
     _settle(group, asked)
     _set_tags(group, tags)
+    for hook in hooks:
+        lifecycle.put(group.hooks, hook)
     call.groups[name] = group
     world().after_call(scaling.LOOK_EVERY, partial(scaling.keep, group))
 
@@ -104,18 +103,18 @@ def _settle(group: Group, asked: Mapping[str, Any]) -> None:
     for name in NOT_EMULATED & {key for key, value in asked.items() if value}:
         raise NotImplementedError(f"{name} of an Auto Scaling group")
     if not settings.get("LaunchTemplate") and not settings.get("MixedInstancesPolicy"):
-        raise _invalid(
+        raise invalid(
             "Valid requests must contain either LaunchTemplate, LaunchConfigurationName, InstanceId or "
             "MixedInstancesPolicy parameter."
         )
     if settings["MinSize"] > settings["MaxSize"]:
-        raise _invalid("Max bound must be greater than or equal to min bound")
+        raise invalid("Max bound must be greater than or equal to min bound")
     _check_capacity(group, settings["DesiredCapacity"])
     subnets = [call.strip() for call in (settings.get("VPCZoneIdentifier") or "").split(",") if call.strip()]
     if subnets:
         settings["AvailabilityZones"] = sorted({group.ec2.get_subnet(each).availability_zone for each in subnets})
     elif not settings.get("AvailabilityZones"):
-        raise _invalid("At least one Availability Zone or VPC Subnet is required.")
+        raise invalid("At least one Availability Zone or VPC Subnet is required.")
     _name_templates(group)
     for template, instance_type in scaling.candidates(settings):
         _check_template(group, template, instance_type, subnets)
@@ -124,7 +123,7 @@ def _settle(group: Group, asked: Mapping[str, Any]) -> None:
 def _check_capacity(group: Group, desired: int) -> None:
     least, most = group.asked["MinSize"], group.asked["MaxSize"]
     if not least <= desired <= most:
-        raise _invalid(f"Desired capacity:{desired} must be between the specified min size:{least} and max size:{most}")
+        raise invalid(f"Desired capacity:{desired} must be between the specified min size:{least} and max size:{most}")
 
 
 def _name_templates(group: Group) -> None:
@@ -195,11 +194,11 @@ def _check_template(group: Group, template: Template, instance_type: str | None,
     except ServiceException as refused:
         # An interface may be in use now and free later: that EC2's answer to this is ignored is assumed.
         if refused.code not in ("DryRunOperation", "InvalidNetworkInterface.InUse"):
-            raise _invalid(f"You must use a valid fully-formed launch template. {refused.message}") from None
+            raise invalid(f"You must use a valid fully-formed launch template. {refused.message}") from None
 
 
 def delete_group(call: Call) -> None:
-    """ForceDelete ends the instances, too, also those in Standby and while processes are suspended."""
+    """Delete a group. With ForceDelete, the group terminates its instances after the call has returned."""
     group = call.group()
     if group.members and not call.asked.get("ForceDelete"):
         raise refusal(
@@ -212,9 +211,7 @@ def delete_group(call: Call) -> None:
         return
     group.is_leaving = True
     group.asked.update(MinSize=0, MaxSize=0, DesiredCapacity=0)
-    for member in group.members:
-        if member.state != "Terminating":
-            scaling.terminate(group, member, "the group is being deleted.")
+    group.terminate_at = time.monotonic() + max(world().settings.force_delete_delay, scaling.LOOK_EVERY)
 
 
 def set_capacity(call: Call) -> None:
@@ -234,7 +231,7 @@ def resume(call: Call) -> None:
 def _processes(call: Call) -> set[str]:
     named = set(call.asked.get("ScalingProcesses") or PROCESSES)
     if not named <= set(PROCESSES):
-        raise _invalid(f"Invalid scaling process: {', '.join(sorted(named - set(PROCESSES)))}")
+        raise invalid(f"Invalid scaling process: {', '.join(sorted(named - set(PROCESSES)))}")
     return named
 
 
@@ -245,28 +242,35 @@ def attach(call: Call) -> None:
     """Guide, "Attach EC2 instances to your Auto Scaling group", has the criteria; AWS's words are not known."""
     group, ids = call.group(), call.asked.get("InstanceIds") or []
     if not group.may("Launch"):
-        raise _invalid(f"Instances can't be attached while the process Launch of {group.name} is suspended.")
+        raise invalid(f"Instances can't be attached while the process Launch of {group.name} is suspended.")
     holders = {member.instance.id: other.name for other in call.groups.values() for member in other.members}
     instances = call.ec2.get_multi_instances_by_id(ids)
     for instance in instances:
         if instance.id in holders:
-            raise _invalid(f"Instance {instance.id} is already part of AutoScalingGroup: {holders[instance.id]}")
+            raise invalid(f"Instance {instance.id} is already part of AutoScalingGroup: {holders[instance.id]}")
         if instance.state != "running":
-            raise _invalid(f"Instance {instance.id} is not in correct state. It must be in running state.")
+            raise invalid(f"Instance {instance.id} is not in correct state. It must be in running state.")
         if instance.image_id not in call.ec2.amis:
-            raise _invalid(f"The AMI {instance.image_id} of instance {instance.id} does not exist any more.")
+            raise invalid(f"The AMI {instance.image_id} of instance {instance.id} does not exist any more.")
         if instance.availability_zone not in group.asked["AvailabilityZones"]:
-            raise _invalid(f"Instance {instance.id} is in no Availability Zone of the group {group.name}.")
+            raise invalid(f"Instance {instance.id} is in no Availability Zone of the group {group.name}.")
     _resize(group, len(instances), "attach")
     # AWS's example shows the group's template with attached instances, too.
     template = scaling.resolved(call.ec2, next(iter(scaling.candidates(group.asked)))[0])
     for instance in instances:
-        scaling.join(group, Member(instance, template, "InService"))
+        member = Member(instance, template, "Pending" if group.hooks else "InService")
+        if group.hooks:
+            cause = f"instance {instance.id} was attached in response to a user request."
+            member.activity = group.begin(f"Attaching an existing EC2 instance: {instance.id}", cause)
+        scaling.join(group, member)
 
 
 def detach(call: Call) -> dict[str, Any]:
     group = call.group()
     members = call.members(group)
+    for member in members:
+        if member.state.startswith("Pending:"):
+            raise invalid(f"The instance {member.instance.id} is not in InService or Standby.")
     if call.asked["ShouldDecrementDesiredCapacity"]:
         _resize(group, -len([member for member in members if member.state in scaling.SERVING]), "detach")
     for member in members:
@@ -281,7 +285,7 @@ def enter_standby(call: Call) -> dict[str, Any]:
     members = call.members(group)
     for member in members:
         if member.state != "InService":
-            raise _invalid(f"The instance {member.instance.id} is not in InService.")
+            raise invalid(f"The instance {member.instance.id} is not in InService.")
     if call.asked["ShouldDecrementDesiredCapacity"]:
         _resize(group, -len(members), "place into standby")
     for member in members:
@@ -294,10 +298,10 @@ def exit_standby(call: Call) -> dict[str, Any]:
     group = call.group()
     members = call.members(group)
     if not group.may("Launch"):
-        raise _invalid(f"Instances can't leave Standby while the process Launch of {group.name} is suspended.")
+        raise invalid(f"Instances can't leave Standby while the process Launch of {group.name} is suspended.")
     for member in members:
         if member.state != "Standby":
-            raise _invalid(f"The instance {member.instance.id} is not in Standby.")
+            raise invalid(f"The instance {member.instance.id} is not in Standby.")
     _resize(group, len(members), "take out of standby")
     for member in members:
         member.state, member.down_since = "Pending", None
@@ -314,14 +318,14 @@ def terminate(call: Call) -> dict[str, Any]:
                     _resize(group, -1, "terminate")
                 cause = f"instance {instance_id} was taken out of service in response to a user request."
                 return {"Activity": scaling.terminate(group, member, cause)}
-    raise _invalid(f"Instance Id not found - No managed instance found for instance ID {instance_id}")
+    raise invalid(f"Instance Id not found - No managed instance found for instance ID {instance_id}")
 
 
 def _resize(group: Group, by: int, verb: str) -> None:
     """The desired capacity follows the instances, within the group's limits."""
     asked = group.asked
     if not asked["MinSize"] <= asked["DesiredCapacity"] + by <= asked["MaxSize"]:
-        raise _invalid(
+        raise invalid(
             f"AutoScalingGroup {group.name} has min-size={asked['MinSize']}, max-size={asked['MaxSize']}, and "
             f"desired-size={asked['DesiredCapacity']}. To {verb} {abs(by)} instance(s), please update the "
             "AutoScalingGroup sizes appropriately."
@@ -330,13 +334,16 @@ def _resize(group: Group, by: int, verb: str) -> None:
 
 
 def _done(group: Group, members: list[Member], description: str, cause: str) -> dict[str, Any]:
-    """The activities of a call that is over at once."""
+    """The activities of a call that is over at once, unless a lifecycle hook is about to hold the instance."""
     done = []
     for member in members:
         why = f"instance {member.instance.id} {cause} in response to a user request."
         activity = group.begin(f"{description}: {member.instance.id}", why)
         done.append(dict(activity))
-        scaling.end(activity)
+        if group.hooks and member.state == "Pending":
+            member.activity = activity
+        else:
+            scaling.end(activity)
     return {"Activities": done}
 
 
@@ -347,7 +354,7 @@ def _set_tags(group: Group, tags: list[dict[str, Any]]) -> None:
     """Instances that are there already don't get them (guide, "Tag your Auto Scaling groups")."""
     for tag in tags:
         if tag["Key"].lower().startswith("aws:"):
-            raise _invalid(f"Tag keys starting with 'aws:' are reserved for internal use: {tag['Key']}")
+            raise invalid(f"Tag keys starting with 'aws:' are reserved for internal use: {tag['Key']}")
         group.tags[tag["Key"]] = {
             "Key": tag["Key"], "Value": tag.get("Value") or "", "PropagateAtLaunch": bool(tag.get("PropagateAtLaunch")),
             "ResourceId": group.name, "ResourceType": "auto-scaling-group",
@@ -391,7 +398,7 @@ def _matches(group: Group, name: str, values: list[str]) -> bool:
         return any(tag["Value"] in values for tag in group.tags.values())
     found = re.fullmatch("tag:(.+)", name)
     if not found:
-        raise _invalid(f"Filter type {name} is not correct. Allowed Filter types are: tag-key tag-value tag:<key>")
+        raise invalid(f"Filter type {name} is not correct. Allowed Filter types are: tag-key tag-value tag:<key>")
     return found[1] in group.tags and group.tags[found[1]]["Value"] in values
 
 

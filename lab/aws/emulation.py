@@ -47,6 +47,7 @@ def prepare() -> None:
         instances,
         interfaces,
         launch_templates,
+        lifecycle_api,
         nat_gateways,
         network,
         routes,
@@ -56,7 +57,7 @@ def prepare() -> None:
 
     parts = (
         filters, zones, addresses, interfaces, instances, nat_gateways, balancers, routes, network, images, guards,
-        launch_templates, autoscaling, store,
+        launch_templates, autoscaling, lifecycle_api, store,
     )  # fmt: skip
     for part in parts:
         part.apply()

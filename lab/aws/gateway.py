@@ -21,7 +21,7 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import emulation, guards, store, validation
+from lab.aws import cloudformation, emulation, guards, signals, store, validation
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Policies, authorize
@@ -85,7 +85,13 @@ class Request:
         return self.parameters.get("Action", "")
 
     @property
+    def is_signal(self) -> bool:
+        return signals.is_signal(self.environ)
+
+    @property
     def service(self) -> str:
+        if self.is_signal:
+            return "cloudformation"
         return self.signed.service if self.signed else "ec2"
 
     @property
@@ -121,7 +127,9 @@ def read_request(environ: dict[str, Any]) -> Request:
     if environ.get("CONTENT_TYPE", "").startswith("application/x-www-form-urlencoded"):
         text = body.decode("utf-8", "replace") or text
     signed = parse(environ.get("HTTP_AUTHORIZATION", ""))
-    if signed and signed.service == "s3":
+    if signals.is_signal(environ):
+        parameters = signals.parameters(environ, body)
+    elif signed and signed.service == "s3":
         parameters = store.parameters(environ["REQUEST_METHOD"], environ.get("PATH_INFO", "/"), text)
     else:
         parameters = dict(parse_qsl(text, keep_blank_values=True))
@@ -182,10 +190,13 @@ class Gateway:
                 return error_reply(request.service, *SIMPLE_FAULTS[fault.kind])
             if fault.kind == "error":
                 return error_reply(request.service, fault.status, fault.code, "An error that was asked for")
-        if caller is None:
+        if request.is_signal:
+            reply = self._signal(request)
+        elif caller is None:
             assert denied is not None
             return error_reply(request.service, denied.status, denied.code, denied.message)
-        reply = self._carry_out(request, caller)
+        else:
+            reply = self._carry_out(request, caller)
         for fault in faults:
             if fault.kind == "drop-after":
                 raise Dropped("dropped-after" if reply.outcome == "ok" else "dropped")
@@ -193,6 +204,17 @@ class Gateway:
                 outcome = "garbage" if reply.outcome == "ok" else reply.outcome
                 return Reply(200, b"\x00\xfe<<not xml at all", outcome)
         return reply
+
+    def _signal(self, request: Request) -> Reply:
+        try:
+            with self._world.lock:
+                signals.receive(self._backend(request), request.environ, request.parameters)
+        except Denied as denied:
+            return error_reply("s3", denied.status, denied.code, denied.message)
+        return Reply(200, b"", headers=[])
+
+    def _backend(self, request: Request) -> Any:
+        return emulation.ec2(request.signed.region if request.signed else self._world.settings.region, ACCOUNT_ID)
 
     def _carry_out(self, request: Request, caller: Caller) -> Reply:
         reading = request.action.startswith(READING) and request.service != "s3"  # which is always up to date
@@ -242,8 +264,7 @@ class Gateway:
         elif request.service == "monitoring":
             validation.check_cloudwatch(request.action, request.parameters)
         if not caller.is_operator:
-            region = request.signed.region if request.signed else self._world.settings.region
-            backend = emulation.ec2(region, ACCOUNT_ID)
+            backend = self._backend(request)
             source = request.environ.get("REMOTE_ADDR", "")
             documents = self._policies.of(caller.session.role_arn)
             if request.service == "s3":
@@ -251,6 +272,8 @@ class Gateway:
             authorize(caller, documents, request.service, request.action, request.parameters, backend, source)
 
     def _serve(self, request: Request) -> Reply:
+        if request.service == "cloudformation":
+            return Reply(200, cloudformation.respond(self._backend(request), request.action, request.parameters))
         environ = dict(request.environ)
         environ["wsgi.input"] = io.BytesIO(request.body)
         chunks, status, headers = run_wsgi_app(self._moto, environ, buffered=True)
@@ -367,6 +390,8 @@ def error_reply(service: str, status: int, code: str, message: str) -> Reply:
     error = f"<Code>{escape(code)}</Code><Message>{escape(message)}</Message>"
     if service == "ec2":
         text = f"<Response><Errors><Error>{error}</Error></Errors><RequestID>{number}</RequestID></Response>"
+    elif service == "s3":
+        text = f"<Error>{error}<RequestId>{number}</RequestId></Error>"
     else:
         text = (
             f"<ErrorResponse><Error><Type>Sender</Type>{error}</Error><RequestId>{number}</RequestId></ErrorResponse>"

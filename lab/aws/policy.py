@@ -34,6 +34,7 @@ RESOURCE_KEYS = {
 }  # fmt: skip
 KEY_PREFIXES = (
     "aws:resourcetag/",
+    "autoscaling:resourcetag/",
     "iam:resourcetag/",
     "ec2:resourcetag/",
     "aws:requesttag/",

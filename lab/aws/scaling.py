@@ -27,7 +27,7 @@ from moto.core.exceptions import ServiceException
 from moto.core.utils import utcnow
 from werkzeug.test import EnvironBuilder, run_wsgi_app
 
-from lab.aws import emulation, snapshot
+from lab.aws import emulation, lifecycle, snapshot
 from lab.aws.errors import refusal
 from lab.aws.settings import OPERATOR_ACCESS_KEY
 from lab.aws.spot import SPOT
@@ -38,7 +38,7 @@ log = logging.getLogger("lab.aws")
 LOOK_EVERY = 0.1  # seconds. What counts is the setting `scaling_delay`
 KEPT = 200  # activities
 NAME_TAG = "aws:autoscaling:groupName"
-SERVING = ("Pending", "InService")  # what counts for the desired capacity
+SERVING = ("Pending", "Pending:Wait", "Pending:Proceed", "InService")  # what counts for the desired capacity
 PROCESSES = (
     "Launch", "Terminate", "AddToLoadBalancer", "AlarmNotification", "AZRebalance", "HealthCheck", "InstanceRefresh",
     "ReplaceUnhealthy", "ScheduledActions",
@@ -53,12 +53,18 @@ class Member:
 
     instance: Any
     template: Template
-    state: str = "Pending"  # or InService, Standby, Terminating
+    state: str = "Pending"  # or Pending:Wait, Pending:Proceed, InService, Standby, Terminating
     health: str = "Healthy"
     joined: float = field(default_factory=time.monotonic)
     down_since: float | None = None  # since then, EC2 has not called it `running`
     dead_since: float | None = None  # since then, its host has had no power, whatever EC2 says
     activity: dict[str, Any] = field(default_factory=dict)  # that has not ended
+    actions: dict[str, lifecycle.Action] = field(default_factory=dict)  # of the latest Pending:Wait, by hook name
+
+    def open_actions(self) -> dict[str, lifecycle.Action]:
+        """Return the lifecycle actions that the instance is waiting for."""
+        is_waiting = self.state == "Pending:Wait"
+        return {name: action for name, action in self.actions.items() if is_waiting and not action.result}
 
 
 @dataclass
@@ -75,7 +81,10 @@ class Group:
     suspended: set[str] = field(default_factory=set)
     activities: list[dict[str, Any]] = field(default_factory=list)  # the newest first
     next_launch: float = 0.0  # monotonic: after a launch that failed
+    launches: int = 0  # attempts, including failed ones
+    hooks: dict[str, lifecycle.Hook] = field(default_factory=dict)  # by name
     is_leaving: bool = False
+    terminate_at: float = 0.0  # monotonic: when a force-deleted group terminates its instances
 
     @property
     def arn(self) -> str:
@@ -101,7 +110,7 @@ class Group:
 
 
 def end(activity: dict[str, Any], status: str = "Successful", message: str | None = None) -> None:
-    if activity.get("StatusCode") == "InProgress":
+    if activity.get("StatusCode") in ("InProgress", "MidLifecycleAction"):
         activity.update(StatusCode=status, Progress=100, EndTime=utcnow())
         if message:
             activity["StatusMessage"] = message
@@ -143,15 +152,15 @@ def look(group: Group, dead: set[str]) -> None:
     now = time.monotonic()
     for member in list(group.members):
         _follow(group, member, now, member.instance.id in dead)
-    if group.is_leaving and not group.members:
-        del groups_of(group.ec2)[group.name]
+    if group.is_leaving:
+        _empty(group, now)
         return
     serving = group.serving()
     if group.may("ReplaceUnhealthy", "Terminate"):
         for member in [each for each in serving if each.health == "Unhealthy"]:
             terminate(group, member, f"an instance was taken out of service in response to {_why(member)}.")
     serving, desired = group.serving(), group.asked["DesiredCapacity"]
-    if len(serving) > desired and (group.may("Terminate") or group.is_leaving):
+    if len(serving) > desired and group.may("Terminate"):
         # Which one goes is up to termination policies. The oldest one does by most of them.
         for member in sorted(serving, key=lambda each: each.instance.launch_time)[: len(serving) - desired]:
             terminate(group, member, "a difference between desired and actual capacity shrank the group.")
@@ -165,6 +174,15 @@ def look(group: Group, dead: set[str]) -> None:
     )
     if is_missing and is_settled and group.may("Launch") and now >= group.next_launch:
         _launch(group)
+
+
+def _empty(group: Group, now: float) -> None:
+    """Terminate the instances of a force-deleted group, even in Standby or with suspended processes, then remove it."""
+    if not group.members:
+        del groups_of(group.ec2)[group.name]
+    for member in group.members:
+        if member.state != "Terminating" and now >= group.terminate_at:
+            terminate(group, member, "the group is being deleted.")
 
 
 def wants_spot(asked: Mapping[str, Any]) -> bool:
@@ -184,11 +202,10 @@ def _follow(group: Group, member: Member, now: float, is_dead: bool) -> None:
     if member.state == "Terminating" and state == "terminated":
         end(member.activity)
         group.members.remove(member)
+    if member.state.startswith("Pending"):
+        _put_in_service(group, member, now)
     if member.state not in SERVING:
         return
-    if member.state == "Pending" and state == "running":
-        member.state, member.joined = "InService", now
-        end(member.activity)
     is_well = state == "running" or (member.state, state) == ("Pending", "pending")
     member.down_since = None if is_well else member.down_since or now
     member.dead_since = (member.dead_since or now) if is_dead else None
@@ -197,10 +214,37 @@ def _follow(group: Group, member: Member, now: float, is_dead: bool) -> None:
     settings = world().settings
     if member.down_since is not None and now - member.down_since >= settings.scaling_delay:
         member.health = "Unhealthy"
-    is_new = now - member.joined < group.asked["HealthCheckGracePeriod"]
+    # The grace period starts when the lifecycle hooks have finished (guide, "Considerations and limitations").
+    is_new = member.state.startswith("Pending:") or now - member.joined < group.asked["HealthCheckGracePeriod"]
     is_impaired = member.dead_since is not None and now - member.dead_since >= (settings.impaired_after or 0)
     if is_impaired and not is_new:
         member.health = "Unhealthy"
+
+
+def _put_in_service(group: Group, member: Member, now: float) -> None:
+    """Advance a pending instance by one state. The lifecycle hooks start when EC2 reports it as running."""
+    is_running = member.instance.state == "running"
+    if member.state == "Pending:Wait":
+        _wait_for_hooks(group, member, now)
+    elif is_running and member.state == "Pending" and group.hooks:
+        member.state = "Pending:Wait"
+        member.actions = {name: lifecycle.Action(hook) for name, hook in group.hooks.items()}
+        member.activity["StatusCode"] = "MidLifecycleAction"
+    elif is_running:
+        member.state, member.joined = "InService", now
+        end(member.activity)
+
+
+def _wait_for_hooks(group: Group, member: Member, now: float) -> None:
+    """Proceed when every action has continued. One abandoned action terminates the instance."""
+    for action in member.actions.values():
+        action.advance(now)
+        if action.result == lifecycle.ABANDON:
+            end(member.activity, "Cancelled", action.failure)
+            terminate(group, member, "an instance was taken out of service in response to a launch failure.")
+            return
+    if not member.open_actions():
+        member.state = "Pending:Proceed"
 
 
 def _why(member: Member) -> str:
@@ -229,7 +273,10 @@ def _launch(group: Group) -> None:
         "Launching a new EC2 instance",
         "an instance was started in response to a difference between desired and actual capacity.",
     )
-    for template, instance_type in candidates(group.asked):
+    settings = world().settings
+    group.launches += 1
+    message = settings.failed_launch_message
+    for template, instance_type in candidates(group.asked) if group.launches > settings.failed_first_launches else ():
         try:
             wanted = parameters(group.ec2, template, instance_type, _subnet(group))
             if wants_spot(group.asked):
@@ -243,7 +290,7 @@ def _launch(group: Group) -> None:
         return
     end(activity, "Failed", f"{message} Launching EC2 instance failed.")
     # How soon it tries again isn't published.
-    group.next_launch = time.monotonic() + max(world().settings.scaling_delay, LOOK_EVERY)
+    group.next_launch = time.monotonic() + max(settings.scaling_delay, LOOK_EVERY)
 
 
 def join(group: Group, member: Member) -> None:

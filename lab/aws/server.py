@@ -15,7 +15,7 @@ from lab.aws import emulation
 
 emulation.prepare()  # before anything imports moto
 
-from lab.aws import scaling, snapshot, spot, world  # noqa: E402
+from lab.aws import scaling, snapshot, spot, stacks, world  # noqa: E402
 from lab.aws.calls import CallLog  # noqa: E402
 from lab.aws.control import Control  # noqa: E402
 from lab.aws.faults import Faults  # noqa: E402
@@ -25,7 +25,8 @@ from lab.aws.imds import Metadata  # noqa: E402
 from lab.aws.listener import Listener, bound_socket  # noqa: E402
 from lab.aws.propagation import Propagation  # noqa: E402
 from lab.aws.settings import ACCOUNT_ID, AwsSettings  # noqa: E402
-from lab.aws.snapshot import GroupRecord, Snapshot  # noqa: E402
+from lab.aws.snapshot import GroupRecord, Snapshot, StackRecord  # noqa: E402
+from lab.aws.stack_template import CONDITION  # noqa: E402
 
 
 class Aws:
@@ -159,6 +160,31 @@ class Aws:
                 )
                 for group in scaling.groups_of(self._backend()).values()
             }
+
+    def stacks(self) -> dict[str, StackRecord]:
+        """Return the CloudFormation stacks that are not deleted, by name."""
+        with self._world.lock:
+            return {
+                stack.name: StackRecord(
+                    stack.id,
+                    stack.status,
+                    stack.latest(CONDITION).get("ResourceStatusReason"),
+                    stack.signal_url,
+                    {unique_id: signal.status for unique_id, signal in stack.signals.items()},
+                )
+                for stack in stacks.stacks_of(self._backend())
+                if stack.status != "DELETE_COMPLETE"
+            }
+
+    def signal(self, stack_name: str, unique_id: str, status: str = "SUCCESS", reason: str = "") -> None:
+        """Signal a wait condition without an HTTP request. Raise LookupError if the stack does not exist."""
+        if status not in ("SUCCESS", "FAILURE"):
+            raise ValueError(f"status is {status!r}, not SUCCESS or FAILURE")
+        with self._world.lock:
+            stack = stacks.find(self._backend(), stack_name)
+            if stack is None:
+                raise LookupError(f"stack {stack_name} does not exist")
+            stack.signal(unique_id, stacks.Signal(status, reason))
 
     def settle(self, timeout: float = 10.0) -> None:
         """Wait until network_changed was told everything so far. Raises TimeoutError."""

@@ -57,6 +57,15 @@ class AwsSettings:
     # From the moment at which an instance stops running until its Auto Scaling group sees it, and from a launch that
     # failed to the next try. AWS publishes neither.
     scaling_delay: float = 0.0
+    failed_first_launches: int = 0  # the first N launches of each Auto Scaling group fail; later ones succeed
+    failed_launch_message: str = "Authentication Failure."  # the start of their status message
+    force_delete_delay: float = (
+        0.0  # from DeleteAutoScalingGroup until the group terminates its instances (0.1 or more)
+    )
+    # Stand in for instances that boot no host: complete launch lifecycle hooks at once, and satisfy wait conditions as
+    # soon as every Auto Scaling group has its desired InService instances.
+    instances_report_ready: bool = True
+    timeout_scale: float = 1.0  # multiplies the timeouts of lifecycle hooks and wait conditions, to shorten tests
     impaired_after: float | None = None  # without power, an instance fails EC2's status checks, and its group ends it
     stale_reads: float = 0.0  # Describe calls tell the state of so long ago
     iam_delay: float = 0.0  # from the answer of a call of IAM's until EC2 knows of its effect: rights, profiles

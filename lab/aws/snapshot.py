@@ -131,12 +131,23 @@ class GroupRecord:
 
     name: str
     desired: int
-    instances: dict[str, str]  # by id: Pending | InService | Standby | Terminating
+    instances: dict[str, str]  # by id: Pending | Pending:Wait | Pending:Proceed | InService | Standby | Terminating
 
     def is_whole(self) -> bool:
         """Whether it has the instances that it should have, and is changing none."""
         states = [state for state in self.instances.values() if state != "Standby"]
         return states == ["InService"] * self.desired
+
+
+@dataclass(frozen=True)
+class StackRecord:
+    """A CloudFormation stack with a wait condition."""
+
+    id: str
+    status: str
+    reason: str | None  # why the wait condition failed
+    signal_url: str
+    signals: dict[str, str]  # by UniqueId: SUCCESS | FAILURE
 
 
 @dataclass(frozen=True)
