@@ -14,6 +14,14 @@ from ansible_collections.evernat.aws.plugins.module_utils._questions import Answ
 
 LOST = "host-lost"  # such a host may say nothing
 UNTRIED = 3  # exit code of `evernat trace`, and of an earlier release that doesn't know it
+# Problems of Terraform's rollout. They are warnings here: the run that fixes them includes a verification.
+OF_ROLLOUT = ("change-failed", "not-syncing")
+# How to restore a missing file, by cluster_managed_by.
+RESTORE = {
+    "site": "Run the playbook site to have it again.",
+    "configure": "Run the playbook configure to restore it.",
+    "terraform": "Terminate this instance while it is a standby: its Auto Scaling group replaces it.",
+}
 
 
 @dataclass
@@ -42,13 +50,18 @@ def judge(questions: Mapping[str, Any], answers: Mapping[str, Answer], others: C
     """others: the hosts that are asked too. A host says more of itself than the other one can say of it."""
     verdict, pair = Verdict(), read(answers.get("status", {}))
     for trouble in faults(pair):
-        if trouble["host"] not in others or trouble["kind"] == LOST:
-            verdict.findings.append(f"{trouble['text'].removesuffix('.')}. To end that: {trouble['remedy']}.")
+        if trouble["kind"] not in OF_ROLLOUT and (trouble["host"] not in others or trouble["kind"] == LOST):
+            verdict.findings.append(_with_fix(trouble))
+    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in OF_ROLLOUT]
     judged = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
     for is_good, fine, trouble in judged:
         (verdict.fine if is_good else verdict.findings).append(fine if is_good else trouble)
     verdict.unverified += _unverified(questions, answers, pair)
     return verdict
+
+
+def _with_fix(trouble: Mapping[str, Any]) -> str:
+    return f"{trouble['text'].removesuffix('.')}. To end that: {trouble['remedy']}."
 
 
 Judged = Iterator[tuple[bool, str, str]]  # whether it is good, and what to say if it is and if it is not
@@ -86,7 +99,7 @@ def _others(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: M
         yield answers["fencing"]["rc"] == 0, "may fence the other host.", f"{trouble}: {_said(answers['fencing'])}"
     if "data_path" in answers:
         answer = answers["data_path"]
-        lost = f"{answer['stderr']}. Run the playbook site to have it again."
+        lost = f"{answer['stderr']}. {RESTORE[questions.get('managed_by', 'site')]}"
         told = "; ".join(answer["stdout"].splitlines()) or (lost if answer["rc"] == 127 else answer["stderr"])
         yield answer["rc"] == 0, "rules, routes and kernel switches are as the files say.", f"the data path: {told}"
     traced = _traced(answers)

@@ -31,6 +31,7 @@ def plan(settings: Settings) -> dict[str, Any]:
     macs                 of the links that are no business of other tools
     hosts, place         the primary addresses of all hosts, and which one is this host's, from 1
     neighbours           the hosts that share services with this one
+    sync_ports           the UDP port for replication, or the range of all nodes' ports
     mark                 of the packets that are forwarded through the interface, with its bits
     tunnel               empty if the hosts share an interface
     detours              routes to other hosts by way of third ones: table, destination and gateway
@@ -51,10 +52,15 @@ def plan(settings: Settings) -> dict[str, Any]:
         "hosts": hosts,
         "place": place,
         "neighbours": _neighbours(settings, hosts),
+        "sync_ports": _sync_ports(settings["sync_port"], len(hosts)),
         "tunnel": tunnel if has_tunnel else {},
         "detours": _detours(_detour_table(settings), place, len(hosts)),
     }
     return {**found, "routing_rules": _routing_rules(settings, found)}
+
+
+def _sync_ports(first: int, hosts: int) -> str:
+    return f"{first}-{first + hosts - 1}" if hosts > 2 else str(first)
 
 
 def _detour_table(settings: Settings) -> int:

@@ -173,6 +173,7 @@ __cluster_node_names: "{{ cluster_nodes | map(attribute='name') | list }}"
 # What a verification asks a host, all at once.
 __cluster_questions:
   host: "{{ inventory_hostname }}"
+  managed_by: "{{ __cluster_wanted.managed_by }}"
   # The one judge of the pair. What passes by itself, as after a boot or a move, is given so many seconds to.
   status: {argv: ["{{ __cluster_command }}", status, --json]}
   patience: "{{ cluster_timeout | int / 4 }}"

@@ -82,6 +82,10 @@
       - path: /etc/systemd/system/netfilter-persistent.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'other_rules.service.conf.j2', template_vars={'item': 'netfilter-persistent'}) }}"
     __router_replication:
+      # For `evernat status`. With three or more nodes, each has its own port.
+      - path: /etc/evernat/sync_ports
+        content: "{{ __router_plan.sync_ports }}\n"
+        state: "{{ 'file' if __router_replicates else 'absent' }}"
       - path: "{{ __router_conntrackd_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'conntrackd.service.conf.j2') }}"
         state: "{{ 'file' if __router_replicates else 'absent' }}"

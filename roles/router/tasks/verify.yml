@@ -16,4 +16,4 @@
     fail_msg: >-
       {{ inventory_hostname }}:
       {{ __router_check.stdout_lines | default([]) | join('; ') or __router_check.stderr | default('', true)
-      or (__router_command ~ ' check: ' ~ __router_check.msg ~ ' Run the playbook site to have it again.') }}
+      or (__router_command ~ ' check: ' ~ __router_check.msg ~ ' Apply the role router again to restore it.') }}

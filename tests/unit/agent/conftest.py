@@ -62,12 +62,15 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     import lock
     import managed
     from aws import metadata
+    from command import survey, terraform
     from kernel import data_path
     from memory import api_errors, folder, moves, throttled
 
     monkeypatch.setattr(metadata, "METADATA_URL", "http://127.0.0.1:9")
     monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
     monkeypatch.setattr(managed, "FILE", str(tmp_path / "managed_by"))
+    monkeypatch.setattr(terraform, "FILE", str(tmp_path / "terraform.json"))
+    monkeypatch.setattr(survey, "SYNC_PORTS", str(tmp_path / "sync_ports"))
     monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
     monkeypatch.setattr(folder, "PATH", str(tmp_path))
     monkeypatch.setattr(moves, "FILE", f"{tmp_path}/moves")

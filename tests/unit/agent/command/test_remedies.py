@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 from recorded import seen, seen_in_zones
 
-from command import status, survey, troubles, unserved
+import managed
+from command import fixes, status, survey, terraform, troubles, unserved
 from command.survey import Survey
 from pacemaker.cluster import Step
 from watcher.judge import ELSEWHERE, UNHEARD
@@ -20,7 +21,7 @@ from watcher.judge import ELSEWHERE, UNHEARD
 ON_CALL = Path(__file__).parents[4] / "docs" / "on-call.md"
 PROGRAMS = (
     r"systemctl|crm_\w+|cibadmin|corosync-\w+|conntrackd?|evernat(?:-router)?|ansible-playbook|journalctl"
-    r"|stonith_admin|aws|nft"
+    r"|stonith_admin|aws|nft|terraform"
 )
 COMMAND = re.compile(rf"(?:^|(?<=run )|(?<=see )|(?<=after )|(?<=, )|(?<=; ))(?:sudo )?((?:{PROGRAMS}) [^;,:]+)")
 
@@ -32,7 +33,10 @@ HARMLESS = (
     r"evernat (status|trace|top).*",
     r"aws autoscaling describe-scaling-activities .*",
     r"evernat-router (apply|check)",
-    r"ansible-playbook evernat\.aws\.(site|verify|upgrade).*",  # they refuse what would leave the clients without NAT
+    # These refuse what would leave the clients without NAT.
+    r"ansible-playbook (-i \S+ )?evernat\.aws\.(site|configure|verify|upgrade).*",
+    r"evernat move --from \S+",
+    r"terraform (plan|apply)",
     r"systemctl (start (conntrackd|pacemaker)|status .*).*",
     r"systemctl kill --signal KILL --kill-whom main pacemaker",  # nothing moves: its daemons go on
     r"crm_resource --resource \S+ --meta --delete-parameter (target-role|is-managed)",
@@ -97,15 +101,18 @@ def all_wrong(found: Survey) -> None:
     found.ec2, found.clock, found.fast_path = ["UnauthorizedOperation"], ["10 min behind"], "packets did not leave"
     found.restarts, found.rights = ["corosync.service"], ["ec2:DescribeNetworkAcls"]
     found.limits, found.updates, found.outdated = ["pps"], ["corosync"], ["its kernel is old"]
+    if found.tool == managed.TERRAFORM:
+        found.terraform = terraform.State({"checked": 0, "failed": {"host": "nat-b", "reason": "a bad value"}})
 
 
-def states() -> Iterator[tuple[str, Survey]]:
+def states(tool: str = managed.SITE) -> Iterator[tuple[str, Survey]]:
     """Who serves, what the other host does, what is wrong besides, and whether Pacemaker may act."""
     for here, holder, fate, worse, maintained, zones in itertools.product(
         ("nat-a", "nat-b"), HOLDERS, OTHERS, (False, True), (False, True), (False, True)
     ):
         found = seen_in_zones(here)[0] if zones else seen(here)
         assert found.cluster
+        found.tool = tool
         found.cluster.holder, found.here = HOLDERS[holder], HOLDERS[holder] == here
         found.barred_why = ELSEWHERE if holder not in (here, "nobody") else "it is silent"
         found.cluster.hosts[other(found)].attributes["replica"] = "0"
@@ -118,9 +125,10 @@ def states() -> Iterator[tuple[str, Survey]]:
         yield f"{here}: {holder} serves, the other host {fate}, {worse=} {maintained=} {zones=}", found
 
 
-def test_no_remedy_costs_connections_or_nat_in_any_state() -> None:
+@pytest.mark.parametrize("tool", managed.TOOLS)
+def test_no_remedy_costs_connections_or_nat_in_any_state(tool: str) -> None:
     kinds: set[str] = set()
-    for name, found in states():
+    for name, found in states(tool):
         for trouble in troubles.find(found):
             kinds.add(trouble.kind)
             assert trouble.remedy, trouble.kind
@@ -128,7 +136,68 @@ def test_no_remedy_costs_connections_or_nat_in_any_state() -> None:
             for command in COMMAND.findall(trouble.remedy):
                 assert is_harmless(command), f"{name}: {trouble.kind} advises: {command}"
     known_elsewhere = {"no-cluster", "no-quorum"}
-    assert set(troubles.KINDS) - kinds <= known_elsewhere
+    assert set(troubles.KINDS) - kinds - known_elsewhere == (set() if tool == "terraform" else troubles.OF_ROLLOUT)
+
+
+# What a fix must not mention, by the tool that built the cluster.
+OF_SITE = r"\bsite\b|provision_|pair\.yml|ansible-playbook evernat"
+OF_TERRAFORM = r"[Tt]erraform|instance_types|image_id|untracked_flows|evernat-apply"
+FOREIGN = {
+    "site": rf"{OF_TERRAFORM}|INVENTORY|\.configure",
+    "configure": rf"{OF_SITE}|{OF_TERRAFORM}|\.(verify|upgrade)|playbook (verify|upgrade)",
+    "terraform": rf"{OF_SITE}|\.configure",
+}
+
+
+def all_fixes(tool: str) -> Iterator[tuple[str, str]]:
+    """Yield each kind's default fix, and the fixes in all states, for a cluster with three replication ports."""
+    for kind in troubles.KINDS.keys() - troubles.OF_ROLLOUT:
+        found, trouble = seen(), troubles.Trouble(kind, "nat-a", "")
+        found.tool, found.sync_ports = tool, "4000-4002"
+        troubles._find_remedy(trouble, found)
+        yield kind, trouble.remedy
+    for place, (_name, found) in enumerate(states(tool)):
+        found.sync_ports = "4000-4002"
+        if place % 3 == 0:
+            found.instance_type, found.limits, found.closed_by = "t3.micro", ["conntrack"], ["inet filter input"]
+            found.drift, found.no_replication = ["cut-off: the network ACL acl-1 lets nothing in"], ""
+        yield from ((trouble.kind, trouble.remedy) for trouble in troubles.find(found))
+
+
+@pytest.mark.parametrize("tool", managed.TOOLS)
+def test_each_fix_applies_to_the_tool_that_built_the_cluster(tool: str) -> None:
+    tables = {name: table for name, table in vars(fixes).items() if name.isupper() and isinstance(table, dict)}
+    assert all(table.keys() == {*managed.TOOLS} for table in tables.values())
+    assert tables.pop("OF_KIND")[tool].keys() <= troubles.KINDS.keys()
+    for name, fix in {*all_fixes(tool), *((name, table[tool]) for name, table in tables.items())}:
+        assert not re.search(FOREIGN[tool], fix), f"{name}: {fix}"
+        assert tool != "terraform" or "INVENTORY" not in fix or "output inventory" in fix, f"{name}: {fix}"
+
+
+@pytest.mark.parametrize("tool", managed.TOOLS)
+def test_fixes_name_the_real_replication_ports(tool: str) -> None:
+    found = set(all_fixes(tool))
+    assert [fix for _kind, fix in found if "3780" in fix or "{" in fix] == []
+    assert {kind for kind, fix in found if "4000-4002" in fix} >= {"host-lost", "replication", "fencing"}
+    assert all("ports 4000-4002" in fix for kind, fix in found if kind == "replication" and "UDP" in fix)
+
+
+@pytest.mark.parametrize(
+    ("tool", "groups", "name"),
+    [
+        ("site", {}, "nat-b"),
+        ("configure", {}, "GROUP"),
+        ("terraform", {"nat-a": "nat-a-1AB", "nat-b": "nat-b-2CD"}, "nat-b-2CD"),
+        ("terraform", {"nat-b": "x; reboot"}, "GROUP"),
+    ],
+)
+def test_the_fix_names_the_real_auto_scaling_group(tool: str, groups: dict[str, str], name: str) -> None:
+    found = seen()
+    assert found.cluster
+    found.tool, found.terraform = tool, terraform.State({"groups": groups})
+    found.cluster.hosts["nat-b"].online, found.gone = False, {"nat-b": found.at - 700}
+    (trouble,) = troubles.find(found)
+    assert f"--auto-scaling-group-name {name}, " in trouble.remedy
 
 
 @pytest.mark.parametrize(

@@ -205,7 +205,7 @@ def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> No
         ({"drift": [ACL, CHECK]}, "evernat.aws.site"),
         ({"b": {"complaint": "not-forwarding: the route table of subnet-1"}}, "evernat trace"),
         ({"pair": {"banned": {"nat-b": "my-own"}}}, "rsc_location[@id='my-own']"),
-        ({"here": "nat-b", "pair": {"fencing": ["nat-a"]}}, troubles.CONTACT),  # it serves, and is not heard
+        ({"here": "nat-b", "pair": {"fencing": ["nat-a"]}}, "let UDP 5405, 3780 and 4789"),  # it serves, unheard
         ({"no_replication": "it does not run", "closed_by": ["ip filter INPUT"]}, "systemctl start conntrackd"),
         ({"limits": ["pps"], "instance_type": "t4g.micro"}, "provision_instance_type: t4g.small"),
         ({"limits": ["linklocal"], "instance_type": "t3.micro"}, "larger types have the same limit"),

@@ -183,7 +183,8 @@ def test_no_error_has_the_webhooks_url(url: str) -> None:
 def test_root_alone_is_shown_where_events_go_and_nothing_is_sent_for_that(
     settings: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert (events.main([]), capsys.readouterr().out) == (0, f"{events.NOBODY}\n")
+    nobody = "Events are sent to nobody. Set monitoring_webhook or monitoring_topic_arn in pair.yml, and run site.\n"
+    assert (events.main([]), capsys.readouterr().out) == (0, nobody)
     settings.write_text(json.dumps({"webhook": SECRET}))
     monkeypatch.delitem(delivery.SENDERS, spool.WEBHOOK)
     assert (events.main([]), capsys.readouterr().out) == (0, "Events are sent to the webhook. 0 are waiting.\n")

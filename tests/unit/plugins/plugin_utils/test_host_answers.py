@@ -238,3 +238,17 @@ def test_who_serves_which_zone_is_told_and_what_another_account_has_to_do() -> N
     assert "healthy: 198.51.100.1 is served by nat-1, 198.51.100.2 is served by nat-2, and another host" in told
     assert "To log in: ssh -p 2222 ubuntu@203.0.113.8 or " in told
     assert told.endswith(". Ask its owner.")
+
+
+@pytest.mark.parametrize("kind", ["change-failed", "not-syncing"])
+def test_a_problem_of_terraforms_rollout_is_only_a_warning(kind: str) -> None:
+    verdict = judge(QUESTIONS, {**SOUND, "status": status(trouble(kind, "nat-a"))}, [])
+    assert (verdict.findings, verdict.unverified) == ([], [f"nat-a is {kind}. To end that: mend {kind}."])
+
+
+@pytest.mark.parametrize(
+    ("tool", "fix"), [("site", "playbook site"), ("configure", "playbook configure"), ("terraform", "Auto Scaling")]
+)
+def test_the_fix_for_a_missing_data_path_applies_to_the_tool(tool: str, fix: str) -> None:
+    verdict = judge({**QUESTIONS, "managed_by": tool}, {**SOUND, "data_path": answer(rc=127, stderr="missing")}, [])
+    assert [fix in finding for finding in verdict.findings] == [True]

@@ -8,7 +8,8 @@ import os
 import sys
 import time
 
-from command import usage
+import managed
+from command import fixes, usage
 from events import delivery, spool
 from events.delivery import Refused
 from module_utils._call import ApiError
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 
 TOLD, NOT_TOLD, UNKNOWN = 0, 1, 3
 NAMES = {spool.WEBHOOK: "webhook", spool.TOPIC: "SNS topic"}
-NOBODY = "Events are sent to nobody. Set monitoring_webhook or monitoring_topic_arn in pair.yml, and run site."
+VARIABLES = "monitoring_webhook or monitoring_topic_arn"
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -33,7 +34,7 @@ def main(arguments: Sequence[str]) -> int:
     settings = spool.read_settings()
     targets = [target for target in NAMES if settings.get(target)]
     if not targets:
-        print(NOBODY)
+        print(f"Events are sent to nobody. {fixes.SET_VARIABLES[managed.by()].format(VARIABLES)}")
         return NOT_TOLD if arguments else TOLD
     return max([_test(target, settings) if arguments else _show(target) for target in targets])
 

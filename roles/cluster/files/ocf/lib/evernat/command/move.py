@@ -16,7 +16,7 @@ import threading
 import time
 from typing import TYPE_CHECKING
 
-from command import status, survey, troubles, usage
+from command import fixes, status, survey, troubles, usage
 from deadline import Deadline
 from kernel import host
 from log import one_line
@@ -203,11 +203,12 @@ def against(move: Move) -> list[str]:
     found = [
         f"{trouble.text}. To end that: {trouble.remedy}"
         for trouble in troubles.find(seen)
+        if trouble.kind not in troubles.OF_ROLLOUT
         if ((trouble.host or new) == new and (not is_ready or trouble.kind in grave))
         or (trouble.host == move.old and trouble.kind == "by-hand")
     ]
     if seen.cluster and not seen.cluster.heeds_requests:
-        found.append("Pacemaker's rules are of an earlier release. To end that: run ansible-playbook evernat.aws.site")
+        found.append(f"Pacemaker's rules are of an earlier release. To end that: {fixes.RECONFIGURE[seen.tool]}")
     return found if found or is_ready else [f"{new} could not take over {seen.service.whom}: see evernat status there"]
 
 

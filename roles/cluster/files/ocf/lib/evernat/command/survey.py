@@ -14,7 +14,8 @@ import os
 import time
 from xml.etree import ElementTree
 
-from command import outdated, replaced
+import managed
+from command import outdated, replaced, terraform
 from deadline import Deadline
 from instance.own import MACHINES, NOTHING_SEEN, STORED_CIB
 from kernel import data_path, host, obstacles, tracking
@@ -41,6 +42,7 @@ SECONDS = 10.0
 CHECK_SECONDS = 5.0
 UPDATES = "/run/evernat-updates"  # packages that wait for a planned move, one a line (updates.py)
 ELASTIC_IP = "/etc/evernat/elastic_ip"  # written by Ansible
+SYNC_PORTS = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
 INSTANCE_TYPE = "/sys/devices/virtual/dmi/id/product_name"  # of an instance, as Nitro says it
 # Why the watcher bars this host, if the other one serves for certain.
 SERVED_ELSEWHERE = (judge.ELSEWHERE, judge.UNHEARD, judge.CLAIMED)
@@ -69,6 +71,9 @@ class Survey:
         self.at = time.time()
         self.uptime = float("inf")
         self.is_root = is_root
+        self.tool = managed.SITE  # that built the cluster
+        self.terraform = terraform.State()
+        self.sync_ports = "3780"  # UDP, for replication
         self.cluster: cluster.Cluster | None = None
         self.no_cluster = ""
         self.missing_daemons: list[str] = []  # of Pacemaker's
@@ -138,7 +143,10 @@ def take(is_root: bool) -> list[Survey]:
     if replaced.are_replaced():
         _look_for_replaced(surveys, machines, answers["cib"][1])
     old, waiting = (outdated.reasons() if is_root else []), restarts.waiting()
+    tool, ports = managed.by(), _read(SYNC_PORTS)
+    state = terraform.read() if tool == managed.TERRAFORM else terraform.State()
     for survey in surveys:
+        survey.tool, survey.terraform, survey.sync_ports = tool, state, ports or survey.sync_ports
         survey.missing_daemons, survey.machines, survey.outdated, survey.restarts = missing, machines, old, waiting
     return surveys
 

@@ -9,10 +9,11 @@ import os
 import socket
 import sys
 
+import managed
 import parsers
 from aws import addresses
 from aws.endpoint import address_of, ec2_endpoint, is_inside
-from command import survey, troubles
+from command import fixes, survey, troubles
 from kernel import as_client, data_path, host, obstacles
 from kernel.as_client import CannotTry
 from memory import findings
@@ -33,10 +34,7 @@ ADDRESSES = 2  # of a server, of which one must answer
 MORE, LOSSES = 7, 2  # connections after one that passed, each from a port of its own; so many lost ones are no accident
 
 APPLY = "run evernat-router apply: it also removes what others have added to the pair's own rules"
-IN_AWS = (
-    "check the network ACL of this host's subnet, its route to the internet gateway and the Elastic IP;"
-    " ansible-playbook evernat.aws.verify looks at the Elastic IP and the clients' routes"
-)
+IN_AWS = "check the network ACL of this host's subnet, its route to the internet gateway and the Elastic IP"
 
 
 class Obstacle:
@@ -118,7 +116,7 @@ def find(settings: Settings, url: str = "") -> Obstacle | None:
     if stage == as_client.PASSED:
         return _share(settings, client, (address, port), name)
     if stage == as_client.UNANSWERED:
-        return Obstacle(f"clients' connections leave this host, and no answer comes back (asked: {name})", IN_AWS)
+        return _in_aws(f"clients' connections leave this host, and no answer comes back (asked: {name})")
     if stage == as_client.UNTRANSLATED:
         return Obstacle("clients' packets leave this host with their own addresses, which nobody can answer", APPLY)
     return _explain(stage, settings.link_config(), client, address)
@@ -133,13 +131,17 @@ def _share(settings: Settings, client: str, server: tuple[str, int], name: str) 
     lost = sum(stage != as_client.PASSED for stage in stages)
     if lost < LOSSES:
         return None
-    return Obstacle(f"{lost} of {MORE + 1} connections that were begun as by a client got no answer ({name})", IN_AWS)
+    return _in_aws(f"{lost} of {MORE + 1} connections that were begun as by a client got no answer ({name})")
+
+
+def _in_aws(text: str) -> Obstacle:
+    return Obstacle(text, f"{IN_AWS}; {fixes.CHECK_AWS[managed.by()]}")
 
 
 def _known(settings: Settings) -> Obstacle | None:
     """What the watcher has seen in AWS: a connection that passed may only have been lucky."""
     found = [troubles.without(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
-    return Obstacle("; ".join(found), troubles.remedy_in_aws(found)) if found else None
+    return Obstacle("; ".join(found), troubles.remedy_in_aws(found, managed.by())) if found else None
 
 
 def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Obstacle:

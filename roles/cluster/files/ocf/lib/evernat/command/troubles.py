@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import time
 
-from command import unserved
+from command import fixes, unserved
+from managed import SITE, TERRAFORM
 from memory.findings import NOT_FORWARDING
 from module_utils._drift import CUT_OFF, cuts_off, is_yours
 from pacemaker.cluster import BANNED
@@ -29,10 +30,10 @@ INFO = "info"  # nobody is to be called for it: AWS is replacing a host
 UNSERVED = "unserved"
 ELSEWHERE = "elsewhere"  # what the other host says of itself, in short
 # What must pass between the hosts, for security groups, network ACLs and the hosts' own firewalls.
-CONTACT = "let UDP 5405, 3780 and 4789 and ICMP echo pass between the hosts, and echo to the interface's address"
+CONTACT = "let UDP 5405, {ports} and 4789 and ICMP echo pass between the hosts, and echo to the interface's address"
 # The kinds: how bad, and what to do, with names that `Service` has, and the host's. A pair that serves and could not
 # fail over is a warning: nobody notices yet. No command here may cost connections or NAT, in whatever state it is typed
-# (tests/unit/agent/command/test_remedies.py).
+# (tests/unit/agent/command/test_remedies.py). fixes.py has the fixes for clusters that `site` did not build.
 KINDS = {
     UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
     "broken": (
@@ -71,7 +72,7 @@ KINDS = {
     ),
     "replication": (
         WARNING,
-        "let UDP port 3780 pass between the hosts, and run systemctl start conntrackd on both, which ends nothing",
+        "let UDP {port} {ports} pass between the hosts, and run systemctl start conntrackd on both, which ends nothing",
     ),
     "crowded": (WARNING, "set a larger table (router_conntrack); evernat top --by connections shows whose they are"),
     "throttled": (WARNING, "take a larger provision_instance_type: docs/choose.md#instance-type has which"),
@@ -89,7 +90,15 @@ KINDS = {
     "reboot": (WARNING, "run ansible-playbook evernat.aws.upgrade, which boots one host after the other"),
     "fast-path": (WARNING, "run ansible-playbook evernat.aws.upgrade; after its next boot the host tries it again"),
     "repairs": (WARNING, "find the tool that changes rules or switches here; the log has what it changed (repaired=)"),
+    "change-failed": (
+        WARNING,
+        "fix the setting, then run terraform apply; journalctl -u evernat-apply on that instance has the output",
+    ),
+    "not-syncing": (WARNING, "run journalctl -u evernat-apply on {host}, which shows why it cannot read the bucket"),
 }
+
+# Problems of Terraform's rollout. They affect neither NAT nor failover.
+OF_ROLLOUT = {"change-failed", "not-syncing"}
 
 # Those that may be over in a moment, as after a boot or a move.
 PASSING = {"unserved", "watcher", "unguarded", "unready", "cut", "replication"}
@@ -111,8 +120,8 @@ GUARD_SECONDS = 5.0  # for the watchers to see a new active host
 JOINING_SECONDS = 30.0  # within which a host that came back has its watcher and all connections
 REPLACING_SECONDS = 600.0  # within which AWS has replaced a lost host, or can't
 BOOT_SECONDS = 60.0  # within which a host that has booted is in the cluster
+SYNC_SECONDS = 2400.0  # without contact with Terraform's bucket, after which this is a problem
 
-YOURS = "change that back in AWS: it isn't the pair's, so the playbook site leaves it alone"
 RESPAWN = "run systemctl kill --signal KILL --kill-whom main pacemaker: it starts what is missing, and nothing moves"
 # Troubles by which it is known why a host could not take over: of that host, and of the pair.
 REASONS = {"host-lost", "host-standby", "by-hand", "failed", "watcher", "ec2"}
@@ -155,7 +164,7 @@ def find(survey: Survey) -> list[Trouble]:
     else:  # that it does not answer whoever is not root is no trouble
         known = [Trouble("no-cluster", survey.name, _no_cluster([survey]))] if survey.is_root else []
     found: dict[tuple[str, str], Trouble] = {}
-    for trouble in (*_without_daemons(survey), *_of_here(survey), *known):
+    for trouble in (*_without_daemons(survey), *_of_here(survey), *known, *_of_rollout(survey)):
         found.setdefault((trouble.kind, trouble.host), trouble)
     for trouble in _unready(survey, list(found.values())):
         found[trouble.kind, trouble.host] = trouble
@@ -191,10 +200,19 @@ def is_joining(survey: Survey, name: str) -> bool:
     return host.joins or (host.online and host.joined is not None and 0 <= survey.at - host.joined < JOINING_SECONDS)
 
 
+def _usual_remedy(kind: str, tool: str) -> str:
+    return fixes.OF_KIND[tool].get(kind, KINDS[kind][1])
+
+
+def _ports(survey: Survey) -> dict[str, str]:
+    """Return the placeholders for the replication ports. With three or more nodes, each node has its own port."""
+    return {"port": "ports" if "-" in survey.sync_ports else "port", "ports": survey.sync_ports}
+
+
 def _find_remedy(trouble: Trouble, survey: Survey) -> None:
     """That of its kind, fitted to what this host knows: it may be to wait, or the usual command would not help."""
-    usual = KINDS[trouble.kind][1].format(**vars(survey.service), host=trouble.host or "HOST")
-    trouble.remedy = trouble.remedy or usual
+    names = {**vars(survey.service), **_ports(survey), "host": trouble.host or "HOST"}
+    trouble.remedy = trouble.remedy or _usual_remedy(trouble.kind, survey.tool).format(**names)
     if trouble.kind in ("no-cluster", "no-quorum") and survey.uptime < BOOT_SECONDS:
         trouble.passes = True
         trouble.remedy = f"wait: this host has just booted; it should be in the cluster within {BOOT_SECONDS:.0f} s"
@@ -202,7 +220,8 @@ def _find_remedy(trouble: Trouble, survey: Survey) -> None:
         trouble.remedy = f"wait: {trouble.host} is joining, which takes up to {JOINING_SECONDS:.0f} s"
     elif trouble.kind == "replication" and survey.closed_by and not survey.no_replication:
         chains = " and ".join(f"'{chain}'" for chain in survey.closed_by)
-        trouble.remedy = f"let UDP port 3780 (router_sync_port) of the other host pass {chains} of this host's firewall"
+        ports = "{port} {ports}".format(**names)
+        trouble.remedy = f"let UDP {ports} (router_sync_port) of the other host pass {chains} of this host's firewall"
     elif trouble.kind == "broken" and survey.cluster and survey.cluster.is_maintained:
         trouble.remedy = f"{KINDS['maintenance'][1]}: Pacemaker repairs nothing before"
 
@@ -279,16 +298,16 @@ def _of_pair(pair: Cluster, survey: Survey) -> Iterator[Trouble]:
         yield Trouble("fencing", "", said, harm="a lost host may not be fenced")
     for name in pair.fencing:
         ends = f"wait until {name} is stopped; if EC2 refuses that, turn its stop protection off in EC2's console"
-        remedy = CONTACT if survey.is_served_elsewhere else ends
+        remedy = CONTACT.format(**_ports(survey)) if survey.is_served_elsewhere else ends
         yield Trouble("fencing", name, f"{name} is to be fenced", remedy, f"{what} does not move before")
     yield from _unguarded(pair, survey.at)
     for host in pair.hosts.values():
         yield from _of_host(host, pair, survey)
         if host.complaint and host.online and host.name != survey.name:
-            yield _told_by(host)
+            yield _told_by(host, survey.tool)
 
 
-def _told_by(host: Host) -> Trouble:
+def _told_by(host: Host, tool: str) -> Trouble:
     """What the other host's monitor said."""
     for kind, is_told in (
         (NOT_FORWARDING, f"{NOT_FORWARDING}: " in host.complaint),
@@ -297,7 +316,7 @@ def _told_by(host: Host) -> Trouble:
         if is_told:
             said = without(kind, host.complaint)
             return Trouble(
-                kind, host.name, f"{host.name} says: {said}", remedy_in_aws([said]) if kind == CUT_OFF else ""
+                kind, host.name, f"{host.name} says: {said}", remedy_in_aws([said], tool) if kind == CUT_OFF else ""
             )
     return Trouble(ELSEWHERE, host.name, f"{host.name} says: {host.complaint}")
 
@@ -333,9 +352,9 @@ def _lost(host: Host, pair: Cluster, survey: Survey) -> Trouble:
         trouble = Trouble("host-lost", name, f"{name} is shutting down")
     elif not pair.holder and survey.is_served_elsewhere:
         said = f"{name} serves {pair.service.whom}, but the hosts do not hear each other"
-        trouble = Trouble("host-lost", name, said, f"leave {name} running; {CONTACT}")
+        trouble = Trouble("host-lost", name, said, f"leave {name} running; {CONTACT.format(**_ports(survey))}")
     elif name in survey.gone:
-        trouble = _replaced(name, survey.gone[name], survey.at)
+        trouble = _replaced(name, survey.gone[name], survey.at, _group_of(name, survey))
     else:
         trouble = Trouble("host-lost", name, f"{name} is not in the cluster")
     if not host.joins and pair.holder not in ("", name):
@@ -343,11 +362,16 @@ def _lost(host: Host, pair: Cluster, survey: Survey) -> Trouble:
     return trouble
 
 
-def _replaced(name: str, gone: float, now: float) -> Trouble:
+def _group_of(name: str, survey: Survey) -> str:
+    """Return the name of a node's Auto Scaling group, or a placeholder. Only `site` names the group after the node."""
+    return name if survey.tool == SITE else survey.terraform.groups.get(name, "GROUP")
+
+
+def _replaced(name: str, gone: float, now: float, group: str) -> Trouble:
     """A host that AWS is to replace. It needs help only if that fails."""
     since = f"{name} has been gone since {time.strftime('%Y-%m-%d %H:%M:%S', time.localtime(gone))}"
     if now - gone >= REPLACING_SECONDS:
-        why = f"aws autoscaling describe-scaling-activities --auto-scaling-group-name {name}"
+        why = f"aws autoscaling describe-scaling-activities --auto-scaling-group-name {group}"
         remedy = f"start {name} if a person has stopped it; otherwise run {why}, which says why"
         return Trouble("host-lost", name, f"{since}, and AWS has not replaced it", remedy)
     trouble = Trouble("host-lost", name, f"{since}. AWS is replacing it, unless a person has stopped it")
@@ -401,8 +425,24 @@ def _throttled(survey: Survey) -> Iterator[Trouble]:
     )
     remedy = ASKS_TOO_OFTEN if survey.limits == ["linklocal"] else ""
     if not remedy and mine in LARGER:
-        remedy = f"take provision_instance_type: {LARGER[mine]}, or another one of docs/choose.md#instance-type"
+        remedy = fixes.LARGER_TYPE[survey.tool].format(LARGER[mine])
+    if survey.tool == TERRAFORM and "conntrack" in survey.limits:
+        remedy = f"{fixes.UNTRACKED_FLOWS}, {remedy or _usual_remedy('throttled', TERRAFORM)}"
     yield Trouble("throttled", survey.name, f"{text} its limit of {reached}", remedy)
+
+
+def _of_rollout(survey: Survey) -> Iterator[Trouble]:
+    """Yield what keeps a change by Terraform from reaching the instances."""
+    state = survey.terraform
+    if state.failed:
+        revision = f" (revision {state.failed_revision})" if state.failed_revision else ""
+        where, reason = state.failed_host or "an instance", state.failed_reason or "no reason was recorded"
+        said = f"the last terraform apply{revision} could not be applied on {where}: {reason.rstrip('.')}"
+        yield Trouble("change-failed", "", f"{said}. The instances keep the last working configuration")
+    if state.checked is not None and min(survey.at - state.checked, survey.uptime) > SYNC_SECONDS:
+        since = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(state.checked))
+        said = f"{survey.name or 'this host'} has had no contact with the cluster's S3 bucket since {since}"
+        yield Trouble("not-syncing", survey.name, said, harm="terraform apply cannot change its configuration")
 
 
 def without(kind: str, reasons: str) -> str:
@@ -410,9 +450,9 @@ def without(kind: str, reasons: str) -> str:
     return reasons.replace(f"{kind}: ", "")
 
 
-def remedy_in_aws(cuts: Sequence[str]) -> str:
+def remedy_in_aws(cuts: Sequence[str], tool: str) -> str:
     """What ends these cuts. The playbook leaves alone what is not the pair's, such as a network ACL."""
-    return YOURS if all(map(is_yours, cuts)) else KINDS[CUT_OFF][1]
+    return fixes.NOT_MANAGED[tool] if all(map(is_yours, cuts)) else _usual_remedy(CUT_OFF, tool)
 
 
 def _of_here(survey: Survey) -> Iterator[Trouble]:
@@ -462,6 +502,6 @@ def _of_here(survey: Survey) -> Iterator[Trouble]:
         ),
     ):
         if texts:
-            in_aws = remedy_in_aws(texts) if kind == CUT_OFF else ""
+            in_aws = remedy_in_aws(texts, survey.tool) if kind == CUT_OFF else ""
             yield Trouble(kind, name, f"{name or 'this host'}: {'; '.join(texts)}", in_aws)
     yield from _throttled(survey)

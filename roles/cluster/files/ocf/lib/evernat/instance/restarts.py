@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import sys
 
+import managed
+from command import fixes
 from memory import restarts
 from programs import run
 
@@ -33,7 +35,8 @@ def main(arguments: Sequence[str]) -> int:
         return ALLOWED
     if unit not in restarts.waiting():
         restarts.note(unit, _process_of(unit))
-    sys.stderr.write(f"evernat: {unit} is not restarted now, because this host serves. The playbook upgrade does it.\n")
+    later = fixes.RESTART_LATER[managed.by()]
+    sys.stderr.write(f"evernat: {unit} is not restarted now, because this host serves. {later}\n")
     return FORBIDDEN
 
 

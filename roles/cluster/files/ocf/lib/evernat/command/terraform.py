@@ -1,0 +1,61 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The state that the Terraform module's program evernat-apply records after each contact with the bucket."""
+
+from __future__ import annotations
+
+import json
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+FILE = "/var/lib/evernat/terraform.json"  # not below /etc, where each rewrite would change the image revision
+MAX_BYTES = 1 << 20
+MAX_REASON, MAX_NAME = 300, 255
+MAX_EPOCH = 2.0**35
+
+
+class State:
+    """The content of FILE. A part that is missing or malformed is empty.
+
+    groups: the name of each node's Auto Scaling group. checked: time of the last contact, in seconds since the epoch.
+    failed: whether the newest revision failed, with the fields failed_revision, failed_host and failed_reason.
+    """
+
+    def __init__(self, data: Any = None) -> None:
+        data = _mapping(data)
+        self.groups = {host: name for host, group in _mapping(data.get("groups")).items() if (name := _name(group))}
+        checked = data.get("checked")
+        self.checked = float(checked) if isinstance(checked, (int, float)) and 0 <= checked < MAX_EPOCH else None
+        failed = _mapping(data.get("failed"))
+        self.failed = bool(failed)
+        self.failed_revision, self.failed_host = _name(failed.get("revision")), _name(failed.get("host"))
+        self.failed_reason = _line(failed.get("reason"))
+
+
+def read() -> State:
+    try:
+        with open(FILE, "rb") as file:
+            return State(json.loads(file.read(MAX_BYTES)))
+    except (OSError, ValueError, RecursionError):
+        return State()
+
+
+def _mapping(value: Any) -> dict[str, Any]:
+    return value if isinstance(value, dict) else {}
+
+
+def _name(value: Any) -> str:
+    """Return the value if it is safe in a command that the user pastes into a shell, else an empty string."""
+    if not isinstance(value, str) or not value.isascii() or len(value) > MAX_NAME:
+        return ""
+    return value if all(char.isalnum() or char in "-_." for char in value) else ""
+
+
+def _line(value: Any) -> str:
+    """Return one bounded line of printable ASCII. Another instance wrote the text, and it goes to a terminal."""
+    words = value.split() if isinstance(value, str) else []
+    line = "".join(char if " " <= char <= "~" else "?" for char in " ".join(words)[: MAX_REASON + 1])
+    return line if len(line) <= MAX_REASON else f"{line[: MAX_REASON - 3]}..."
