@@ -30,6 +30,14 @@ class Resource:
     keys: dict[str, list[str]] = field(default_factory=dict)
 
 
+@dataclass(frozen=True)
+class Origin:
+    """The connection that a call came in on."""
+
+    address: str
+    is_secure: bool
+
+
 class Policies:
     """The policies in force: a change of IAM's takes `iam_delay` until it counts. The caller holds the lock."""
 
@@ -61,12 +69,12 @@ def authorize(
     action: str,
     parameters: Parameters,
     backend: Any,
-    source: str,
+    origin: Origin,
 ) -> None:
     """Raises Denied unless the documents, policies of the caller's role, allow the action on all of its resources."""
     if (service, action) == ("sts", "GetCallerIdentity"):
         return
-    common = _common_context(caller, action, parameters, backend, source)
+    common = _common_context(caller, action, parameters, backend, origin)
     boundary = role_boundary(caller.session.role_arn)
     for name, resource in demands(service, action, parameters, backend):
         context = {**common, **resource.keys}
@@ -107,7 +115,7 @@ def role_boundary(role_arn: str) -> list[dict[str, Any]]:
 
 
 def _common_context(
-    caller: Caller, action: str, parameters: Parameters, backend: Any, source: str
+    caller: Caller, action: str, parameters: Parameters, backend: Any, origin: Origin
 ) -> dict[str, list[str]]:
     """The keys that every call of a role has."""
     region = backend.region_name
@@ -120,8 +128,8 @@ def _common_context(
         "aws:principalaccount": [ACCOUNT_ID],
         "aws:principaltype": ["AssumedRole"],
         "aws:userid": [session.user_id],
-        "aws:sourceip": [source],
-        "aws:securetransport": ["true"],
+        "aws:sourceip": [origin.address],
+        "aws:securetransport": [str(origin.is_secure).lower()],
         "aws:viaawsservice": ["false"],
         "aws:currenttime": [now.strftime("%Y-%m-%dT%H:%M:%SZ")],
         "aws:epochtime": [str(int(now.timestamp()))],
@@ -170,7 +178,7 @@ def _attributes(action: str, parameters: Parameters) -> dict[str, list[str]]:
 def demands(service: str, action: str, parameters: Parameters, backend: Any) -> Iterator[tuple[str, Resource]]:
     """Each right that a call needs, with the resource on which: the call's own, and those that AWS asks for with it."""
     if service == "s3":
-        yield from ((name, Resource(arn)) for name, arn in store.demands(parameters))
+        yield from ((name, Resource(arn, keys)) for name, arn, keys in store.demands(parameters))
         return
     name = f"{ACTIONS_OF.get(service, service)}:{action}"
     for resource in resources(service, action, parameters, backend):
@@ -390,7 +398,7 @@ def _with_holder(*parts: tuple[str, Callable[[Any, str], Resource]]) -> Callable
 
 def _association(parameters: Parameters, backend: Any) -> Iterable[Resource]:
     for eip in backend.addresses:
-        if parameters.get("AssociationId") == eip.association_id or parameters.get("PublicIp") == eip.public_ip:
+        if parameters.get("AssociationId", parameters.get("PublicIp", "")) in (eip.association_id, eip.public_ip):
             yield elastic_ip(backend, eip.allocation_id)
             if eip.eni:
                 yield interface(backend, eip.eni.id)

@@ -41,6 +41,7 @@ def prepare() -> None:
         addresses,
         autoscaling,
         balancers,
+        bucket_lifecycle,
         filters,
         guards,
         images,
@@ -52,12 +53,13 @@ def prepare() -> None:
         network,
         routes,
         store,
+        volumes,
         zones,
     )  # fmt: skip
 
     parts = (
         filters, zones, addresses, interfaces, instances, nat_gateways, balancers, routes, network, images, guards,
-        launch_templates, autoscaling, lifecycle_api, store,
+        launch_templates, autoscaling, lifecycle_api, store, bucket_lifecycle, volumes,
     )  # fmt: skip
     for part in parts:
         part.apply()

@@ -24,7 +24,7 @@ from werkzeug.test import run_wsgi_app
 from lab.aws import cloudformation, emulation, guards, signals, store, validation
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
-from lab.aws.authorization import Policies, authorize
+from lab.aws.authorization import Origin, Policies, authorize
 from lab.aws.calls import Call, CallLog, without_secrets
 from lab.aws.faults import IMDS, Fault, Faults
 from lab.aws.imds import TOKEN_PATH, Metadata, limit_hops
@@ -130,7 +130,7 @@ def read_request(environ: dict[str, Any]) -> Request:
     if signals.is_signal(environ):
         parameters = signals.parameters(environ, body)
     elif signed and signed.service == "s3":
-        parameters = store.parameters(environ["REQUEST_METHOD"], environ.get("PATH_INFO", "/"), text)
+        parameters = store.parameters(environ)
     else:
         parameters = dict(parse_qsl(text, keep_blank_values=True))
     return Request(environ, body, parameters, signed)
@@ -269,7 +269,11 @@ class Gateway:
             documents = self._policies.of(caller.session.role_arn)
             if request.service == "s3":
                 documents = [*documents, *store.bucket_policies(request.parameters)]
-            authorize(caller, documents, request.service, request.action, request.parameters, backend, source)
+            is_trusted = self._world.settings.loopback_is_secure and source.startswith("127.")
+            origin = Origin(source, is_trusted or request.environ["wsgi.url_scheme"] == "https")
+            authorize(caller, documents, request.service, request.action, request.parameters, backend, origin)
+        if request.service == "s3":
+            store.check(request.parameters, request.headers)
 
     def _serve(self, request: Request) -> Reply:
         if request.service == "cloudformation":

@@ -20,7 +20,6 @@ from moto.iam.exceptions import NotFoundException
 from lab.aws import guards, images, interfaces, snapshot, spot
 from lab.aws.errors import refusal
 from lab.aws.patching import replace
-from lab.aws.settings import ROOT_DEVICE, ROOT_GIB
 from lab.aws.world import world
 
 STATE_CODES = {"pending": 0, "running": 16, "shutting-down": 32, "terminated": 48, "stopping": 64, "stopped": 80}
@@ -67,15 +66,6 @@ def respond_run(self: Any) -> ActionResult:
     if token:
         tokens[token] = (asked, reservation)
     return ActionResult(reservation)
-
-
-def parse_devices(self: Any) -> Any:
-    """A root device is as large as the image's, unless a size is given: moto wants one."""
-    for mapping in self._get_param("BlockDeviceMappings") or []:
-        ebs = mapping.get("Ebs")
-        if ebs and mapping.get("DeviceName") == ROOT_DEVICE and not (ebs.get("VolumeSize") or ebs.get("SnapshotId")):
-            ebs["VolumeSize"] = ROOT_GIB
-    return _parse_devices(self)
 
 
 def _check_launch(backend: Any, get: Any) -> None:
@@ -499,11 +489,10 @@ def _private_dns_name(instance: Any) -> str:
 
 def apply() -> None:
     """Put all of this in moto's place."""
-    global _init_instance, _respond_run, _respond_modify, _parse_devices, _stop, _terminate, _init_profile_association
+    global _init_instance, _respond_run, _respond_modify, _stop, _terminate, _init_profile_association
     # RunInstances: MaxCount, checks before anything is made, one launch per client token, the profile for all.
     _init_instance = replace(Instance, "__init__", init_instance)
     _respond_run = replace(InstanceResponse, "run_instances", respond_run)
-    _parse_devices = replace(InstanceResponse, "_parse_block_device_mapping", parse_devices)
     # The id of an instance's profile is the profile's.
     _init_profile_association = replace(IamInstanceProfileAssociation, "__init__", init_profile_association)
     # States take time and are checked; a terminated instance never starts again.
@@ -533,7 +522,6 @@ def apply() -> None:
 
 _init_instance: Any = None
 _respond_run: Any = None
-_parse_devices: Any = None
 _respond_modify: Any = None
 _stop: Any = None
 _terminate: Any = None

@@ -30,7 +30,7 @@ RESOURCE_KEYS = {
     "ec2:attribute", "ec2:tenancy", "ec2:roledelivery", "ec2:sourceinstancearn", "ec2:createaction", "ec2:domain",
     "ec2:rootdevicetype", "ec2:owner", "ec2:imageid", "ec2:internetgatewayid", "ec2:isLaunchTemplateResource".lower(),
     "aws:ec2instancesourcevpc", "aws:ec2instancesourceprivateipv4", "iam:passedtoservice", "iam:permissionsboundary",
-    "iam:policyarn", "aws:tagkeys",
+    "iam:policyarn", "aws:tagkeys", "s3:if-match", "s3:if-none-match", "s3:prefix", "s3:versionid",
 }  # fmt: skip
 KEY_PREFIXES = (
     "aws:resourcetag/",

@@ -80,6 +80,7 @@ class AwsSettings:
     credentials_expired: bool = False  # the roles' keys are over, and IMDS has no newer ones
     large_account: bool = True  # DescribeNetworkInterfaces is refused without pages and without one of some filters
     vpc_owner: str | None = None  # the other account that shares its VPCs with this one; None: they are this one's
+    loopback_is_secure: bool = True  # aws:SecureTransport is true for plain HTTP from 127.0.0.0/8
     stale_metadata: bool = False  # IMDS goes on to show the interfaces that have left an instance
 
     def __post_init__(self) -> None:

@@ -11,28 +11,64 @@ from typing import Any
 from urllib.parse import parse_qsl, unquote
 from xml.sax.saxutils import unescape
 
+from lab.aws.authentication import Denied
 from lab.aws.patching import replace
 from lab.aws.settings import ACCOUNT_ID
 
 OF_OBJECT = {"GET": "GetObject", "HEAD": "GetObject", "PUT": "PutObject", "DELETE": "DeleteObject"}
 OF_BUCKET = {"GET": "ListBucket", "HEAD": "ListBucket", "PUT": "CreateBucket", "DELETE": "DeleteBucket"}
 PLAIN = {"x-id", "versionId", "list-type", "prefix", "delimiter", "max-keys", "continuation-token", "encoding-type"}
+CONDITION_KEYS = {
+    "VersionId": "s3:versionid", "Prefix": "s3:prefix", "IfMatch": "s3:if-match", "IfNoneMatch": "s3:if-none-match",
+}  # fmt: skip
+OBJECT_TAGS_MAX = 10
 
 
-def parameters(method: str, path: str, query: str) -> dict[str, str]:
-    """A call by its path in the form of EC2's: Action, Bucket and Key. No host may do more than plain ones."""
-    bucket, _, key = unquote(path).lstrip("/").partition("/")
-    asked = {name for name, _value in parse_qsl(query, keep_blank_values=True)} - PLAIN
+def parameters(environ: Mapping[str, Any]) -> dict[str, str]:
+    """Return a request in the form of EC2's parameters: Action, Bucket, Key, and those of CONDITION_KEYS that it has.
+
+    A subresource is appended to the action (GetObject?tagging), so no policy for plain calls allows it.
+    """
+    method, query = environ["REQUEST_METHOD"], dict(parse_qsl(environ.get("QUERY_STRING", ""), keep_blank_values=True))
+    bucket, _, key = unquote(environ.get("PATH_INFO", "/")).lstrip("/").partition("/")
+    subresources = "&".join(sorted(set(query) - PLAIN))
     action = (OF_OBJECT if key else OF_BUCKET).get(method, method)
-    return {"Action": f"{action}?{'&'.join(sorted(asked))}" if asked else action, "Bucket": bucket, "Key": key}
+    optional = {
+        "VersionId": query.get("versionId"),
+        "Prefix": query.get("prefix"),
+        "IfMatch": environ.get("HTTP_IF_MATCH") if method in ("PUT", "DELETE") else None,
+        "IfNoneMatch": environ.get("HTTP_IF_NONE_MATCH") if method == "PUT" else None,
+    }
+    return {
+        "Action": f"{action}?{subresources}" if subresources else action,
+        "Bucket": bucket,
+        "Key": key,
+        **{name: value for name, value in optional.items() if value is not None},
+    }
 
 
-def demands(asked: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """The rights that a call needs, each with the ARN on which. S3 tells only who may list a bucket what it has not."""
-    bucket, key = asked["Bucket"], asked["Key"]
-    yield f"s3:{asked['Action']}", f"arn:aws:s3:::{bucket}" + (f"/{key}" if key else "")
-    if asked["Action"] == "GetObject" and key not in _contents(bucket):
-        yield "s3:ListBucket", f"arn:aws:s3:::{bucket}"
+def demands(asked: Mapping[str, str]) -> Iterator[tuple[str, str, dict[str, list[str]]]]:
+    """Yield the permissions that a call needs, each with its resource ARN and condition keys."""
+    action, bucket = asked["Action"], f"arn:aws:s3:::{asked['Bucket']}"
+    arn = f"{bucket}/{asked['Key']}" if asked["Key"] else bucket
+    suffix = "Version" if "VersionId" in asked and action in ("GetObject", "DeleteObject") else ""
+    yield f"s3:{action}{suffix}", arn, {key: [asked[name]] for name, key in CONDITION_KEYS.items() if name in asked}
+    if action == "PutObject" and "IfMatch" in asked:
+        yield "s3:GetObject", arn, {}
+    if action == "GetObject" and not _exists(asked):
+        yield "s3:ListBucket", bucket, {}  # without it, a missing object is a 403 instead of a 404
+
+
+def check(asked: Mapping[str, str], headers: Mapping[str, str]) -> None:
+    """Raise Denied for a PutObject that S3 rejects before it stores anything."""
+    if asked["Action"] != "PutObject":
+        return
+    if asked.get("IfNoneMatch", "*") != "*":
+        raise Denied("NotImplemented", "A header you provided implies functionality that is not implemented", 501)
+    if len(parse_qsl(headers.get("x-amz-tagging", ""), keep_blank_values=True)) > OBJECT_TAGS_MAX:
+        raise Denied("BadRequest", f"Object tags cannot be greater than {OBJECT_TAGS_MAX}", 400)
+    if "IfMatch" in asked and asked["Bucket"] in _backend().buckets and not _exists(asked):
+        raise Denied("NoSuchKey", "The specified key does not exist.", 404)
 
 
 def bucket_policies(asked: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -48,9 +84,10 @@ def bucket_policies(asked: Mapping[str, str]) -> list[dict[str, Any]]:
     return [{**document, "Statement": shorter}]
 
 
-def _contents(name: str) -> Any:
-    bucket = _backend().buckets.get(name)
-    return bucket.keys if bucket else {}
+def _exists(asked: Mapping[str, str]) -> bool:
+    """Return whether the object or version exists. A delete marker counts as missing."""
+    backend, bucket = _backend(), asked["Bucket"]
+    return bucket in backend.buckets and backend.get_object(bucket, asked["Key"], asked.get("VersionId")) is not None
 
 
 def _backend() -> Any:

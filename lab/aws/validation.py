@@ -7,6 +7,7 @@ The rules come from botocore's models, or stand here with their words out of the
 
 from __future__ import annotations
 
+import base64
 import functools
 import math
 import re
@@ -37,6 +38,7 @@ DEEP_FILTERS = {
 }  # fmt: skip
 GROUP_TEXT = re.compile(r"[a-zA-Z0-9 ._\-:/()#,@\[\]+=&;{}!$*]{0,255}")  # of a group's name and descriptions
 TAG_KEY_MAX, TAG_VALUE_MAX = 128, 256
+USER_DATA_MAX = 16384  # bytes, before base64 encoding
 
 
 @functools.cache
@@ -86,6 +88,7 @@ def check(action: str, parameters: Mapping[str, str], large_account: bool = Fals
     if action != "DeleteTags":
         _check_tags(request_tags(parameters))
     _check_group_texts(parameters)
+    _check_user_data(parameters)
     _check_pages(action, parameters)
     if action in CHECKED_FILTERS:
         _check_filters(action, parameters, large_account)
@@ -103,6 +106,20 @@ def _check_tags(tags: Mapping[str, str]) -> None:
             raise refusal(
                 "InvalidParameterValue", f"Tag value exceeds the maximum length of {TAG_VALUE_MAX} characters"
             )
+
+
+def _check_user_data(parameters: Mapping[str, str]) -> None:
+    for name, code in (
+        ("UserData", "InvalidParameterValue"),
+        ("UserData.Value", "InvalidParameterValue"),
+        ("LaunchTemplateData.UserData", "InvalidUserData.Malformed"),
+    ):
+        try:
+            size = len(base64.b64decode(parameters.get(name, ""), validate=True))
+        except ValueError:
+            raise refusal("InvalidUserData.Malformed", "Invalid BASE64 encoding of user data.") from None
+        if size > USER_DATA_MAX:
+            raise refusal(code, f"User data is limited to {USER_DATA_MAX} bytes")
 
 
 def _check_group_texts(parameters: Mapping[str, str]) -> None:

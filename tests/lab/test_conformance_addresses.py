@@ -443,3 +443,19 @@ def test_beside_an_elastic_ip_of_a_secondary_address_it_does_not_come_back(aws: 
     aws.ec2.assign_private_ip_addresses(NetworkInterfaceId=primary, PrivateIpAddresses=["10.0.1.51"])
     aws.ec2.associate_address(AllocationId=allocate(aws)[0], NetworkInterfaceId=primary, PrivateIpAddress="10.0.1.51")
     assert public_after_its_elastic_ip_has_left(aws, instance, taken=False) is None
+
+
+def test_interfaces_are_filtered_by_allocation_and_tag(aws: Account) -> None:
+    """Filters are joined with AND. Source: EC2's API reference, DescribeNetworkInterfaces."""
+    tags = [{"ResourceType": "network-interface", "Tags": [{"Key": "cluster", "Value": "nat"}]}]
+    holder = aws.new_interface(TagSpecifications=tags)
+    aws.new_interface(TagSpecifications=tags)
+    address = aws.ec2.allocate_address()["AllocationId"]
+    aws.ec2.associate_address(AllocationId=address, NetworkInterfaceId=holder)
+    for value, expected in (("nat", [holder]), ("other", [])):
+        filters = [
+            {"Name": "association.allocation-id", "Values": [address]},
+            {"Name": "tag:cluster", "Values": [value]},
+        ]
+        found = aws.ec2.describe_network_interfaces(Filters=filters)["NetworkInterfaces"]
+        assert [each["NetworkInterfaceId"] for each in found] == expected
