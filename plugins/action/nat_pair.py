@@ -25,7 +25,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._steps import Plan, Re
 from ansible_collections.evernat.aws.plugins.plugin_utils import _names
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws import LOOK_SECONDS, AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import within
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description, preflight
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description, preflight, terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.account import Account, Controller
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import Pair, place
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
@@ -127,6 +127,9 @@ class ActionModule(RoleSettings, AwsAction):
         data = self._templar.template(variables.get("provision_user_data", ""))
         plan = plan_of(account, data)
         if options["routes"] == "only":
+            conflicts = terraform.conflicts(pair)
+            if conflicts:
+                raise Refused("\n".join(conflicts))
             return self._put_routes(plan, warnings)
         refused, warned = self._judge(account)
         warnings += warned

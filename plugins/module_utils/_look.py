@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """How pairs and their VPCs are read: in two rounds of calls side by side. PRIVATE to the collection.
 
-What is found are EC2's own answers, by kind.
+What is found are EC2's own answers, by kind. The resources of Terraform clusters are separate, under `terraform`.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, Callable, Optional
 
-from ansible_collections.evernat.aws.plugins.module_utils import _network, _pair_troubles, _pairs
+from ansible_collections.evernat.aws.plugins.module_utils import _network, _ownership, _pair_troubles, _pairs
 from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Api, Ec2, Failure, Iam, question
 from ansible_collections.evernat.aws.plugins.module_utils._steps import UNAUTHORIZED
@@ -34,10 +34,9 @@ def pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
         else:
             # Whoever compares nothing of the groups needs no right to read them.
             found = _of_pairs(apis["ec2"], name, params["objects"], _pair_troubles.judges_groups(expected))
-        told = [
-            _pairs.judged(own, found["instances"], found["tables"], found["groups"], expected)
-            for own in _pairs.by_pair(found["interfaces"]).values()
-        ]
+        told = _clusters(found, params.get("owner"), expected)
+        if name and not told:
+            raise _no_pair(name, apis["ec2"].region(), found, params.get("owner"))
         if params["policies"]:
             for each in told:
                 each["policies"] = _policies(apis["iam"], each)
@@ -47,10 +46,46 @@ def pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
     return {**result, "objects": found} if params["objects"] else result
 
 
+def _clusters(found: Found, owner: Optional[str], expected: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the clusters of one owner, or of all if it is None. Those of the role provision have an empty owner."""
+    terraform = found["terraform"]
+    owners = _ownership.owners_by_interface([*terraform["interfaces"], *terraform.get("host_interfaces", ())])
+    clusters = []
+    for each in ["", *sorted({*owners.values()})] if owner is None else [owner]:
+        interfaces, instances = (
+            [raw for raw in (*found[kind], *terraform[kind]) if _ownership.attribute(raw, owners) == each]
+            for kind in ("interfaces", "instances")
+        )
+        for own in _pairs.by_pair(interfaces).values():
+            cluster = _pairs.judged(own, instances, found["tables"], found["groups"], expected)
+            clusters.append({**cluster, "owner": each} if each else cluster)
+    return clusters
+
+
+def _no_pair(name: str, region: str, found: Found, owner: Optional[str] = "") -> NoPair:
+    owners = _ownership.cluster_owners(found["terraform"], name)
+    tags = f"{_pairs.TAG}={name}" + (f" and {_pairs.OWNER_TAG}={owner}" if owner else "")
+    text = f"there is no pair {name!r} in {region}: no network interface there has the tag {tags}"
+    if owners and not owner:
+        text = (
+            f"{_ownership.described(name, owners)}, but no cluster that site created. Use the module's output"
+            " `inventory` instead of the provision variables"
+        )
+    return NoPair(text, code="NoSuchPair")
+
+
+def _without_terraform(found: Found, *kinds: str) -> Found:
+    """Move the resources of Terraform clusters from these kinds to `terraform`."""
+    own, terraform = _ownership.split({kind: found[kind] for kind in kinds if kind in found})
+    return {**found, **own, "terraform": terraform}
+
+
 def pair(name: str, apis: Mapping[str, Any]) -> Found:
     """All that AWS tells of a pair that is there. Raises NoPair, or another Failure."""
     try:
         found = _of_pairs(apis["ec2"], name, whole=True)
+        if not found["interfaces"]:
+            raise _no_pair(name, apis["ec2"].region(), found)
         return {**found, "scaling_groups": _scaling_groups(apis["ec2"], apis["autoscaling"], name)}
     except ApiError as error:
         raise Failure(f"AWS could not be read: {error}", code=error.code) from error
@@ -99,6 +134,7 @@ def _of_place(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api
             "scaling_groups": lambda: _scaling_groups(ec2, scaling, name),
         }
     )
+    found = _without_terraform(found, "all_interfaces", "host_interfaces", "instances", "addresses")
     found["interfaces"] = [each for each in found["all_interfaces"] if _pairs.pair_of(each) == name]
     placed = [*found["named_vpcs"], *found["named_subnets"], *found["interfaces"]]
     vpc_ids = sorted({each["VpcId"] for each in placed})
@@ -131,13 +167,13 @@ def _of_pairs(ec2: Ec2, name: Optional[str], whole: bool, groups: bool = True) -
     if whole:
         first["addresses"] = lambda: ec2.listed("describe_addresses", "Addresses", {"domain": "vpc"})
     found = {"tables": [], "groups": [], **ec2.side_by_side(first)}
-    if not found["interfaces"]:
-        if name:
-            tag = f"{_pairs.TAG}={name}"
-            text = f"there is no pair {name!r} in {ec2.region()}: no network interface there has the tag {tag}"
-            raise NoPair(text, code="NoSuchPair")
-        return found
     of_vpcs = {"vpc-id": sorted({raw["VpcId"] for raw in found["interfaces"]})}
+    if _ownership.owners_by_interface(found["interfaces"]):
+        of_hosts = {f"tag:{_pairs.HOST_TAG}": name} if name else {"tag-key": _pairs.HOST_TAG}
+        found["host_interfaces"] = ec2.interfaces(of_hosts)
+    found = _without_terraform(found, "interfaces", "host_interfaces", "instances", "addresses")
+    if not of_vpcs["vpc-id"]:
+        return found
     then: Questions = _around(ec2, of_vpcs) if whole else {"tables": lambda: ec2.route_tables(of_vpcs)}
     if whole or groups:
         then["groups"] = lambda: ec2.security_groups(of_vpcs)
@@ -148,9 +184,11 @@ def _of_pairs(ec2: Ec2, name: Optional[str], whole: bool, groups: bool = True) -
 def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
     """The groups that replace lost hosts. If the caller may not see them, the launch templates tell their names."""
     of_pair, operation = {f"tag:{_pairs.TAG}": name}, "describe_auto_scaling_groups"
-    templates = ec2.listed("describe_launch_templates", "LaunchTemplates", of_pair)
+    listed = ec2.listed("describe_launch_templates", "LaunchTemplates", of_pair)
+    templates = [each for each in listed if not _ownership.owner_of(each)]
     try:
-        return scaling.ask(operation, **question(operation, of_pair))["AutoScalingGroups"] if templates else []
+        groups = scaling.ask(operation, **question(operation, of_pair))["AutoScalingGroups"] if templates else []
+        return [each for each in groups if not _ownership.owner_of(each)]
     except ApiError as error:
         if error.code not in UNAUTHORIZED:
             raise

@@ -16,6 +16,7 @@ from ansible_collections.evernat.aws.plugins.module_utils import _pair_troubles
 
 TAG = "evernat:pair"  # by which the role provision marks all that belongs to a pair
 HOST_TAG = "evernat:host"  # and the hosts' first interfaces, which are none of the clients'
+OWNER_TAG = "evernat:owner"  # only on resources of the Terraform module; its value is unique to a cluster
 # Ends the names of a host's first interface and of its own Elastic IP: no host can be called so, and no service.
 HOSTS_OWN = " host"
 GONE = "terminated"

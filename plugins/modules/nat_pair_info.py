@@ -11,7 +11,7 @@ version_added: 0.1.0
 short_description: Get information about NAT pairs from AWS
 description:
   - Returns the network interface's holder and addresses, the hosts and the routes of each pair that the role
-    C(evernat.aws.provision) has built.
+    C(evernat.aws.provision) or the Terraform module has built.
   - It asks only AWS. On the hosts, C(evernat status) shows whether the pair works.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -31,6 +31,13 @@ options:
       - The name of a pair, as it was given to the role. The task fails if there is none.
       - By default, all pairs of the region are returned.
     type: str
+  owner:
+    description:
+      - Return only the cluster that the Terraform module has tagged with this value of C(evernat:owner).
+      - An empty string selects the clusters of the role C(evernat.aws.provision).
+      - By default, both are returned. Of clusters with the same name, that of the role comes first.
+    type: str
+    version_added: 0.3.0
   policies:
     description: Whether to return the policies of the hosts' role, too. This needs rights to read IAM.
     type: bool
@@ -116,6 +123,12 @@ pairs:
       description: The name of the pair.
       type: str
       sample: nat
+    owner:
+      description: The value of the tag C(evernat:owner). V(terraform) if the cluster is older than that tag.
+      returned: for a cluster of the Terraform module
+      type: str
+      sample: nat-20261201030405000000000001
+      version_added: 0.3.0
     eni_id:
       description: The ID of the network interface that moves. V(null) if each host has one of its own.
       type: str
@@ -210,6 +223,7 @@ def main() -> None:
     module = make_module(
         argument_spec={
             "name": {"type": "str"},
+            "owner": {"type": "str"},
             "policies": {"type": "bool", "default": False},
             "objects": {"type": "bool", "default": False},
             "place": {"type": "dict"},

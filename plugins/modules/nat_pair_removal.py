@@ -75,6 +75,12 @@ goes:
     - "default route of rtb-0123456789abcdef0: these clients have no internet then"
     - Elastic IP 198.51.100.7, for good
     - instances nat-a (i-0fedcba9876543210) and nat-b (i-0123456789abcdef0)
+notes:
+  description: A sentence about a Terraform cluster of the same name, whose resources the module never changes.
+  returned: if there is such a cluster
+  type: list
+  elements: str
+  version_added: 0.3.0
 """
 
 # What it does is in plugins/action/nat_pair_removal.py.

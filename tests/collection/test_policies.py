@@ -132,3 +132,25 @@ def test_hosts_do_all_their_work_within_the_boundary(write: Any) -> None:
                 is_users = any(kind in resource for kind in (":elastic-ip/", ":route-table/"))
                 context = {**({} if is_users else PAIRS), "aws:tagkeys": ["evernat:serves"]}
                 assert is_allowed([BOUNDARY], action, resource, context), (action, resource)
+
+
+@pytest.mark.parametrize(
+    ("document", "action", "resource"),
+    [
+        (OPERATOR, "ec2:TerminateInstances", "instance/i-1"),
+        (OPERATOR, "ec2:ReleaseAddress", "elastic-ip/eipalloc-1"),
+        (OPERATOR, "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
+        (OPERATOR, "ec2:DeleteNetworkInterface", "network-interface/eni-1"),
+        (OPERATOR, "ec2:DisassociateAddress", "network-interface/eni-1"),
+        (BOUNDARY, "ec2:StopInstances", "instance/i-1"),
+        (BOUNDARY, "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
+        (policy.to_move_interface(WANTED, OBJECTS), "ec2:StopInstances", "instance/i-1"),
+        (policy.to_move_interface(WANTED, OBJECTS), "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
+        (policy.to_move_services(WANTED, OBJECTS), "ec2:AttachNetworkInterface", "instance/i-1"),
+        (policy.to_move_services(WANTED, OBJECTS), "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
+    ],
+)
+def test_no_policy_matches_a_terraform_cluster(document: dict[str, Any], action: str, resource: str) -> None:
+    tags = {**PAIRS, "aws:resourcetag/evernat:host": ["nat"]}
+    assert is_allowed([document], action, EC2 + resource, tags)
+    assert not is_allowed([document], action, EC2 + resource, {**tags, "aws:resourcetag/evernat:owner": ["nat-1"]})

@@ -15,6 +15,7 @@ preflight.py    what keeps it from being made in an account (account.py); networ
 plans.py        the steps that make it, in their order; plan.py has what both kinds have in common, *_plan.py the rest
 lost_hosts.py   has AWS replace lost hosts
 removal.py      removes it; removable.py has what that finds
+terraform.py    keeps `site` and `teardown` away from the clusters of the Terraform module
 
 Its objects in AWS. A module has all of a kind: what it should be, how it is found, made, changed and removed, and what
 is wrong with it.

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._ownership import owner_of
 from ansible_collections.evernat.aws.plugins.module_utils._pairs import (
     TAG,
     addressed,
@@ -42,7 +43,7 @@ def get(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
 
 
 def _free(answer: Answer) -> Raw:
-    return next((each for each in answer.get("Addresses", []) if not each.get("AssociationId")), {})
+    return next((each for each in answer.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {})
 
 
 def put(text: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
@@ -111,7 +112,8 @@ def _quota(account: Account) -> int:
 
 
 def _room(account: Account) -> int:
-    used = [each for each in account.pair.found["addresses"] if _counts(each)]
+    found = account.pair.found
+    used = [each for each in (*found["addresses"], *found.get("terraform", {}).get("addresses", ())) if _counts(each)]
     return max(0, _quota(account) - len(used) + len(account.pair.spare))
 
 

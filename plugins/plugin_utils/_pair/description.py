@@ -16,6 +16,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
 from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
+from ansible_collections.evernat.aws.plugins.module_utils._pairs import OWNER_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils import _ids
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair import open_ports, spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import is_absent
@@ -318,6 +319,8 @@ def _refused_by_aws(wanted: Raw) -> Iterator[str]:
             f"provision_tags: {', '.join(odd)}: AWS takes letters, digits, blanks and _.:/=+-@ in them, 128 characters"
             " in a key, 256 in a value, and no key that begins with aws:."
         )
+    if OWNER_TAG in tags:
+        yield f"provision_tags: {OWNER_TAG} is reserved for the Terraform module. Use another key."
 
 
 def _odd(texts: Iterable[Any], pattern: str) -> list[str]:

@@ -4,7 +4,8 @@
 """What the hosts of a pair may do in AWS: the policies of their IAM role. No I/O. PRIVATE to the collection.
 
 Each names the pair's own objects, so that one pair can't touch another one. Instances are named by the pair's tag:
-whoever takes a lost host's place has another id, and must be able to serve at once.
+whoever takes a lost host's place has another id, and must be able to serve at once. A Terraform cluster may have the
+same name, or take over an Elastic IP, so resources with its owner tag are excluded.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ import json
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ansible_collections.evernat.aws.plugins.module_utils._pairs import TAG
+from ansible_collections.evernat.aws.plugins.module_utils._pairs import OWNER_TAG, TAG
 
 Raw = Mapping[str, Any]
 Document = dict[str, Any]
@@ -22,6 +23,7 @@ Document = dict[str, Any]
 
 # Of the interface, which the slow check looks at.
 SURROUNDINGS = ("RouteTables", "NetworkAcls", "SecurityGroups", "Subnets", "VpcBlockPublicAccessExclusions")
+NOT_TERRAFORMS = {"Null": {f"aws:ResourceTag/{OWNER_TAG}": "true"}}
 
 
 class Objects(NamedTuple):
@@ -58,7 +60,7 @@ def to_move_interface(wanted: Raw, objects: Objects) -> Document:
     statements, on_hosts = [_allow("MoveTheInterface", moves, [*objects.interfaces])], [*moves]
     if "elastic_ip" in repairs and objects.elastic_ips:
         places = [*objects.interfaces, *objects.elastic_ips]
-        statements.append(_allow("RepairTheElasticIp", "ec2:AssociateAddress", places))
+        statements.append({**_allow("RepairTheElasticIp", "ec2:AssociateAddress", places), "Condition": NOT_TERRAFORMS})
         on_hosts.append("ec2:AssociateAddress")
     if "route" in repairs and objects.route_tables:
         routes = ["ec2:CreateRoute", "ec2:ReplaceRoute"]
@@ -69,9 +71,10 @@ def to_move_interface(wanted: Raw, objects: Objects) -> Document:
 
 def to_move_services(wanted: Raw, objects: Objects) -> Document:
     moves = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
-    keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}}
+    places = [*objects.elastic_ips, *objects.interfaces]
+    keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **NOT_TERRAFORMS}
     statements = [
-        _allow("MoveTheElasticIps", moves, [*objects.elastic_ips, *objects.interfaces]),
+        {**_allow("MoveTheElasticIps", moves, places), "Condition": NOT_TERRAFORMS},
         _allow("LeadTheClientsHere", ["ec2:CreateRoute", "ec2:ReplaceRoute"], [*objects.route_tables]),
         {**_allow("SayWhoServes", "ec2:CreateTags", [*objects.elastic_ips]), "Condition": keys},
     ]
@@ -107,7 +110,7 @@ def _document(wanted: Raw, objects: Objects, looks: list[str], moves: list[Docum
     if is_replaced:
         standby = ["autoscaling:EnterStandby", "autoscaling:ExitStandby"]
         statements.append(_allow("StayWhenStopped", standby, [*objects.groups]))
-    of_pair = {"StringEquals": {f"aws:ResourceTag/{TAG}": wanted["name"]}}
+    of_pair = {"StringEquals": {f"aws:ResourceTag/{TAG}": wanted["name"]}, **NOT_TERRAFORMS}
     on_hosts += ["ec2:StopInstances"] if fences else []
     statements.append({**_allow("OfThePairsHosts", on_hosts, objects.instances), "Condition": of_pair})
     return {"Version": "2012-10-17", "Statement": statements}

@@ -26,6 +26,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair import (
     other_routes,
     role,
     routes,
+    terraform,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import is_living, tagged, written
@@ -37,6 +38,9 @@ SHOWN = 5  # of many subnets
 
 def problems(account: Account) -> tuple[list[str], list[str]]:
     """What keeps the pair from being made, and what else is to be known."""
+    conflicts = terraform.conflicts(account.pair)
+    if conflicts:
+        return conflicts, []
     refused, warned = [*_names(account), *(_kind(account) or account.pair.fixed())], account.pair.without_effect()
     unclear = [*_zone(account)] if account.pair.wanted["network"] else [*_place(account)]
     refused += [*unclear, *_leaving(account)]

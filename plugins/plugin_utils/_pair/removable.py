@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._ownership import Resources, owner_of
 from ansible_collections.evernat.aws.plugins.module_utils._pairs import name_of, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._steps import Step
 
@@ -48,12 +49,13 @@ class Found:
     inmates: Sequence[tuple[str, Raw]] = ()  # what else is in such a VPC, each with its id
     profile_users: Sequence[Raw] = ()  # instances that have the pair's instance profile
     reverse_names: Mapping[str, str] = field(default_factory=dict)  # of Elastic IPs, by allocation id
+    terraform: Resources = field(default_factory=dict)  # has the same tags, but belongs to a Terraform cluster
 
     def of(self, kind: str) -> Sequence[Raw]:
         return self.own.get(kind, ())
 
     def owns(self, raw: Raw) -> bool:
-        return any(tags_of(raw).get(tag) == self.name for tag in self.tags)
+        return any(tags_of(raw).get(tag) == self.name for tag in self.tags) and not owner_of(raw)
 
     def living(self) -> list[Raw]:
         return [each for each in self.of("Instances") if each["State"]["Name"] not in ENDED]

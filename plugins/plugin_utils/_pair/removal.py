@@ -28,12 +28,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair import (
     replacement,
     role,
     routes,
+    terraform,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removable import Found, Raw, in_words, named, target
 
 TRIAL_TAG = "evernat:trial"  # by which the role trial marks what it starts
 AGAIN = "Run this again once that is mended: the rest goes then, the Elastic IPs last."
 KINDS = (routes, replacement, interfaces, groups, role, keys, own_network, addresses)  # in this order, after the hosts
+HOST_INTERFACES = "HostInterfaces"
 JUDGES = (hosts, addresses, interfaces, groups, role, own_network)
 
 
@@ -42,6 +44,9 @@ def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -
     name = options["name"]
     try:
         found = look(options, apis)
+        refusal = terraform.removal_refusal(name, found.terraform)
+        if refusal:
+            raise Failure(refusal)
         steps = [*end_hosts(found), *remove_rest(found, found)]
         against = [*obstacles(found), *_missing_rights(apis["ec2"], steps)]
     except (ApiError, Refused) as error:
@@ -50,7 +55,8 @@ def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -
         raise Failure(
             f"Nothing of {name} was removed, because something would stop the removal half-way: {'; '.join(against)}."
         )
-    result = {"changed": bool(steps), "goes": tell(found)}
+    notes = terraform.removal_notes(name, found.terraform)
+    result = {"changed": bool(steps), "goes": tell(found), **({"notes": notes} if notes else {})}
     if not check_mode:
         try:
             _remove(found, options, apis)
@@ -121,12 +127,14 @@ def look(options: Mapping[str, Any], apis: Mapping[str, Any]) -> Found:
 
     asked = {kind: operation for each in (hosts, *KINDS) for kind, operation in getattr(each, "TAGGED", {}).items()}
     own = ec2.side_by_side({kind: partial(tagged, operation, kind) for kind, operation in asked.items()})
-    kept, iam = [], {}
+    iam = {}
     if not options["only_trial"]:
         _steps, others = carry_out(replacement.objects(name), apis)
-        kept = others.pop(replacement.KEPT)
+        own[HOST_INTERFACES] = others.pop(replacement.KEPT)
         own.update(others)
         iam = _of_iam(apis["iam"], f"{name}-{ec2.region()}", name)
+    own, of_terraform = terraform.removable(own)
+    kept = own.pop(HOST_INTERFACES, [])
     profiles = [iam["profile"]["Arn"]] if iam.get("profile") else []
     living = [each["InstanceId"] for each in Found(name, tags, own).living()]
     around = {each["VpcId"] for each in own["NetworkInterfaces"]}
@@ -153,7 +161,7 @@ def look(options: Mapping[str, Any], apis: Mapping[str, Any]) -> Found:
             "reverse_names": lambda: _reverse_names(ec2, elastic_ips),
         }
     )
-    return Found(name, tags, own, options["elastic_ips"], kept=kept, **iam, **beside)
+    return Found(name, tags, own, options["elastic_ips"], kept=kept, terraform=of_terraform, **iam, **beside)
 
 
 def _listed(ec2: Ec2, operation: str, kind: str, key: str, values: Iterable[str]) -> list[Raw]:

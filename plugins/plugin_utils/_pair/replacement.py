@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._ec2 import question
+from ansible_collections.evernat.aws.plugins.module_utils._ownership import split
 from ansible_collections.evernat.aws.plugins.module_utils._pairs import (
     HOST_TAG,
     HOSTS_OWN,
@@ -90,7 +91,10 @@ def larger(instance_type: str) -> list[str]:
 
 
 def objects(pair: str) -> Plan:
-    """Returns what AWS has to start lost hosts of a pair anew, by AWS's names. Without a template there is no group."""
+    """Returns what AWS has to start lost hosts of a pair anew, by AWS's names. Without a template there is no group.
+
+    The result includes the resources of a Terraform cluster with the same name.
+    """
     of_pair = {f"tag:{TAG}": pair}
     asked = {
         KEPT: look("describe_network_interfaces", {f"tag:{HOST_TAG}": pair}),
@@ -111,7 +115,7 @@ def find(pair: str, revisions: Mapping[str, str]) -> Plan:
     """Returns the hosts of these names, each with what is on its disk. Without names: all that AWS would replace."""
     found = yield from objects(pair)
     living = {f"tag:{TAG}": pair, "instance-state-name": [*LIVING]}
-    instances = instances_in((yield look("describe_instances", living)))
+    found, _terraform = split({**found, "Instances": instances_in((yield look("describe_instances", living)))})
     known = {each["LaunchTemplateName"] for each in found["LaunchTemplates"]}
     known |= {name_of(each) for each in (*found["Images"], *found["AutoScalingGroups"])}
     hosts = []
@@ -120,7 +124,7 @@ def find(pair: str, revisions: Mapping[str, str]) -> Plan:
         host = Host(
             name=name,
             revision=revisions.get(name, ""),
-            instance=next((each for each in instances if name_of(each) == name), {}),
+            instance=next((each for each in found["Instances"] if name_of(each) == name), {}),
             images=[each for each in found["Images"] if name_of(each) == name],
             snapshots=[each for each in found["Snapshots"] if name_of(each) == name],
             template=template,

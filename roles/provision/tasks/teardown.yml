@@ -21,7 +21,7 @@
 
     - name: Say what goes
       ansible.builtin.debug:
-        msg: "{{ __provision_removal.goes or ['There is nothing of ' ~ __provision_wanted.name ~ ' in AWS.'] }}"
+        msg: "{{ (__provision_removal.goes + __provision_removal.notes | default([])) or ['There is nothing of ' ~ __provision_wanted.name ~ ' in AWS.'] }}"
 
     # The playbook sets the wait. All pairs of a run share it.
     - name: Leave time to think again
