@@ -1,73 +1,33 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The pair's bucket. Hosts have from it what they are to be, so nothing has to be published or reached. They keep there, below hosts/:
-#   authkey           Corosync's key, made by the first host
-#   packages-AMI.tar  what the first host has installed from Debian, for those that come after it
-#   NAME.json         what a host has applied, and what went wrong
-#   turn              whose turn it is to apply a change
-
-data "aws_region" "here" {}
-data "aws_partition" "here" {}
+# The cluster's bucket. Terraform writes the configuration and the code that applies it. The instances write only below
+# hosts/. docs/terraform-reference.md lists the objects.
 
 locals {
-  collection = "${path.module}/.."
-  signature  = "roles/cluster/files/ocf/lib/evernat/aws/signature.py"
-  bucket_url = "https://s3.${data.aws_region.here.id}.${data.aws_partition.here.dns_suffix}/${aws_s3_bucket.pair.id}"
-
-  files = [
-    for name in flatten([for part in ["meta/*", "playbooks/*.yml", "plugins/**", "roles/**", "terraform/host/*.py"] : tolist(fileset(local.collection, part))]) :
+  collection_files = [
+    for name in flatten([for pattern in ["meta/*", "playbooks/*.yml", "plugins/**", "roles/**", "terraform/host/**/*.py"] : tolist(fileset(local.collection, pattern))]) :
     name if length(regexall("__pycache__", name)) == 0
   ]
-
-  nodes = [for name, number in local.hosts : { name = name, address = aws_network_interface.host[name].private_ip }]
-
-  # Lists of one or none, because the two have different types.
-  of_shared_interface = [for name in keys(local.services) : {
-    cluster_nodes              = local.nodes
-    cluster_eni_id             = aws_network_interface.nat[name].id
-    cluster_eni_mac            = aws_network_interface.nat[name].mac_address
-    cluster_eni_ip             = aws_network_interface.nat[name].private_ip
-    cluster_subnet_cidr        = data.aws_subnet.public[0].cidr_block
-    cluster_egress_ip          = local.elastic_ips[name].public_ip
-    cluster_eip_allocation_id  = local.elastic_ips[name].id
-    cluster_security_group_ids = [aws_security_group.nat.id]
-    cluster_route_table_ids    = var.route_table_ids
-    router_client_cidrs        = local.clients
-  } if !local.has_zones]
-
-  # In the order of the zones. Who has more private subnets than zones has them in turns.
-  of_zones = [for nodes in [local.nodes] : {
-    cluster_nodes = [for node in nodes : merge(node, {
-      interface_id    = aws_network_interface.nat[node.name].id
-      mac_address     = aws_network_interface.nat[node.name].mac_address
-      private_ips     = distinct(concat([aws_network_interface.nat[node.name].private_ip], tolist(aws_network_interface.nat[node.name].private_ips)))
-      subnet_cidr     = data.aws_subnet.public[local.hosts[node.name]].cidr_block
-      public_ip       = local.elastic_ips[node.name].public_ip
-      allocation_id   = local.elastic_ips[node.name].id
-      route_table_ids = [for index, id in var.route_table_ids : id if index % length(local.hosts) == local.hosts[node.name]]
-      client_cidrs    = [for index, cidr in var.client_cidrs : cidr if index % length(local.hosts) == local.hosts[node.name]]
-    })]
-  } if local.has_zones]
-
-  # An inventory for the playbook `configure`.
-  pair = { evernat_hosts = {
-    hosts = { for name in keys(local.hosts) : name => {} }
-    vars = merge(concat(local.of_shared_interface, local.of_zones, [
-      {
-        cluster_name           = var.name
-        cluster_region         = data.aws_region.here.id
-        cluster_hosts_replaced = true
-      },
-      var.settings,
-    ])...)
-  } }
 }
 
 resource "aws_s3_bucket" "pair" {
-  bucket_prefix = "${var.name}-" # S3 encrypts what it stores
+  #checkov:skip=CKV_AWS_18:Access logs need a bucket of yours. Add aws_s3_bucket_logging for the output bucket.
+  #checkov:skip=CKV_AWS_144:The cluster is regional, and apply recreates the content.
+  #checkov:skip=CKV_AWS_145:S3 encrypts the objects with its own keys. A KMS key would be one more dependency of a replacement.
+  #checkov:skip=CKV2_AWS_62:The instances poll the bucket.
+  bucket_prefix = "${var.name}-"
   force_destroy = true
   tags          = merge(var.tags, { "evernat:pair" = var.name })
+  depends_on    = [terraform_data.inputs]
+
+  lifecycle {
+    ignore_changes = [bucket_prefix]
+    postcondition {
+      condition     = self.bucket_prefix == "${var.name}-"
+      error_message = "This cluster is named ${trimsuffix(self.bucket_prefix, "-")}. Renaming it to ${var.name} would replace all instances at once and release its Elastic IPs. Keep the name, or create a second cluster."
+    }
+  }
 }
 
 resource "aws_s3_bucket_public_access_block" "pair" {
@@ -78,33 +38,74 @@ resource "aws_s3_bucket_public_access_block" "pair" {
   restrict_public_buckets = true
 }
 
-# AWS's policy ReadOnlyAccess lets its users read every object.
-resource "aws_s3_bucket_policy" "pair" {
+# The last working configuration is an earlier version of Terraform's own objects, so an instance cannot forge it.
+resource "aws_s3_bucket_versioning" "pair" {
   bucket = aws_s3_bucket.pair.id
-  policy = jsonencode({
-    Version = "2012-10-17"
-    Statement = [{
-      Sid       = "TheKeyIsForTheHostsAlone"
-      Effect    = "Deny"
-      Principal = "*"
-      Action    = ["s3:GetObject", "s3:GetObjectVersion"]
-      Resource  = "${aws_s3_bucket.pair.arn}/hosts/authkey"
-      Condition = { ArnNotEquals = { "aws:PrincipalArn" = aws_iam_role.hosts.arn } }
-    }]
-  })
-  depends_on = [aws_s3_bucket_public_access_block.pair]
+  versioning_configuration {
+    status = "Enabled"
+  }
 }
 
-resource "aws_s3_object" "pair" {
-  bucket       = aws_s3_bucket.pair.id
-  key          = "pair.json"
-  content      = jsonencode(local.pair)
-  content_type = "application/json"
+resource "aws_s3_bucket_lifecycle_configuration" "pair" {
+  #checkov:skip=CKV_AWS_300:Nothing uploads in parts.
+  bucket = aws_s3_bucket_versioning.pair.bucket
+  rule {
+    id     = "expire-old-reports"
+    status = "Enabled"
+    filter {
+      prefix = "hosts/"
+    }
+    noncurrent_version_expiration {
+      noncurrent_days = 3
+    }
+  }
+}
+
+resource "aws_s3_bucket_policy" "pair" {
+  bucket = aws_s3_bucket_public_access_block.pair.bucket
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [
+      {
+        Sid       = "RequireTls"
+        Effect    = "Deny"
+        Principal = "*"
+        Action    = "s3:*"
+        Resource  = [aws_s3_bucket.pair.arn, "${aws_s3_bucket.pair.arn}/*"]
+        Condition = { Bool = { "aws:SecureTransport" = "false" } }
+      },
+      {
+        # The managed policy ReadOnlyAccess allows reading every object.
+        Sid       = "OnlyInstancesReadTheClusterKey"
+        Effect    = "Deny"
+        Principal = "*"
+        Action    = ["s3:GetObject", "s3:GetObjectVersion"]
+        Resource  = "${aws_s3_bucket.pair.arn}/hosts/authkey"
+        Condition = { ArnNotEquals = { "aws:PrincipalArn" = aws_iam_role.hosts.arn } }
+      },
+      {
+        Sid       = "NeverOverwriteTheClusterKey"
+        Effect    = "Deny"
+        Principal = "*"
+        Action    = "s3:PutObject"
+        Resource  = "${aws_s3_bucket.pair.arn}/hosts/authkey"
+        Condition = { Null = { "s3:if-none-match" = "true" } }
+      },
+    ]
+  })
 }
 
 resource "aws_s3_object" "collection" {
   bucket = aws_s3_bucket.pair.id
   key    = "collection.json.gz"
-  # sensitive: it is no secret, but would fill the screen
-  content_base64 = sensitive(base64gzip(jsonencode({ for name in local.files : name => file("${local.collection}/${name}") })))
+  # Not a secret, but it would fill the plan.
+  content_base64 = sensitive(base64gzip(jsonencode({ for name in local.collection_files : name => file("${local.collection}/${name}") })))
+  depends_on     = [aws_s3_bucket_versioning.pair]
+
+  # An object takes at most ten tags.
+  override_provider {
+    default_tags {
+      tags = {}
+    }
+  }
 }

@@ -1,39 +1,66 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The first three are called as in terraform-aws-modules/vpc.
+# The first three outputs are named as in terraform-aws-modules/vpc. A resource that uses one waits until the NAT works.
 
 output "nat_public_ips" {
-  description = "The clients' public addresses: one, or one for each zone."
+  description = "The egress IPs: one, or one for each zone in the order of the instances' names."
   value       = values(local.elastic_ips)[*].public_ip
+  depends_on  = [aws_cloudformation_stack.routes_ready]
 }
 
 output "nat_ids" {
-  description = "The allocation ids of their Elastic IPs."
+  description = "The allocation IDs of the egress IPs."
   value       = values(local.elastic_ips)[*].id
+  depends_on  = [aws_cloudformation_stack.routes_ready]
 }
 
 output "natgw_interface_ids" {
-  description = "The interfaces that serve the clients. Further routes can lead to one that both hosts share."
+  description = "The ENIs for client traffic. Routes of your own can lead to a floating ENI."
   value       = values(aws_network_interface.nat)[*].id
+  depends_on  = [aws_cloudformation_stack.routes_ready]
 }
 
 output "security_group_id" {
-  description = "The hosts' security group, for rules of yours, such as one for ssh."
+  description = "The security group of the instances' primary ENIs, for rules of your own."
   value       = aws_security_group.hosts.id
 }
 
 output "role_name" {
-  description = "The hosts' IAM role, for policies of yours."
+  description = "The instances' IAM role."
   value       = aws_iam_role.hosts.name
 }
 
 output "autoscaling_group_names" {
-  description = "The Auto Scaling group of each host, by the host's name."
+  description = "The Auto Scaling group of each instance, by instance name."
   value       = { for name, group in aws_autoscaling_group.host : name => group.name }
 }
 
 output "bucket" {
-  description = "The pair's bucket. hosts/NAME.json there tells what a host has applied, and what went wrong."
+  description = "The cluster's S3 bucket. `hosts/NAME.json` holds the status of each instance."
   value       = aws_s3_bucket.pair.id
+}
+
+output "instance_addresses" {
+  description = "The public and private address of each instance, by instance name. A replacement keeps both."
+  value = {
+    for name in keys(local.hosts) : name => { public_ip = aws_eip.host[name].public_ip, private_ip = aws_network_interface.host[name].private_ip }
+  }
+}
+
+output "inventory" {
+  description = "An Ansible inventory in YAML for the playbooks `verify`, `switchover`, `trial` and `upgrade`."
+  value = yamlencode({
+    evernat_hosts = {
+      hosts = { for name, eip in aws_eip.host : name => { ansible_host = eip.public_ip } }
+      vars = {
+        ansible_user               = "admin"
+        ansible_python_interpreter = "/usr/bin/python3"
+        ansible_ssh_extra_args     = "-o StrictHostKeyChecking=accept-new"
+        cluster_name               = var.name
+        cluster_region             = local.location.region
+        evernat_owner              = local.owner
+      }
+    }
+  })
 }

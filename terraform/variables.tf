@@ -1,72 +1,196 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-variable "subnet_ids" {
-  description = "A public subnet for both hosts, or one in each zone: then each zone has a host of its own."
-  type        = list(string)
+# --- Placement: either zones, or subnet_ids with route_table_ids ---
+
+variable "zones" {
+  description = "Public subnets and the route tables that they serve, keyed by names of your choice. One entry creates two instances with a floating ENI. Two to eight entries create one instance each. Use this or `subnet_ids`."
+  type = map(object({
+    subnet_id          = string
+    route_tables       = optional(map(string), {})
+    client_cidrs       = optional(list(string), [])
+    eip_allocation_ids = optional(list(string), [])
+    standby            = optional(bool, false)
+  }))
+  default  = {}
+  nullable = false
   validation {
-    condition     = length(var.subnet_ids) >= 1 && length(var.subnet_ids) <= 8
-    error_message = "Name one to eight subnets."
+    condition     = length(var.zones) <= 8
+    error_message = "zones has ${length(var.zones)} entries. A cluster has at most eight: create a second cluster for the others."
+  }
+  validation {
+    condition     = alltrue([for key in keys(var.zones) : can(regex("^[a-z0-9]([a-z0-9-]{0,22}[a-z0-9])?$", key))])
+    error_message = "zones has the keys ${jsonencode(keys(var.zones))}. A key becomes part of an instance's name: use up to 24 lower-case letters, digits and hyphens, such as \"a\" or \"eu-west-1a\"."
+  }
+  validation {
+    condition     = alltrue([for zone in var.zones : length(zone.eip_allocation_ids) <= 1])
+    error_message = "An entry of zones has several eip_allocation_ids. Name one Elastic IP, or none to get a new one."
+  }
+  validation {
+    condition = alltrue([
+      for zone in var.zones :
+      length(var.zones) == 2 && !alltrue(values(var.zones)[*].standby) && length(zone.route_tables) + length(zone.client_cidrs) + length(zone.eip_allocation_ids) == 0
+      if zone.standby
+    ])
+    error_message = "standby = true is for one of exactly two zones, and that entry takes only a subnet_id. In a larger cluster, leave out route_tables instead."
+  }
+}
+
+variable "subnet_ids" {
+  description = "List form of `zones`: one public subnet for a floating ENI, or one public subnet in each AZ."
+  type        = list(string)
+  default     = []
+  nullable    = false
+  validation {
+    condition     = length(var.subnet_ids) <= 8
+    error_message = "subnet_ids has ${length(var.subnet_ids)} subnets. A cluster has at most eight: create a second cluster for the others."
   }
 }
 
 variable "route_table_ids" {
-  description = "Route tables of the private subnets, in the order of the zones. The module puts their route to 0.0.0.0/0, so they must not have one."
+  description = "Required with `subnet_ids`: the route tables that get a route to `0.0.0.0/0`. They are assigned to the subnets in turn. Add and remove entries only at the end."
   type        = list(string)
-}
-
-variable "name" {
-  description = "Name of the pair. Its hosts are NAME-a, NAME-b and so on."
-  type        = string
-  default     = "nat"
-  validation {
-    condition     = can(regex("^[a-z][a-z0-9-]{0,28}[a-z0-9]$", var.name))
-    error_message = "Use 2 to 30 lower-case letters, digits and hyphens, and begin with a letter."
-  }
+  default     = null
 }
 
 variable "client_cidrs" {
-  description = "Who may use the NAT. By default the whole VPC. With several zones, it is needed: the private subnets' CIDRs, in the order of the zones."
+  description = "With one subnet: the networks that may use the NAT, instead of all CIDR blocks of the VPC. With several `subnet_ids`: networks to serve in addition to the subnets of the route tables, assigned to the subnets in turn."
   type        = list(string)
   default     = []
+  nullable    = false
 }
 
 variable "external_nat_ip_ids" {
-  description = "Allocation ids of Elastic IPs of yours, one for each subnet of subnet_ids, if the clients are to keep their public addresses."
+  description = "With `subnet_ids`: allocation IDs of your own Elastic IPs, one for each subnet. By default the module allocates them."
   type        = list(string)
   default     = []
+  nullable    = false
 }
 
-variable "instance_types" {
-  description = "Instance types of one architecture. AWS takes the first one that is not sold out."
-  type        = list(string)
-  default     = ["t4g.small", "t4g.medium", "c7g.medium", "c6g.medium"]
+variable "name" {
+  description = "Name of the cluster. The instances are `NAME-a`, `NAME-b` and so on, or `NAME-KEY` with several `zones`. It cannot be changed later."
+  type        = string
+  default     = "nat"
+  nullable    = false
   validation {
-    condition     = length(var.instance_types) > 0
-    error_message = "Name one instance type at least."
+    condition     = can(regex("^[a-z][a-z0-9-]{0,28}[a-z0-9]$", var.name))
+    error_message = "name is ${jsonencode(var.name)}. Use 2 to 30 lower-case letters, digits and hyphens, and begin with a letter."
   }
 }
 
-variable "spot" {
-  description = "Whether every second host (NAME-b, NAME-d and so on) is a spot instance. A change replaces these hosts at once, while the others serve."
-  type        = bool
-  default     = false
+# --- Instances ---
+
+variable "instance_types" {
+  description = "Instance types of one architecture. With several, Auto Scaling launches the first that has capacity. A change replaces the instances one at a time."
+  type        = list(string)
+  default     = ["t4g.small"]
+  nullable    = false
+  validation {
+    condition     = length(var.instance_types) > 0 && alltrue([for type in var.instance_types : can(regex("^[a-z0-9-]+[.][a-z0-9-]+$", type))])
+    error_message = "instance_types is ${jsonencode(var.instance_types)}. Name at least one type as EC2 spells it, such as \"t4g.small\"."
+  }
 }
 
-variable "key_name" {
-  description = "Key pair for ssh. No port is open for it: see the output security_group_id."
+variable "image_id" {
+  description = "AMI of Debian 13, or your own AMI based on it. By default, the newest Debian 13 at the time the cluster was created. A change replaces the instances one at a time."
   type        = string
   default     = null
 }
 
+variable "spot" {
+  description = "Whether every second instance (`NAME-b`, `NAME-d` and so on) is a Spot Instance. A change replaces these instances at once, while the others carry the traffic."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
+variable "kms_key_id" {
+  description = "ARN of the KMS key that encrypts the root volumes. By default, the account's default key for EBS. A change replaces the instances one at a time."
+  type        = string
+  default     = null
+}
+
+variable "cloud_init" {
+  description = "Your own user data: a `#cloud-config` document or a script. It runs before the instance joins the cluster. A change replaces the instances one at a time."
+  type        = string
+  default     = ""
+  nullable    = false
+  validation {
+    condition     = can(regex("^\\s*(#|$)", var.cloud_init))
+    error_message = "cloud_init must begin with a line such as #cloud-config or #!/bin/sh. Pass the text itself, without base64 or gzip."
+  }
+}
+
 variable "settings" {
-  description = "Variables of the roles router, cluster and monitoring, such as router_conntrack. The hosts apply a change one after the other."
+  description = "Variables of the roles `router`, `cluster` and `monitoring`, such as `router_conntrack`. The standby applies a change first."
   type        = any
   default     = {}
+  nullable    = false
+  validation {
+    condition     = can(keys(var.settings))
+    error_message = "settings must be a map, such as { cluster_token = 2000 }."
+  }
+}
+
+variable "rollout_timeout" {
+  description = "Minutes that `apply` waits for the instances. By default 15, plus 10 for each instance. With 0, `apply` does not wait, and creates the routes before the NAT works."
+  type        = number
+  default     = null
+  validation {
+    condition     = var.rollout_timeout == null ? true : contains(concat([0], range(3, 721)), var.rollout_timeout)
+    error_message = "rollout_timeout is ${jsonencode(var.rollout_timeout)}. Use a whole number of minutes from 3 to 720, or 0."
+  }
+}
+
+# --- Access and company rules ---
+
+variable "key_name" {
+  description = "EC2 key pair for SSH as the user `admin`. A change replaces the instances one at a time."
+  type        = string
+  default     = null
+}
+
+variable "ssh_cidrs" {
+  description = "Networks from which SSH to the instances is allowed."
+  type        = list(string)
+  default     = []
+  nullable    = false
+}
+
+variable "untracked_flows" {
+  description = "Whether the security group for client traffic allows all inbound TCP and UDP, so that AWS does not track connections. With `false`, a failover can break established connections."
+  type        = bool
+  default     = true
+  nullable    = false
+}
+
+variable "iam_policy_arns" {
+  description = "Managed policies to attach to the instances' role, keyed by names of your choice."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+}
+
+variable "iam_permissions_boundary" {
+  description = "ARN of the permissions boundary of the instances' role."
+  type        = string
+  default     = null
+}
+
+variable "iam_path" {
+  description = "Path of the instances' role and instance profile. It cannot be changed later."
+  type        = string
+  default     = "/"
+  nullable    = false
+  validation {
+    condition     = can(regex("^[!-~]*$", var.iam_path))
+    error_message = "iam_path is ${jsonencode(var.iam_path)}. Use a path without spaces, such as \"/network/\"."
+  }
 }
 
 variable "tags" {
-  description = "Tags of all objects."
+  description = "Tags for all resources. The provider's `default_tags` are added, also on instances and volumes."
   type        = map(string)
   default     = {}
+  nullable    = false
 }

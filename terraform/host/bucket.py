@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pair's bucket, as its hosts use it. As a program: get the collection out of it, and start apply.py of there.
+"""A minimal S3 client. As a program, it downloads the collection and runs apply.py from there.
 
 bucket.py URL REGION HOST     URL: https://s3.REGION.amazonaws.com/BUCKET
+
+The user data installs this file, and an instance keeps its copy for life. So apply.py keeps its path and arguments.
 """
 
 from __future__ import annotations
@@ -24,7 +26,7 @@ from urllib.request import Request, urlopen
 from signature import Credentials, sign
 
 METADATA = "http://169.254.169.254/latest"
-COLLECTION = Path("/usr/share/ansible/collections/ansible_collections/evernat/aws")  # where Debian's Ansible looks
+COLLECTION = Path("/usr/share/ansible/collections/ansible_collections/evernat/aws")
 TIMEOUT = 60.0  # seconds without a byte
 NOT_MODIFIED, NOT_FOUND, CONFLICT, PRECONDITION_FAILED = 304, 404, 409, 412
 
@@ -33,6 +35,7 @@ class Answer(NamedTuple):
     status: int
     body: bytes
     etag: str
+    version: str = ""
 
 
 class Bucket:
@@ -41,20 +44,21 @@ class Bucket:
     def __init__(self, url: str, region: str) -> None:
         self._url, self._region = url, region
 
-    def get(self, key: str) -> Answer | None:
-        """An object, None if there is none."""
-        answer = self._ask("GET", key, allowed=(NOT_FOUND,))
+    def get(self, key: str, version: str = "") -> Answer | None:
+        """Return an object, by default its latest version, or None if it does not exist."""
+        query = f"versionId={quote(version, safe='')}" if version else ""
+        answer = self._ask("GET", key, allowed=(NOT_FOUND,), query=query)
         return None if answer.status == NOT_FOUND else answer
 
     def is_new(self, key: str, etag: str) -> bool:
-        """Whether an object is another one than that with this ETag."""
+        """Return whether an object no longer has this ETag."""
         return self._ask("GET", key, {"If-None-Match": etag}, allowed=(NOT_MODIFIED,)).status != NOT_MODIFIED
 
     def put(self, key: str, body: bytes) -> None:
         self._ask("PUT", key, body=body)
 
     def put_first(self, key: str, body: bytes, etag: str = "") -> bool:
-        """Write an object, unless another host was quicker: it must not be there yet, or be the one with this ETag."""
+        """Write an object only if it does not exist yet, or still has this ETag. Return whether it was written."""
         condition = {"If-Match": etag} if etag else {"If-None-Match": "*"}
         return self._ask("PUT", key, condition, body, (CONFLICT, PRECONDITION_FAILED, NOT_FOUND)).status == 200
 
@@ -65,18 +69,20 @@ class Bucket:
         more: Mapping[str, str] | None = None,
         body: bytes = b"",
         allowed: Collection[int] = (),
+        query: str = "",
     ) -> Answer:
-        address = urlsplit(f"{self._url}/{quote(key)}")
+        address = urlsplit(f"{self._url}/{quote(key)}?{query}")
         headers = {
             "Host": address.netloc,
             "Content-Type": "application/octet-stream",
             "X-Amz-Content-Sha256": hashlib.sha256(body).hexdigest(),
             **(more or {}),
         }
-        signed = sign(method, address.path, "", headers, body, credentials(), self._region, "s3", time.time())
+        signed = sign(method, address.path, query, headers, body, credentials(), self._region, "s3", time.time())
         try:
             with urlopen(Request(address.geturl(), body or None, signed, method=method), timeout=TIMEOUT) as answer:
-                return Answer(answer.status, answer.read(), answer.headers.get("ETag", ""))
+                etag, version = (answer.headers.get(name, "") for name in ("ETag", "x-amz-version-id"))
+                return Answer(answer.status, answer.read(), etag, version)
         except HTTPError as error:
             if error.code in allowed:
                 return Answer(error.code, b"", "")
@@ -84,14 +90,14 @@ class Bucket:
 
 
 def credentials() -> Credentials:
-    """Those of the instance's role."""
+    """Return the credentials of the instance's role."""
     role = metadata("iam/security-credentials/").partition("\n")[0]
     found = json.loads(metadata(f"iam/security-credentials/{quote(role)}"))
     return Credentials(found["AccessKeyId"], found["SecretAccessKey"], found["Token"])
 
 
 def metadata(item: str) -> str:
-    """What the instance metadata service has below meta-data."""
+    """Return an item of the instance metadata."""
     lifetime = {"X-aws-ec2-metadata-token-ttl-seconds": "60"}
     with urlopen(Request(f"{METADATA}/api/token", headers=lifetime, method="PUT"), timeout=TIMEOUT) as answer:
         token = {"X-aws-ec2-metadata-token": answer.read().decode()}
@@ -100,7 +106,7 @@ def metadata(item: str) -> str:
 
 
 def unpack(packed: bytes, folder: Path) -> None:
-    """Put files, of a gzipped JSON document, in the place of a folder: all of them, or none."""
+    """Replace a folder with the files of a gzipped JSON document: all of them, or none."""
     draft = folder.with_name(f".{folder.name}")
     shutil.rmtree(draft, ignore_errors=True)
     for name, text in json.loads(gzip.decompress(packed)).items():

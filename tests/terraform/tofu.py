@@ -25,7 +25,7 @@ from lab.hosts.image import cache_root, locked
 
 PACKAGES = ("opentofu=1.11", "terraform-provider-aws=6.46")
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
-INSTALL_SECONDS, COMMAND_SECONDS = 600.0, 900.0
+INSTALL_SECONDS, COMMAND_SECONDS = 600.0, 3000.0
 # Else the provider writes a trace of each call, also to nobody: `validate` took three times as long.
 QUIET = dict.fromkeys(("TF_LOG", "TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_SDK_FRAMEWORK"), "off")
 
@@ -83,6 +83,13 @@ class Tofu:
         """What `plan` would change. Empty: nothing."""
         shown = self("plan", "-detailed-exitcode", "-no-color", codes=(0, 2))
         return "" if "\nNo changes." in shown else shown
+
+    def planned(self) -> dict[str, list[str]]:
+        """Return the actions that `plan` has for each resource that it would change."""
+        self("plan", "-no-color", "-out=tfplan")
+        shown = next(line for line in self("show", "-json", "tfplan").splitlines() if line.startswith("{"))
+        actions = {each["address"]: each["change"]["actions"] for each in json.loads(shown).get("resource_changes", [])}
+        return {address: each for address, each in actions.items() if each not in (["no-op"], ["read"])}
 
     def outputs(self) -> Any:
         return {name: each["value"] for name, each in json.loads(self("output", "-json")).items()}

@@ -1,0 +1,67 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The egress IPs: the Elastic IPs from which client traffic reaches the internet.
+
+locals {
+  external_ip_ids = { for name, zone in local.services : name => zone.eip_allocation_ids[0] if length(zone.eip_allocation_ids) > 0 }
+
+  elastic_ips = merge(
+    { for name, eip in aws_eip.nat : name => { id = eip.id, public_ip = eip.public_ip } },
+    { for name, id in local.external_ip_ids : name => { id = id, public_ip = terraform_data.external_ip[name].input } },
+  )
+}
+
+resource "aws_eip" "nat" {
+  #checkov:skip=CKV2_AWS_19:The cluster associates it with the active instance.
+  for_each = { for name, zone in local.services : name => zone if length(zone.eip_allocation_ids) == 0 }
+  domain   = "vpc"
+  tags     = merge(local.tags, { Name = each.key })
+
+  lifecycle {
+    # Delays the release of an address that is no longer needed until the instances have stopped using it.
+    create_before_destroy = true
+    ignore_changes        = [tags["evernat:serves"], tags["evernat:asked"]] # written by the instances
+  }
+}
+
+data "aws_eip" "external" {
+  for_each = local.external_ip_ids
+  id       = each.value
+}
+
+data "aws_network_interfaces" "with_external_ip" {
+  for_each = local.external_ip_ids
+  tags     = { "evernat:pair" = var.name }
+  filter {
+    name   = "association.allocation-id"
+    values = [each.value]
+  }
+}
+
+# Keeps the address of an allocation in the state, for the same reason as terraform_data.location.
+resource "terraform_data" "external_ip" {
+  for_each         = local.external_ip_ids
+  input            = data.aws_eip.external[each.key].public_ip
+  triggers_replace = each.value
+
+  lifecycle {
+    ignore_changes = [input]
+    precondition {
+      condition     = coalesce(data.aws_eip.external[each.key].network_interface_id, "free") == "free" || length(data.aws_network_interfaces.with_external_ip[each.key].ids) > 0
+      error_message = "The Elastic IP ${data.aws_eip.external[each.key].public_ip} (${each.value}) is in use by another resource, such as a NAT gateway. Apply without it, delete that resource, and then name the Elastic IP here."
+    }
+    precondition {
+      condition     = lookup(data.aws_eip.external[each.key].tags, "evernat:owner", "") != local.owner
+      error_message = "${each.value} is the module's own Elastic IP, so this change would release it. To manage it yourself, add a moved block from aws_eip.nat[\"${each.key}\"] of this module to your own aws_eip, and run: aws ec2 delete-tags --resources ${each.value} --tags Key=evernat:owner"
+    }
+  }
+}
+
+# With an instance per zone, the instances associate the addresses.
+resource "aws_eip_association" "nat" {
+  for_each             = { for name, zone in local.services : name => zone if local.has_floating_eni }
+  allocation_id        = local.elastic_ips[each.key].id
+  network_interface_id = aws_network_interface.nat[each.key].id
+  depends_on           = [terraform_data.external_ip]
+}

@@ -1,0 +1,124 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Checks that involve several inputs or the account. They fail at plan time, or before the first change if an input is
+# known only during apply.
+
+# Keeps the topology with which the cluster was created.
+resource "terraform_data" "inputs" {
+  input = local.has_floating_eni ? "a floating ENI" : "an instance per zone"
+
+  lifecycle {
+    ignore_changes = [input]
+    precondition {
+      condition     = (length(var.zones) > 0) != (length(var.subnet_ids) > 0)
+      error_message = "Set either zones or subnet_ids."
+    }
+    precondition {
+      condition     = length(var.subnet_ids) == 0 || var.route_table_ids != null
+      error_message = "subnet_ids needs route_table_ids. To create the cluster without routes, set route_table_ids = []."
+    }
+    precondition {
+      condition     = local.uses_lists || length(local.listed_tables) + length(var.external_nat_ip_ids) == 0
+      error_message = "route_table_ids and external_nat_ip_ids go with subnet_ids. With zones, set route_tables and eip_allocation_ids in each entry."
+    }
+    precondition {
+      condition     = length(var.zones) < 2 || length(var.client_cidrs) == 0
+      error_message = "With several zones, set client_cidrs in the entry that is to serve them. The subnets of its route_tables need no entry."
+    }
+    precondition {
+      condition     = !local.uses_lists || contains([0, length(var.subnet_ids)], length(var.external_nat_ip_ids))
+      error_message = "external_nat_ip_ids has ${length(var.external_nat_ip_ids)} entries. Name one Elastic IP for each of the ${length(var.subnet_ids)} subnet_ids, or none."
+    }
+    precondition {
+      condition     = length(distinct(local.route_table_ids)) == length(local.route_table_ids)
+      error_message = "The route tables ${jsonencode(local.route_table_ids)} include one twice. A route table has one default route, so name it in one zone only."
+    }
+    precondition {
+      condition     = length(distinct(values(local.external_ip_ids))) == length(local.external_ip_ids)
+      error_message = "The Elastic IPs ${jsonencode(values(local.external_ip_ids))} include one twice. Each zone needs its own."
+    }
+    precondition {
+      condition     = alltrue([for cidr in flatten(values(local.cidrs)) : can(cidrnetmask(cidr))])
+      error_message = "ssh_cidrs and client_cidrs have ${jsonencode(local.given_cidrs)}. Each must be an IPv4 network, such as \"10.0.0.0/16\"."
+    }
+    precondition {
+      condition     = length(distinct(local.architectures)) == 1
+      error_message = "instance_types ${jsonencode(var.instance_types)} mixes Arm and x86. An AMI supports one architecture, so choose types of one."
+    }
+    precondition {
+      condition     = length(local.unknown_settings) == 0
+      error_message = "settings has unknown names: ${join(", ", local.unknown_settings)}. ${length(local.similar_settings) > 0 ? "Did you mean ${join(" or ", local.similar_settings)}? " : ""}The READMEs of the roles router, cluster and monitoring list all settings."
+    }
+    postcondition {
+      condition     = length(local.zones) == 0 || self.input == (local.has_floating_eni ? "a floating ENI" : "an instance per zone")
+      error_message = "This cluster was created with ${self.input}. Changing between one zone and several would release its Elastic IPs. Create a second cluster, and move the routes to it: see \"Change the topology\" in the module's documentation."
+    }
+  }
+}
+
+data "aws_route_tables" "of_subnet" {
+  for_each = local.hosts
+  filter {
+    name   = "association.subnet-id"
+    values = [each.value.subnet_id]
+  }
+}
+
+# The main route table is only a placeholder: in a new VPC, the subnet's association may not exist yet.
+data "aws_route_table" "of_subnet" {
+  for_each       = local.hosts
+  route_table_id = concat(data.aws_route_tables.of_subnet[each.key].ids, [data.aws_vpc.this.main_route_table_id])[0]
+}
+
+data "aws_ec2_instance_type_offerings" "of_subnet" {
+  for_each      = local.hosts
+  location_type = "availability-zone"
+  filter {
+    name   = "location"
+    values = [data.aws_subnet.host[each.key].availability_zone]
+  }
+  filter {
+    name   = "instance-type"
+    values = var.instance_types
+  }
+}
+
+resource "terraform_data" "placement" {
+  for_each = local.hosts
+
+  lifecycle {
+    precondition {
+      condition     = data.aws_subnet.host[each.key].vpc_id == data.aws_vpc.this.id
+      error_message = "${each.value.subnet_id} is in ${data.aws_subnet.host[each.key].vpc_id}, and another subnet is in ${data.aws_vpc.this.id}. Choose subnets of one VPC."
+    }
+    precondition {
+      condition = alltrue([
+        for id in data.aws_route_tables.of_subnet[each.key].ids : !contains(local.route_table_ids, id) && !anytrue([
+          for route in data.aws_route_table.of_subnet[each.key].routes :
+          route.cidr_block == "0.0.0.0/0" && "${route.nat_gateway_id}${route.network_interface_id}" != ""
+        ])
+      ])
+      error_message = "${each.value.subnet_id} is a private subnet: its route table ${data.aws_route_table.of_subnet[each.key].id} uses a NAT, or is one that this cluster is to serve. Choose a subnet whose default route leads to an internet gateway."
+    }
+    precondition {
+      condition     = length(data.aws_ec2_instance_type_offerings.of_subnet[each.key].instance_types) > 0
+      error_message = "${data.aws_subnet.host[each.key].availability_zone} offers none of the instance_types ${jsonencode(var.instance_types)}. Choose a type that `aws ec2 describe-instance-type-offerings --location-type availability-zone` lists there."
+    }
+  }
+}
+
+# Keeps the route table that each position of route_table_ids first had. The routes are identified by position, so a
+# shift would delete routes that are in use.
+resource "terraform_data" "route_position" {
+  count = length(local.listed_tables)
+  input = local.listed_tables[count.index]
+
+  lifecycle {
+    ignore_changes = [input]
+    postcondition {
+      condition     = !anytrue([for index, id in local.listed_tables : id == self.input if index != count.index])
+      error_message = "${self.input} is no longer at position ${count.index} of route_table_ids, so its route would be deleted and created again. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation."
+    }
+  }
+}

@@ -1,0 +1,116 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Work out from the VPC which networks and route tables the cluster serves. Pure.
+
+Terraform cannot do this: the subnets of a route table are unknown at plan time, and may be added later.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from ipaddress import IPv4Network
+from typing import NamedTuple
+
+from module_utils import _routes
+
+from rollout.model import Json
+
+
+class Vpc(NamedTuple):
+    """Route tables and subnets, as EC2 describes them."""
+
+    tables: Sequence[Json]
+    subnets: Sequence[Json]
+
+    def cidrs(self) -> list[str]:
+        """Return the VPC's IPv4 CIDR blocks. Each has a local route."""
+        routes = [route for table in self.tables for route in table.get("Routes") or ()]
+        local = {route.get("DestinationCidrBlock") for route in routes if route.get("GatewayId") == "local"}
+        return _outermost([cidr for cidr in local if cidr])
+
+    def subnets_of(self, table_ids: Collection[str]) -> list[str]:
+        """Return the CIDR blocks of the subnets that use these route tables, also implicitly."""
+        found = [
+            subnet["CidrBlock"]
+            for subnet in self.subnets
+            if subnet.get("CidrBlock")
+            and _routes.table_of(subnet["SubnetId"], self.tables).get("RouteTableId") in table_ids
+        ]
+        return sorted(found, key=IPv4Network)
+
+    def default_targets(self) -> dict[str, str]:
+        """Return the target of each table's default route, even if it is a blackhole."""
+        return {table["RouteTableId"]: str(_routes.led_to(table.get("Routes") or ())) for table in self.tables}
+
+
+def interface_ids(variables: Json) -> set[str]:
+    """Return the cluster's ENIs for client traffic."""
+    found = {variables.get("cluster_eni_id"), *(node.get("interface_id") for node in variables["cluster_nodes"])}
+    return {each for each in found if each}
+
+
+def route_table_ids(variables: Json) -> list[str]:
+    of_nodes = (table for node in variables["cluster_nodes"] for table in node.get("route_table_ids", ()))
+    return [*variables.get("cluster_route_table_ids", ()), *of_nodes]
+
+
+def resolve(variables: Json, vpc: Vpc, once_routed: Collection[str]) -> Json:
+    """Return the variables with all client networks, and without the route tables that Terraform has yet to route.
+
+    The instances serve a table's subnets at once, so that its route can be switched. They move and check the route only
+    after Terraform has pointed it at the cluster: until then it may be missing, or lead to a NAT gateway.
+    """
+    own = interface_ids(variables)
+    routed = [table for table, target in vpc.default_targets().items() if target in own] + list(once_routed)
+    if "cluster_eni_id" in variables:
+        return {
+            **variables,
+            "router_client_cidrs": variables["router_client_cidrs"] or vpc.cidrs(),
+            "cluster_route_table_ids": [table for table in variables["cluster_route_table_ids"] if table in routed],
+        }
+    homes = [node for node in variables["cluster_nodes"] if "route_table_ids" in node]
+    cidrs = _assign(homes, vpc)
+    resolved = {
+        node["name"]: {
+            **node,
+            "client_cidrs": cidrs[node["name"]],
+            "route_table_ids": [table for table in node["route_table_ids"] if table in routed],
+        }
+        for node in homes
+    }
+    return {**variables, "cluster_nodes": [resolved.get(node["name"], node) for node in variables["cluster_nodes"]]}
+
+
+def _assign(homes: Sequence[Json], vpc: Vpc) -> dict[str, list[str]]:
+    """Return each zone's listed networks, followed by the subnets of its route tables that no list covers.
+
+    A zone without route tables gives up listed networks in which another zone has subnets. That happens with one route
+    table for all AZs and a list of all private subnets.
+    """
+    subnets = {node["name"]: vpc.subnets_of(node["route_table_ids"]) for node in homes}
+    all_subnets = [IPv4Network(cidr) for cidrs in subnets.values() for cidr in cidrs]
+    listed = {
+        node["name"]: [
+            cidr
+            for cidr in node["client_cidrs"]
+            if node["route_table_ids"] or not any(IPv4Network(cidr).overlaps(subnet) for subnet in all_subnets)
+        ]
+        for node in homes
+    }
+    all_listed = [cidr for cidrs in listed.values() for cidr in cidrs]
+    return {name: listed[name] + [cidr for cidr in subnets[name] if not _covers(all_listed, cidr)] for name in listed}
+
+
+def misrouted(node: Json, interface_id: str, own: Collection[str], vpc: Vpc) -> list[str]:
+    """Return a zone's route tables that lead to another ENI of the cluster than the one that has the zone's address."""
+    targets = vpc.default_targets()
+    return [table for table in node["route_table_ids"] if targets.get(table) in set(own) - {interface_id}]
+
+
+def _covers(networks: Sequence[str], cidr: str) -> bool:
+    return any(IPv4Network(cidr).subnet_of(IPv4Network(network)) for network in networks)
+
+
+def _outermost(cidrs: Sequence[str]) -> list[str]:
+    """Drop more specific local routes."""
+    return sorted((cidr for cidr in cidrs if not _covers([each for each in cidrs if each != cidr], cidr)), key=IPv4Network)

@@ -1,0 +1,135 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Calls to EC2, Auto Scaling and CloudFormation. Each method raises ApiError or OSError."""
+
+from __future__ import annotations
+
+import json
+from datetime import datetime
+from http.client import HTTPSConnection
+from typing import Any
+from urllib.parse import urlsplit
+from xml.etree.ElementTree import Element
+
+from aws import connection
+from aws.described import described
+from aws.metadata import Metadata
+from eip import association
+from module_utils._call import ApiError
+
+from rollout.clients import Vpc
+from rollout.model import Json, Wait
+
+CALL_SECONDS = 15.0
+LONGEST_REASON = 700  # characters: CloudFormation shortens the reason of a stack event to about a thousand
+
+
+class Cloud:
+    def __init__(self, region: str, instance_id: str, endpoint: str | None = None) -> None:
+        metadata = Metadata()
+        self._instance_id = instance_id
+        self._ec2 = connection.to_ec2(region, endpoint, metadata)
+        self._scaling = connection.to_service("autoscaling", region, metadata)
+        self._stacks = connection.to_service("cloudformation", region, metadata)
+
+    def vpc(self, vpc_id: str) -> Vpc:
+        return Vpc(
+            self._describe("DescribeRouteTables", "routeTableSet", "vpc-id", vpc_id),
+            self._describe("DescribeSubnets", "subnetSet", "vpc-id", vpc_id),
+        )
+
+    def addresses_on(self, interface_id: str) -> list[Json]:
+        """Return the Elastic IPs that are associated with an ENI."""
+        return self._describe("DescribeAddresses", "addressesSet", "network-interface-id", interface_id)
+
+    def associate(self, allocation_id: str, interface_id: str, private_ip: str) -> None:
+        """Associate an Elastic IP with a private address, in place of the one that is there."""
+        self._ec2.ask(association.associate(allocation_id, interface_id, private_ip, from_other=True), CALL_SECONDS)
+
+    def disassociate(self, association_id: str) -> None:
+        self._ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, CALL_SECONDS)
+
+    def replace_route(self, table_id: str, interface_id: str) -> None:
+        self._ec2.ask(association.default_route("ReplaceRoute", table_id, interface_id), CALL_SECONDS)
+
+    def membership(self) -> tuple[str, str]:
+        """Return this instance's Auto Scaling group and its lifecycle state there. Both are empty without a group."""
+        asked = {"Action": "DescribeAutoScalingInstances", "InstanceIds.member.1": self._instance_id}
+        found = next(iter(_members(self._scaling.ask(asked, CALL_SECONDS), "AutoScalingInstances")), {})
+        return found.get("AutoScalingGroupName", ""), found.get("LifecycleState", "")
+
+    def group(self, name: str) -> Json:
+        asked = {"Action": "DescribeAutoScalingGroups", "AutoScalingGroupNames.member.1": name}
+        return next(iter(_members(self._scaling.ask(asked, CALL_SECONDS), "AutoScalingGroups")), {})
+
+    def last_launch_error(self, group: str) -> str:
+        asked = {"Action": "DescribeScalingActivities", "AutoScalingGroupName": group, "MaxRecords": "3"}
+        activities = _members(self._scaling.ask(asked, CALL_SECONDS), "Activities")
+        return next((str(each["StatusMessage"]) for each in activities if each.get("StatusMessage")), "")
+
+    def complete_launch(self, group: str, hook: str) -> None:
+        self._lifecycle("CompleteLifecycleAction", group, hook, LifecycleActionResult="CONTINUE")
+
+    def extend_launch(self, group: str, hook: str) -> None:
+        self._lifecycle("RecordLifecycleActionHeartbeat", group, hook)
+
+    def terminate(self) -> None:
+        """Have Auto Scaling replace this instance."""
+        asked = {"InstanceId": self._instance_id, "ShouldDecrementDesiredCapacity": "false"}
+        self._scaling.ask({"Action": "TerminateInstanceInAutoScalingGroup", **asked}, CALL_SECONDS)
+
+    def wait_condition(self, stack: str) -> Wait | None:
+        """Return the wait condition of a stack, or None while there is none."""
+        try:
+            answer = self._stacks.ask({"Action": "DescribeStackResources", "StackName": stack}, CALL_SECONDS)
+        except ApiError as error:
+            if error.code != "ValidationError":  # the stack does not exist
+                raise
+            return None
+        by_type = {each["ResourceType"].rpartition("::")[2]: each for each in _members(answer, "StackResources")}
+        condition, url = by_type.get("WaitCondition"), by_type.get("WaitConditionHandle", {}).get("PhysicalResourceId")
+        if not condition or not url:
+            return None
+        status = condition["ResourceStatus"]
+        since = datetime.fromisoformat(condition["Timestamp"].replace("Z", "+00:00")).timestamp()
+        return Wait(condition["StackId"], status == "CREATE_IN_PROGRESS", status == "CREATE_FAILED", url, since)
+
+    def signal(self, wait: Wait, host: str, problem: str = "") -> None:
+        """Signal success, or a failure whose reason Terraform prints."""
+        reason = " ".join(problem.split())[:LONGEST_REASON] or "ready"
+        body = {"Status": "FAILURE" if problem else "SUCCESS", "Reason": reason, "UniqueId": host, "Data": reason[:100]}
+        url = urlsplit(wait.url)
+        server = HTTPSConnection(url.netloc, timeout=CALL_SECONDS)  # urllib adds a Content-Type, which is not signed
+        try:
+            server.request("PUT", f"{url.path}?{url.query}", json.dumps(body).encode())
+            answer = server.getresponse()
+            if answer.status != 200:
+                raise OSError(f"the wait condition refused the signal: {answer.status}, {answer.read(500)!r}")
+        finally:
+            server.close()
+
+    def _lifecycle(self, action: str, group: str, hook: str, **more: str) -> None:
+        asked = {"AutoScalingGroupName": group, "LifecycleHookName": hook, "InstanceId": self._instance_id}
+        self._scaling.ask({"Action": action, **asked, **more}, CALL_SECONDS)
+
+    def _describe(self, action: str, result: str, name: str, value: str) -> list[Json]:
+        asked, found = {"Action": action, "Filter.1.Name": name, "Filter.1.Value.1": value}, []
+        while True:
+            answer = self._ec2.ask(asked, CALL_SECONDS)
+            found += [described(item) for item in answer.iterfind(f"./{{*}}{result}/{{*}}item")]
+            token = answer.findtext("./{*}nextToken")
+            if not token:
+                return found
+            asked["NextToken"] = token
+
+
+def _members(answer: Element, name: str) -> list[Json]:
+    return [_value(member) for member in answer.iterfind(f"./*/{{*}}{name}/{{*}}member")]
+
+
+def _value(element: Element) -> Any:
+    """Convert XML of the Query protocol to lists, dictionaries and strings."""
+    children = [(child.tag.rpartition("}")[2], _value(child)) for child in element]
+    if not children:
+        return (element.text or "").strip()
+    return [value for _name, value in children] if children[0][0] == "member" else dict(children)

@@ -1,0 +1,60 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run programs on this instance."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+from collections.abc import Mapping
+from pathlib import Path
+
+LONGEST_SECONDS = 1200
+ENVIRONMENT = {"HOME": "/root", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
+
+
+class CommandError(Exception):
+    """A program has failed. The message is its reason in one line."""
+
+    def __init__(self, program: str, output: str) -> None:
+        super().__init__(reason_in(output) or f"{program} failed without output")
+        self.output = output
+
+
+def reason_in(output: str) -> str:
+    """Return the message of Ansible's failed task, or else the last lines."""
+    for result in reversed(re.findall(r"^fatal: .*? => (\{.*\})$", output, re.MULTILINE)):
+        try:
+            return " ".join(str(json.loads(result)["msg"]).split())
+        except (ValueError, KeyError):
+            continue
+    return " ".join(" ".join(output.strip().splitlines()[-3:]).split())
+
+
+def run(*argv: str, folder: Path | None = None, environment: Mapping[str, str] | None = None) -> None:
+    """Run a program with its output in the journal. Raises CommandError."""
+    lines = []
+    with subprocess.Popen(
+        ["timeout", "--verbose", "--kill-after=10", str(LONGEST_SECONDS), *argv], cwd=folder,
+        env={**os.environ, **ENVIRONMENT, **(environment or {})}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT, text=True, errors="replace",
+    ) as process:  # fmt: skip
+        assert process.stdout is not None
+        for line in process.stdout:
+            print(line, end="", flush=True)
+            lines.append(line)
+    if process.returncode:
+        raise CommandError(argv[0], "".join(lines))
+
+
+def output_of(*argv: str, seconds: float = 120.0) -> str:
+    """Return what a program prints, whatever its exit code. Empty if it is missing or hangs."""
+    try:
+        done = subprocess.run(
+            argv, env={**os.environ, **ENVIRONMENT}, capture_output=True, text=True, timeout=seconds, check=False
+        )
+    except (FileNotFoundError, subprocess.TimeoutExpired):
+        return ""
+    return done.stdout

@@ -1,0 +1,159 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which configuration an instance follows, and what it does next. Pure."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from rollout import layout, readiness
+from rollout.model import ACTIVE, APPLIED, CHECKED, PREPARED, Config, Failure, Layout, Report, Target, Wait
+
+TRIES = 2  # before a failure counts: a locked package database or a busy cluster passes
+
+
+class Step(enum.Enum):
+    """The values are shown as the activity in an instance's report."""
+
+    IDLE = "up to date"
+    WAIT = "waiting"
+    JOIN = "joining the cluster"
+    PREPARE_TO_JOIN = "preparing to join the cluster"
+    ADOPT = "recording a revision that changes nothing here"
+    APPLY_IN_TURN = "applying a change"
+    APPLY = "applying the configuration"
+    FAIL_BACK = "taking its own egress IP back"
+    CHECK = "checking a change"
+    PREPARE = "changing its routing"
+    STOP = "stopping the cluster to renumber the nodes"
+    REPLACE = "handing over, to be replaced"
+    DISCARD = "terminating, because it is outdated and not in use"
+
+
+class Decision(NamedTuple):
+    step: Step
+    reason: str = ""  # of a wait
+
+
+@dataclass(frozen=True)
+class View:
+    """What an instance knows. `reports` has the instances that are alive, this one among them."""
+
+    host: str
+    reports: dict[str, Report]
+    target: Target
+    known_members: list[str]  # of the last working configuration
+    unconverted: list[str]  # peers that have yet to run this version of the program
+
+    @property
+    def own(self) -> Report:
+        return self.reports[self.host]
+
+    @property
+    def peers(self) -> list[str]:
+        return [name for name in layout.names(self.target.layout) if name != self.host]
+
+    def behind(self, stage: int, names: Iterable[str]) -> list[str]:
+        """Return those of the named instances that have not completed a stage, or are gone."""
+        return [name for name in names if name not in self.reports or self.reports[name].progress(self.target) < stage]
+
+    def in_order(self) -> list[str]:
+        """Return all instances, the active ones last."""
+        active = {name for name, report in self.reports.items() if report.role == ACTIVE}
+        return sorted(layout.names(self.target.layout), key=lambda name: name in active)
+
+
+def is_rejected(desired: Config, failure: Failure, wait: Wait | None) -> bool:
+    """Return whether the desired revision has failed. Another `terraform apply` is another attempt."""
+    is_new_attempt = wait is not None and wait.is_open and wait.stack_id != failure.attempt
+    return failure.revision == desired.revision and not is_new_attempt
+
+
+def follows_last_good(
+    host: str, reports: dict[str, Report], desired: Target, last_good: Target, rejected: bool, errors: int
+) -> bool:
+    """Return whether to follow the last working configuration instead of the desired one.
+
+    errors: how often in a row this instance has failed.
+    """
+    others = [report for name, report in reports.items() if name != host]
+    # Once an instance has other members, going back would be as risky as going on.
+    if desired.layout != last_good.layout and any(report.layout == desired.layout for report in reports.values()):
+        return False
+    if rejected:
+        return True
+    if reports[host].layout or host not in layout.names(last_good.layout):
+        return False
+    if any(report.progress(desired) >= PREPARED for report in others):
+        return False
+    # The old configuration may refer to something that is gone, so a new instance tries both in turns.
+    return errors // TRIES % 2 == 0
+
+
+def next_step(view: View) -> Decision:
+    own, target = view.own, view.target
+    if own.outdated and not own.layout and own.role != ACTIVE:
+        return Decision(Step.DISCARD)
+    if view.host not in layout.names(target.layout):
+        return Decision(Step.WAIT, "the configuration does not include this instance")
+    if not own.layout:
+        return _join(view)
+    if own.layout != target.layout:
+        return _change_together(view)
+    if own.applied != target.config.revision:
+        return Decision(Step.ADOPT) if own.digest == target.digest else _change_in_turn(view)
+    if own.digest != target.digest:
+        return Decision(Step.APPLY)
+    return _replace(view) if own.outdated else Decision(Step.IDLE)
+
+
+def _join(view: View) -> Decision:
+    """Start only when the others know this instance. Otherwise it would be a cluster of its own, and take addresses."""
+    differing = [name for name, report in view.reports.items() if report.layout not in ([], view.target.layout)]
+    remaining = [name for name in view.known_members if name in view.peers]
+    unaware = view.behind(APPLIED, remaining) if view.host not in view.known_members else []
+    awaited = sorted({*differing, *unaware, *view.unconverted})
+    if not awaited:
+        return Decision(Step.JOIN)
+    if view.own.progress(view.target) < PREPARED:
+        return Decision(Step.PREPARE_TO_JOIN)
+    return _wait_for(awaited, "to apply the new list of members")
+
+
+def _change_together(view: View) -> Decision:
+    progress = view.own.progress(view.target)
+    if progress < CHECKED:
+        # The standby of an egress IP may change, so it must not hold that address.
+        return Decision(Step.FAIL_BACK if readiness.is_away(view.own.status, view.host) else Step.CHECK)
+    behind = view.behind(progress, view.peers)
+    if behind:
+        return _wait_for(behind, "to get ready for the change of members or addresses")
+    if progress < PREPARED:
+        layouts: list[Layout] = [report.layout for report in view.reports.values()]
+        must_stop = any(layout.needs_restart(each, view.target.layout) for each in layouts)
+        return Decision(Step.STOP if must_stop else Step.PREPARE)
+    return Decision(Step.APPLY)
+
+
+def _change_in_turn(view: View) -> Decision:
+    order = view.in_order()
+    behind = view.behind(APPLIED, order[: order.index(view.host)])
+    return _wait_for(behind, "to apply the change first") if behind else Decision(Step.APPLY_IN_TURN)
+
+
+def _replace(view: View) -> Decision:
+    behind = view.behind(APPLIED, view.peers)
+    if behind:
+        return _wait_for(behind, "to apply the change")
+    first = next(name for name in view.in_order() if view.reports[name].outdated)
+    if first != view.host:
+        return _wait_for([first], "to be replaced first")
+    unready = [name for name in view.peers if not readiness.is_in_service(name, view.reports[name], view.own.status)]
+    return _wait_for(unready, "to be able to take over") if unready else Decision(Step.REPLACE)
+
+
+def _wait_for(names: Iterable[str], what: str) -> Decision:
+    return Decision(Step.WAIT, f"waiting for {' and '.join(names)} {what}")

@@ -1,0 +1,52 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide whether an instance must be replaced to match its launch template. Pure."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from rollout.model import Config, Json
+
+
+class Instance(NamedTuple):
+    """Facts from the instance metadata."""
+
+    id: str
+    type: str
+    image_id: str
+    key_name: str | None
+
+
+def adopt(instance: Instance, config: Config) -> Json:
+    """Return launch values for an instance of an earlier version of the module, which recorded none.
+
+    Upgrading the module does not replace it: only inputs that the user has set to something else count.
+    """
+    return {
+        "image_id": instance.image_id if config.image_is_pinned else config.launch["image_id"],
+        "instance_type": config.launch["instance_type"] if instance.type in config.instance_types else instance.type,
+        "key_name": instance.key_name,
+    }
+
+
+def differences(instance: Instance, launched_with: Json, config: Config) -> list[str]:
+    """Return the inputs that have changed since the launch.
+
+    An instance that got a fallback type for lack of capacity stays, until the preferred type changes.
+    """
+    changed = [name for name, value in config.launch.items() if launched_with.get(name) != value]
+    prefers_other_type = "instance_type" in changed and instance.type != config.launch["instance_type"]
+    found = [name for name in changed if name != "instance_type"]
+    return found + (["instance_types"] if prefers_other_type or instance.type not in config.instance_types else [])
+
+
+def would_launch_the_same(instance: Instance, group: Json) -> bool:
+    """Return whether the group would launch just this instance again. pair.json may lag behind the group."""
+    policy = (group.get("MixedInstancesPolicy") or {}).get("LaunchTemplate") or {}
+    wanted = policy.get("LaunchTemplateSpecification") or group.get("LaunchTemplate") or {}
+    types = [override.get("InstanceType") for override in policy.get("Overrides") or ()]
+    members = [member for member in group.get("Instances") or () if member["InstanceId"] == instance.id]
+    has = (members[0].get("LaunchTemplate") or {}) if members else {}
+    is_same_template = all(has.get(key) == wanted.get(key) for key in ("LaunchTemplateId", "Version"))
+    return is_same_template and (not types or instance.type in types)

@@ -1,0 +1,308 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One run of the service: observe, publish, decide and act, until nothing is pending."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import time
+
+from bucket import Bucket
+from module_utils._call import ApiError
+
+from rollout import clients, decisions, launch, layout, readiness
+from rollout.cloud import Cloud
+from rollout.commands import CommandError
+from rollout.decisions import TRIES, Decision, Step, View
+from rollout.model import ACTIVE, APPLIED, IN_SERVICE, WAITING, Config, Failure, LastGood, Target
+from rollout.node import FOR_STATUS, STATE, Node, write
+from rollout.packages import Packages
+from rollout.steps import Steps
+from rollout.store import Store
+from rollout.waits import Waits
+
+# All times are seconds.
+PAUSE = 3.0  # between two rounds while something is pending
+LONGEST_RUN = 1500.0  # systemd ends a run after an hour
+IDLE_INTERVAL = 50.0  # between two rounds otherwise, unless pair.json changes
+STATUS_AGE = 10.0  # `evernat status` takes about a second of CPU time
+REPORT_LIFETIME, STEP_LIFETIME = 240.0, 1500.0  # until a silent instance counts as gone; the same during a step
+CONVERSION = 300.0  # within which a running peer picks up this version of the program
+MISROUTED = 10.0  # for which a route may lag behind its Elastic IP: a failover is moving it
+SETTLED = STATE / "settled"  # the revision with which the last run had nothing left to do
+ERRORS = (CommandError, ApiError, OSError, ValueError)
+
+
+def main(url: str, region: str, host: str) -> int:
+    STATE.mkdir(mode=0o700, exist_ok=True)
+    store = Store(Bucket(url, region), host)
+    desired = store.desired()
+    if desired is None:  # Terraform writes it after the collection and the Auto Scaling groups
+        return 0
+    is_recent = SETTLED.exists() and 0 <= time.time() - SETTLED.stat().st_mtime < IDLE_INTERVAL
+    if is_recent and SETTLED.read_text() == desired.revision:
+        return 0
+    try:
+        Run(store, url.rpartition("/")[2], region, host, desired).follow()
+    except ERRORS as error:
+        print(f"The configuration could not be followed, and will be tried again: {error}")
+        return 1
+    return 0
+
+
+def complete(config: Config, last_good: LastGood, vpc: clients.Vpc) -> Target:
+    nodes = layout.arrange(config.variables["cluster_nodes"], last_good.layout)
+    variables = clients.resolve({**config.variables, "cluster_nodes": nodes}, vpc, last_good.route_table_ids)
+    return Target(config, variables, layout.describe(nodes))
+
+
+class Run:
+    def __init__(self, store: Store, bucket: str, region: str, host: str, desired: Config) -> None:
+        self._store, self._bucket, self._host, self._desired = store, bucket, host, desired
+        self._node = Node(host, store)
+        self._cloud = Cloud(region, self._node.instance.id)
+        self._packages = Packages(store.bucket, STATE, self._node.instance.image_id)
+        self._waits = Waits(self._cloud, bucket, host)
+        self._report = self._node.load_report()
+        self._steps = Steps(host, self._report, self._node, store, self._cloud, self._packages)
+        self._began = time.monotonic()
+        self._status_at = self._published_at = self._heartbeat_at = float("-inf")
+        self._published = self._group = ""
+        self._errors, self._last_error, self._attempt = 0, "", ""
+        self._has_failed_back = False
+        self._misrouted_since: dict[str, float] = {}
+
+    def follow(self) -> None:
+        self._node.install_drop_ins()
+        self._convert()
+        collection = self._desired.collection_version
+        while time.monotonic() - self._began < LONGEST_RUN:
+            if not self._round():
+                write(SETTLED, self._desired.revision.encode())
+                self._save_mirror()
+                return
+            self._desired = self._store.desired() or self._desired
+            if self._desired.collection_version != collection:  # the next run has the new program
+                return
+
+    def _convert(self) -> None:
+        """Take over the state of an instance that an earlier version of the module has configured."""
+        variables = self._node.earlier_variables()
+        if variables:
+            self._report.layout = layout.describe(variables["cluster_nodes"])
+            first = LastGood("", self._report.layout, clients.route_table_ids(variables))
+            self._store.save_last_good(first, only_first=True)
+        self._node.save_report(self._report)
+
+    def _round(self) -> bool:
+        """Take at most one step. Return whether another round should follow soon."""
+        self._observe_self()
+        self._waits.refresh(self._desired)
+        self._reset_on_new_attempt()
+        last_good, failure, vpc = self._store.last_good(), self._store.failure(), self._cloud.vpc(self._desired.vpc_id)
+        rejected = decisions.is_rejected(self._desired, failure, self._waits.instances)
+        view = self._view(last_good, vpc, rejected)
+        decision = decisions.next_step(view)
+        if rejected and view.target.config is self._desired and self._report.layout and decision.step is not Step.IDLE:
+            decision = Decision(Step.WAIT, "the last change has failed")
+
+        self._inform_status(failure if rejected else None)
+        self._answer_launch_hook()
+        self._publish(decision)
+        self._save_last_good(view, last_good, failure)
+        self._repair_routes(view.target, vpc)
+        if rejected or self._errors >= TRIES:
+            self._waits.fail(f"{failure.host}: {failure.reason}" if rejected else f"{self._host}: {self._last_error}")
+        elif view.target.config is self._desired:
+            self._answer_waits(view, vpc)
+
+        if decision.step in (Step.IDLE, Step.WAIT):
+            is_pending = decision.step is Step.WAIT or not self._waits.is_over or self._report.lifecycle != IN_SERVICE
+            is_pending = bool(self._misrouted_since) or (is_pending and not rejected and self._is_fresh())
+            time.sleep(PAUSE if is_pending else 0)
+            return is_pending
+        self._take(decision, view.target)
+        return True
+
+    # -- observing
+
+    def _observe_self(self) -> None:
+        report, instance = self._report, self._node.instance
+        if time.monotonic() - self._status_at > STATUS_AGE:
+            report.status, self._status_at = self._node.status(), time.monotonic()
+        report.role, report.problems = readiness.role(report.status, self._host), readiness.problems(report.status)
+        report.could_take_over = (
+            bool(report.layout)
+            and readiness.could_take_over(report.status, self._host)
+            and self._node.has_all_connections(report.status, report.layout)
+        )
+        self._group, report.lifecycle = self._cloud.membership()
+        report.outdated = launch.differences(instance, self._node.launched_with(self._desired), self._desired)
+        if report.outdated and launch.would_launch_the_same(instance, self._cloud.group(self._group)):
+            report.outdated = []
+
+    def _view(self, last_good: LastGood, vpc: clients.Vpc, rejected: bool) -> View:
+        desired = complete(self._desired, last_good, vpc)
+        earlier = self._store.config(last_good.version) if last_good.version not in ("", self._desired.version) else None
+        hosts = {*self._desired.hosts, *(earlier.hosts if earlier and rejected else ())} - {self._host}
+        found = self._store.reports(sorted(hosts))
+        reports = {name: report for name, report in found.items() if report.expires > time.time()}
+        reports[self._host] = self._report
+        target = desired
+        if earlier:
+            fallback = complete(earlier, last_good, vpc)
+            if decisions.follows_last_good(self._host, reports, desired, fallback, rejected, self._errors):
+                target = fallback
+        is_early = time.monotonic() - self._began < CONVERSION
+        unconverted = [name for name, report in found.items() if not report.expires and is_early]
+        return View(self._host, reports, target, layout.names(last_good.layout), unconverted)
+
+    def _reset_on_new_attempt(self) -> None:
+        wait = self._waits.instances
+        attempt = f"{self._desired.revision} {wait.stack_id if wait else ''}"
+        if attempt != self._attempt:
+            self._attempt, self._errors, self._has_failed_back = attempt, 0, False
+
+    def _is_fresh(self) -> bool:
+        """Return whether polling quickly is still worth its CPU time. A peer may stay away for days."""
+        wait, file = self._waits.instances, STATE / "first-seen"
+        if not file.exists() or file.read_text() != self._desired.revision:
+            write(file, self._desired.revision.encode())
+        is_awaited = any(each and each.is_open for each in (wait, self._waits.routes))
+        return is_awaited or self._report.lifecycle == WAITING or time.time() - file.stat().st_mtime < LONGEST_RUN
+
+    # -- publishing
+
+    def _publish(self, decision: Decision, lifetime: float = REPORT_LIFETIME) -> None:
+        """Write the report if a peer could care about the change, and otherwise about once a minute."""
+        report = self._report
+        activity = decision.reason or decision.step.value
+        if activity != report.activity:
+            print(f"{activity[:1].upper()}{activity[1:]}.", flush=True)
+        report.activity = activity
+        essence = json.dumps([lifetime, vars(dataclasses.replace(report, updated="", expires=0.0, status={}))])
+        if essence != self._published or time.monotonic() - self._published_at > IDLE_INTERVAL:
+            report.updated, report.expires = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), time.time() + lifetime
+            self._node.save_report(report)
+            self._store.publish(report)
+            self._published, self._published_at = essence, time.monotonic()
+
+    def _inform_status(self, failure: Failure | None) -> None:
+        failed = failure and {"revision": failure.revision, "host": failure.host, "reason": failure.reason}
+        facts = {"bucket": self._bucket, "groups": self._desired.groups, "checked": time.time(), "failed": failed}
+        if not FOR_STATUS.exists() or json.loads(FOR_STATUS.read_text()).get("failed") != failed:
+            self._status_at = float("-inf")
+        self._node.inform_status(facts)
+        if not failure and not self._errors:
+            self._report.failed = self._report.output = ""
+
+    def _save_last_good(self, view: View, last_good: LastGood, failure: Failure) -> None:
+        target = view.target
+        if target.config is not self._desired or view.behind(APPLIED, layout.names(target.layout)):
+            return
+        if all(report.digest == target.digest for report in view.reports.values()):
+            current = LastGood(target.config.version, target.layout, clients.route_table_ids(target.variables))
+            if current != last_good:
+                self._store.save_last_good(current)
+            if failure.revision:
+                self._store.save_failure(Failure())
+
+    def _save_mirror(self) -> None:
+        if self._report.digest:
+            try:
+                self._packages.save_mirror(self._report.digest)
+            except ERRORS as error:
+                print(f"The packages were not saved in the bucket, so a replacement may need Debian's mirrors: {error}")
+
+    # -- acting
+
+    def _answer_launch_hook(self) -> None:
+        """An instance that keeps failing sends no heartbeat, so that Auto Scaling replaces it."""
+        report = self._report
+        if report.lifecycle != WAITING:
+            return
+        # An instance that carries traffic must never be abandoned.
+        if report.could_take_over or report.role == ACTIVE:
+            self._cloud.complete_launch(self._group, self._desired.hook)
+            self._store.end_turn()
+        elif self._errors < TRIES and time.monotonic() - self._heartbeat_at > IDLE_INTERVAL:
+            self._cloud.extend_launch(self._group, self._desired.hook)
+            self._heartbeat_at = time.monotonic()
+
+    def _answer_waits(self, view: View, vpc: clients.Vpc) -> None:
+        waits, report = self._waits, self._report
+        if waits.instances and waits.needs_answer(waits.instances):
+            unready = readiness.unready_instances(view.target, view.reports, report.status)
+            if not unready:
+                self._fail_back_once(view.target)
+            absent = [name for name in unready if name not in view.reports or not view.reports[name].could_take_over]
+            waits.answer(waits.instances, list(unready.values()), lambda: self._launch_errors(absent))
+        if waits.routes and waits.needs_answer(waits.routes):
+            waits.answer(
+                waits.routes, list(readiness.unready_routes(view.target, report, vpc)) or self._node.blocked_traffic()
+            )
+
+    def _launch_errors(self, hosts: list[str]) -> list[str]:
+        errors = {name: self._cloud.last_launch_error(self._desired.groups[name]) for name in hosts}
+        return [f"Auto Scaling for {name}: {error}" for name, error in errors.items() if error]
+
+    def _fail_back_once(self, target: Target) -> None:
+        """Take the own egress IP back now, instead of after cluster_home_after. No packet is lost."""
+        is_wanted = str(target.variables.get("cluster_home_after")) != "0" and not self._has_failed_back
+        if is_wanted and readiness.is_away(self._report.status, self._host):
+            self._has_failed_back, self._status_at = True, float("-inf")
+            try:
+                self._node.fail_back()
+            except CommandError as error:
+                print(f"The egress IP stays on the standby for now: {error}")
+
+    def _repair_routes(self, target: Target, vpc: clients.Vpc) -> None:
+        """Point a route at this instance if it has the route's Elastic IP, and the route leads to a peer.
+
+        That happens if a failover comes between Terraform's plan and the moment at which the cluster knows the table.
+        """
+        nodes = target.config.variables["cluster_nodes"]
+        interface_id = next((node.get("interface_id") for node in nodes if node["name"] == self._host), None)
+        tables = []
+        if interface_id and self._report.role == ACTIVE:
+            here = {address["AllocationId"] for address in self._cloud.addresses_on(interface_id)}
+            own = clients.interface_ids(target.variables)
+            for node in (node for node in nodes if node.get("allocation_id") in here):
+                tables += clients.misrouted(node, interface_id, own, vpc)
+        now = time.monotonic()
+        self._misrouted_since = {table: self._misrouted_since.get(table, now) for table in tables}
+        for table in [table for table, since in self._misrouted_since.items() if now - since > MISROUTED]:
+            print(f"Pointing the default route of {table} at this instance, which has its Elastic IP.")
+            self._cloud.replace_route(table, str(interface_id))
+
+    def _take(self, decision: Decision, target: Target) -> None:
+        step = decision.step
+        if step in (Step.APPLY_IN_TURN, Step.REPLACE) and not self._store.take_turn(time.time()):
+            time.sleep(PAUSE)
+            return
+        self._publish(decision, STEP_LIFETIME)
+        try:
+            self._steps.run(step, target)
+        except ERRORS as error:
+            self._failed(step, target, error)
+        else:
+            self._errors = 0
+            if step in (Step.REPLACE, Step.DISCARD):
+                self._report.could_take_over, self._report.lifecycle, self._report.role = False, "Terminating", ""
+                self._publish(decision)
+                time.sleep(REPORT_LIFETIME)  # until the shutdown ends this program
+        self._status_at = float("-inf")
+
+    def _failed(self, step: Step, target: Target, error: Exception) -> None:
+        print(f"Failed while {step.value}: {error}", flush=True)
+        # A refused switchover has changed nothing, and is tried again until the wait is over.
+        if step not in (Step.FAIL_BACK, Step.REPLACE):
+            self._errors, self._last_error = self._errors + 1, str(error)
+            self._report.failed = target.config.revision
+            self._report.output = getattr(error, "output", str(error))[-4000:]
+            is_change = target.config is self._desired and self._report.applied != target.config.revision
+            if is_change and self._errors >= TRIES and self._store.last_good().version != self._desired.version:
+                attempt = self._waits.instances.stack_id if self._waits.instances else ""
+                self._store.save_failure(Failure(target.config.revision, attempt, self._host, str(error)[:1000]))
+        time.sleep(PAUSE if self._errors <= TRIES else IDLE_INTERVAL)

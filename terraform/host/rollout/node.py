@@ -1,0 +1,200 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""This instance: its files, the playbook `configure` and the cluster's commands."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+from typing import Any
+from urllib.error import HTTPError
+
+from bucket import metadata, unpack
+from replication import notes
+
+from rollout import launch, layout
+from rollout.commands import CommandError, output_of, run
+from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
+from rollout.store import Store
+
+STATE = Path("/var/lib/evernat-apply")
+LAUNCH = Path("/usr/local/lib/evernat-apply/launch.json")  # written by the user data
+FOR_PLAYBOOKS = Path("/etc/evernat/inventory.json")  # read by verify, switchover, trial and upgrade
+FOR_STATUS = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
+EVERNAT = "/usr/local/bin/evernat"
+SECRETS = ("cluster_authkey", "monitoring_webhook", "monitoring_webhook_token")
+ATTACH_SECONDS = 60.0  # an instance that is shutting down may still have the ENI
+LOCAL_PLAY = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "/usr/bin/python3"}
+# Not in the user data, so that instances of earlier versions of the module get them too.
+DROP_INS = {
+    "evernat-apply.timer": "[Timer]\nOnUnitInactiveSec=30s\nAccuracySec=2s\n",
+    "evernat-apply.service": "[Service]\nSyslogLevel=notice\nLogLevelMax=notice\n",  # no log line for each start
+}
+
+
+def as_text(value: Any) -> Any:
+    """Mark strings that look like templates, so that Ansible does not evaluate them."""
+    if isinstance(value, dict):
+        return {key: as_text(each) for key, each in value.items()}
+    if isinstance(value, list):
+        return [as_text(each) for each in value]
+    return {"__ansible_unsafe": value} if isinstance(value, str) and re.search(r"\{[{%#]", value) else value
+
+
+def write(file: Path, data: bytes, mode: int = 0o600) -> None:
+    """Replace a file atomically."""
+    file.parent.mkdir(parents=True, exist_ok=True)
+    draft = file.with_name(f".{file.name}")
+    with open(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as opened:
+        opened.write(data)
+    draft.replace(file)
+
+
+class Node:
+    """Methods that run a program raise CommandError."""
+
+    def __init__(self, host: str, store: Store) -> None:
+        self._host, self._store = host, store
+        self.instance = launch.Instance(
+            metadata("instance-id"), metadata("instance-type"), metadata("ami-id"), _key_name()
+        )
+
+    # -- files
+
+    def install_drop_ins(self) -> None:
+        files = {Path(f"/etc/systemd/system/{unit}.d/evernat.conf"): text for unit, text in DROP_INS.items()}
+        changed = {file: text for file, text in files.items() if not file.exists() or file.read_text() != text}
+        for file, text in changed.items():
+            write(file, text.encode(), 0o644)
+        if changed:
+            run("systemctl", "daemon-reload")
+
+    def load_report(self) -> Report:
+        file = STATE / "report.json"
+        return load(Report, file.read_bytes()) if file.exists() else Report(instance_id=self.instance.id)
+
+    def save_report(self, report: Report) -> None:
+        write(STATE / "report.json", dump(report))
+
+    def earlier_variables(self) -> Json | None:
+        """Return what an earlier version of this program has applied, if this version has not run yet."""
+        if (STATE / "report.json").exists() or not FOR_PLAYBOOKS.with_name("hosts.json").exists():
+            return None
+        return dict(json.loads((STATE / "inventory.json").read_text())["evernat_hosts"]["vars"])
+
+    def launched_with(self, config: Config) -> Json:
+        if not LAUNCH.exists():
+            write(LAUNCH, json.dumps(launch.adopt(self.instance, config)).encode(), 0o644)
+        return dict(json.loads(LAUNCH.read_text()))
+
+    def inform_status(self, facts: Json) -> None:
+        write(FOR_STATUS, json.dumps(facts).encode(), 0o644)
+
+    def inform_playbooks(self, target: Target) -> None:
+        write(FOR_PLAYBOOKS, json.dumps(_inventory(target), indent=2).encode())
+
+    # -- the playbook
+
+    def configure(self, target: Target, *options: str) -> None:
+        """Run the playbook on this instance alone, with the roles that belong to the target."""
+        secrets = {name: target.variables[name] for name in SECRETS if name in target.variables}
+        extra = {**as_text(secrets), **LOCAL_PLAY, "cluster_authkey": self._store.authkey(), "__cluster_waits": False}
+        # Apart from the inventory, because Ansible quotes the lines around a value that it rejects.
+        write(STATE / "extra.json", json.dumps(extra, indent=2).encode())
+        write(STATE / "inventory.json", json.dumps(as_text(_inventory(target)), indent=2).encode())
+        run(
+            "ansible-playbook", "--inventory", str(STATE / "inventory.json"), "--extra-vars", f"@{STATE}/extra.json",
+            "--limit", self._host, *options, "evernat.aws.configure",
+            environment={
+                "ANSIBLE_COLLECTIONS_PATH": str(self._collection(target.config.collection_version)),
+                "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "0",
+                "ANSIBLE_NOCOLOR": "1",
+                "ANSIBLE_PIPELINING": "1",
+            },
+        )  # fmt: skip
+
+    def _collection(self, version: str) -> Path:
+        path = STATE / "collections" / short_hash(version.encode())
+        folder = path / "ansible_collections/evernat/aws"
+        if not folder.exists():
+            found = self._store.bucket.get("collection.json.gz", version)
+            if found is None:
+                raise OSError(f"version {version} of collection.json.gz is not in the bucket")
+            shutil.rmtree(path.parent, ignore_errors=True)
+            unpack(found.body, folder)
+        return path
+
+    def attach_interface(self, target: Target) -> None:
+        """Attach this instance's own ENI for client traffic. Auto Scaling launches it with the primary ENI only."""
+        from deadline import Deadline
+        from instance import attach
+        from log import Log
+
+        own = next(node for node in target.variables["cluster_nodes"] if node["name"] == self._host)
+        present = {file.read_text().strip() for file in Path("/sys/class/net").glob("*/address")}
+        if own.get("mac_address", "").lower() in {"", *present}:
+            return
+        wanted = {**own, "region": target.variables["cluster_region"]}
+        if attach.bring(wanted, Deadline(ATTACH_SECONDS), Log("evernat-attach", os.environ)):
+            raise CommandError("attach", f"{own['interface_id']} was not attached: see journalctl -t evernat-attach")
+
+    # -- the cluster
+
+    def status(self) -> Json:
+        with contextlib.suppress(ValueError):
+            return dict(json.loads(output_of(EVERNAT, "status", "--json")))
+        return {}
+
+    def has_all_connections(self, status: Json, nodes: Layout) -> bool:
+        """Return whether the replica of each neighbor's connections is complete. `evernat status` allows it 10 s."""
+        if status.get("replicated") is None:  # replication is off
+            return True
+        own = next((node["addresses"] for node in nodes if node["name"] == self._host), {})
+        services = [node["allocation_id"] for node in nodes if node["name"] in own]
+        return all(notes.read_state(service) for service in services or [""])
+
+    def blocked_traffic(self) -> list[str]:
+        """Open a connection as a client would, and return what blocks it."""
+        results = json.loads(output_of(EVERNAT, "trace", "--json") or "[]")
+        return [f"{each['text']}. To fix it: {each['remedy']}" for each in results if not each["passes"]]
+
+    def hand_over(self) -> None:
+        run(EVERNAT, "move", "--from", self._host)
+
+    def fail_back(self) -> None:
+        run(EVERNAT, "move", self._host, "--service", self._host)
+
+    def allow_serving_alone(self) -> None:
+        """Rerun the check by which a lone instance may take the floating ENI. At first it had no configuration."""
+        output_of("systemctl", "start", "--no-block", "evernat-alone.service")
+
+    def stop_services(self, homes: list[str]) -> None:
+        for home in homes:
+            stopped = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"]
+            output_of("crm_resource", "--resource", f"eip-{home}", *stopped)  # a peer may have removed it already
+        if homes:
+            run("crm_resource", "--wait", "--timeout", "120s")
+
+    def stop_cluster(self) -> None:
+        """Stop everything without a failover. Without corosync.conf, the playbook builds the cluster afresh."""
+        output_of("crm_attribute", "--type", "crm_config", "--name", "stop-all-resources", "--update", "true")
+        run("systemctl", "stop", "pacemaker.service", "corosync.service")
+        Path("/etc/corosync/corosync.conf").unlink(missing_ok=True)
+
+
+def _inventory(target: Target) -> Json:
+    variables = {name: value for name, value in target.variables.items() if name not in SECRETS}
+    return {"evernat_hosts": {"hosts": {name: {} for name in layout.names(target.layout)}, "vars": variables}}
+
+
+def _key_name() -> str | None:
+    try:
+        return metadata("public-keys/").partition("\n")[0].partition("=")[2] or None
+    except HTTPError as error:
+        if error.code != 404:
+            raise
+        return None

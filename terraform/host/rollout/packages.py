@@ -1,0 +1,136 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Install packages on a new instance, even while Debian's mirrors cannot be reached.
+
+Each instance saves a partial mirror in the bucket: the packages that it has installed, with Debian's signed indexes.
+A new instance falls back on it as an ordinary apt source. apt verifies the signatures and hashes, and installs only
+what the playbook asks for, so a compromised instance cannot plant code there.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import platform
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+from io import BytesIO
+from pathlib import Path
+
+from bucket import Bucket
+
+from rollout.commands import CommandError, output_of, run
+
+APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300"]
+UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "update"]
+FALLBACK = Path("/var/cache/evernat-mirror")
+KEYRINGS = ("usr/share/keyrings/debian-archive-keyring.gpg", "etc/apt/trusted.gpg.d/*.[ga][ps][gc]")
+
+
+class Packages:
+    def __init__(self, bucket: Bucket, state: Path, image_id: str) -> None:
+        self._bucket = bucket
+        self._key = f"hosts/mirror-{image_id}.tar.gz"  # the packages fit the image that they were added to
+        self._of_image = state / "image.json"
+        self._saved = state / "mirror-saved"
+
+    def install_ansible(self) -> None:
+        """Choose the package source, and install Ansible from it. Raises CommandError."""
+        if not self._of_image.exists():
+            self._of_image.write_text(json.dumps(sorted(_installed())))
+        self.end_fallback()
+        try:
+            run(*UPDATE)
+        except CommandError:
+            saved = self._bucket.get(self._key)
+            if saved is None:
+                raise
+            print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
+            os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK, Path("/"), _suites()))
+            run(*UPDATE)
+        run(*APT, "install", "--no-install-recommends", "ansible-core")
+
+    def end_fallback(self) -> None:
+        os.environ.pop("APT_CONFIG", None)
+        shutil.rmtree(FALLBACK, ignore_errors=True)
+
+    def save_mirror(self, digest: str) -> None:
+        """Save the partial mirror, with one try for each applied configuration. Raises CommandError and OSError."""
+        if self._saved.exists() and self._saved.read_text() == digest:
+            return
+        self._saved.write_text(digest)
+        added = _installed() - set(json.loads(self._of_image.read_text()))
+        names = sorted({each.partition("=")[0] for each in added if not each.startswith("linux-image")})
+        run(*UPDATE)
+        with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+            mirror, archive = Path(name, "mirror"), Path(name, "mirror.tar.gz")
+            _copy_indexes(mirror)
+            _download(names, mirror)
+            with tarfile.open(archive, "w:gz", compresslevel=1) as packed:
+                packed.add(mirror, ".")
+            self._bucket.put(self._key, archive.read_bytes())
+
+
+def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -> Path:
+    """Unpack a saved mirror. Return an apt configuration that has it as the only source, and trusts the keys in root."""
+    (folder / "lists/partial").mkdir(parents=True)
+    (folder / "no-sources").mkdir()
+    try:
+        with tarfile.open(fileobj=BytesIO(archive)) as packed:
+            packed.extractall(folder / "mirror", filter="data")
+    except (tarfile.TarError, EOFError) as error:
+        raise CommandError("tar", f"The packages in the bucket cannot be unpacked: {error}") from error
+    keys = ",".join(str(file) for pattern in KEYRINGS for file in sorted(root.glob(pattern)))
+    options = f"signed-by={keys} check-valid-until=no by-hash=no target=Packages"
+    present = [suite for suite in suites if (folder / "mirror/dists" / suite).is_dir()]
+    (folder / "sources.list").write_text("".join(f"deb [{options}] file:{folder}/mirror {s} main\n" for s in present))
+    settings = {
+        "Dir::Etc::SourceList": folder / "sources.list",
+        "Dir::Etc::SourceParts": folder / "no-sources",
+        "Dir::State::Lists": folder / "lists",
+    }
+    (folder / "apt.conf").write_text("".join(f'{name} "{value}";\n' for name, value in settings.items()))
+    return folder / "apt.conf"
+
+
+def _suites() -> list[str]:
+    codename = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    return [codename, f"{codename}-updates", f"{codename}-security"]
+
+
+def _installed() -> set[str]:
+    return set(output_of("dpkg-query", "--show", "--showformat", "${binary:Package}=${Version}\n").split())
+
+
+def _copy_indexes(mirror: Path) -> None:
+    fields = "$(RELEASE) $(METAKEY) $(FILENAME)"
+    targets = output_of("apt-get", "indextargets", "--format", fields, "Created-By: Packages", "Component: main")
+    for suite, path, file in (line.split() for line in targets.splitlines()):
+        signed = Path(f"{file.partition(f'_dists_{suite}_')[0]}_dists_{suite}_InRelease")
+        if suite in _suites() and signed.exists():
+            index = mirror / "dists" / suite / path
+            index.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(signed, mirror / "dists" / suite / "InRelease")
+            with index.open("wb") as plain:  # apt may keep it compressed
+                subprocess.run(["/usr/lib/apt/apt-helper", "cat-file", file], stdout=plain, timeout=120, check=False)
+    if not mirror.exists():
+        raise CommandError("apt", "apt has no signed index of Debian")
+
+
+def _download(names: list[str], mirror: Path) -> None:
+    """Download the current versions to the paths that the indexes name."""
+    records = [
+        dict(re.findall(r"^(Package|Filename|SHA256): (\S+)$", record, re.MULTILINE))
+        for record in output_of("apt-cache", "show", "--no-all-versions", *names).split("\n\n")
+    ]
+    available = {record["SHA256"]: record for record in records if "Filename" in record}
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        run(*APT, "download", *(record["Package"] for record in available.values()), folder=Path(name))
+        for file in Path(name).glob("*.deb"):
+            path = mirror / available[hashlib.sha256(file.read_bytes()).hexdigest()]["Filename"]
+            path.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(file, path)

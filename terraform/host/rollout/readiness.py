@@ -1,0 +1,79 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate whether an instance could take over, and what `terraform apply` is still waiting for. Pure.
+
+`status` is the output of `evernat status --json`, or empty if the instance has none yet.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from rollout import clients, layout
+from rollout.model import ACTIVE, APPLIED, IN_SERVICE, STANDBY, Json, Report, Target
+
+# Problems of an instance with which a failover to it would fail, or would break connections.
+BLOCKING = {"broken", "no-cluster", "not-forwarding", "replication", "unprepared", "watcher"}
+
+
+def _node(status: Json, host: str) -> Json:
+    return next((each for each in status.get("hosts") or () if each["name"] == host), {})
+
+
+def role(status: Json, host: str) -> str:
+    node = _node(status, host)
+    return ACTIVE if node.get("serves") else STANDBY if node.get("online") else ""
+
+
+def could_take_over(status: Json, host: str) -> bool:
+    problems = [each for each in status.get("troubles") or () if each["kind"] in BLOCKING and each["host"] == host]
+    return bool(_node(status, host).get("ready")) and not problems
+
+
+def is_in_service(host: str, report: Report, own_status: Json) -> bool:
+    """Return whether an instance is ready by its own report and by this one's status. A report outlives a crash."""
+    return report.lifecycle == IN_SERVICE and report.could_take_over and could_take_over(own_status, host)
+
+
+def is_away(status: Json, host: str) -> bool:
+    """Return whether another instance holds this one's egress IP."""
+    return any(each["name"] == host and each["holder"] not in (host, "", None) for each in status.get("services") or ())
+
+
+def problems(status: Json) -> list[str]:
+    return [f"{each['level']}: {each['text']}. To fix it: {each['remedy']}" for each in status.get("troubles") or ()]
+
+
+def unready_instances(target: Target, reports: Mapping[str, Report], status: Json) -> dict[str, str]:
+    """Return what each instance lacks before the routes may change. Empty if all are ready."""
+    found = {name: _lack(name, reports.get(name), target, status) for name in layout.names(target.layout)}
+    return {name: text for name, text in found.items() if text}
+
+
+def _lack(name: str, report: Report | None, target: Target, status: Json) -> str:
+    if report is None:
+        return f"{name} has not reported"
+    if report.progress(target) < APPLIED or report.digest != target.digest or report.outdated:
+        return f"{name} is not up to date ({report.activity})"
+    if not (is_in_service(name, report, status) and status.get("served")):
+        return f"{name} could not take over ({next(iter(report.problems), report.lifecycle)})"
+    return ""
+
+
+def unready_routes(target: Target, own: Report, vpc: clients.Vpc) -> Iterator[str]:
+    """Yield what keeps the routes from working now, and after a failover."""
+    targets, interfaces = vpc.default_targets(), clients.interface_ids(target.variables)
+    for table in clients.route_table_ids(target.config.variables):
+        if targets.get(table) not in interfaces:
+            yield f"the default route of {table} does not lead to the cluster"
+    if own.digest != target.digest:
+        yield f"the instance has not taken over the route tables ({own.activity})"
+    nodes = {node["name"]: node for node in target.variables["cluster_nodes"]}
+    for service in own.status.get("services") or ():
+        if service["name"] in nodes and service["holder"] in nodes:
+            holder = nodes[service["holder"]]["interface_id"]
+            for table in clients.misrouted(nodes[service["name"]], holder, interfaces, vpc):
+                yield f"the default route of {table} does not lead to {service['holder']}"
+    yield from (text for text in own.problems if text.startswith("critical"))
+    if not own.could_take_over:
+        yield f"the instance could not take over ({next(iter(own.problems), own.activity)})"

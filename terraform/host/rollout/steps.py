@@ -1,0 +1,150 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Carry out the steps that `decisions` chooses. A step raises CommandError, ApiError, OSError or ValueError."""
+
+from __future__ import annotations
+
+import time
+
+from module_utils._call import ApiError
+
+from rollout import layout, readiness
+from rollout.cloud import Cloud
+from rollout.commands import CommandError
+from rollout.decisions import Step
+from rollout.model import CHECKED, PREPARED, Json, Report, Target
+from rollout.node import Node
+from rollout.packages import Packages
+from rollout.store import Store
+
+RECOVERY_SECONDS = 180.0  # within which an instance must be able to take over again after a change
+SETTLE_SECONDS = 3.0
+
+
+class Steps:
+    """Each step records its result in `report`."""
+
+    def __init__(self, host: str, report: Report, node: Node, store: Store, cloud: Cloud, packages: Packages) -> None:
+        self._host, self._report = host, report
+        self._node, self._store, self._cloud, self._packages = node, store, cloud, packages
+
+    def run(self, step: Step, target: Target) -> None:
+        {
+            Step.JOIN: self._join,
+            Step.PREPARE_TO_JOIN: self._prepare_to_join,
+            Step.ADOPT: self._record,
+            Step.APPLY_IN_TURN: self._apply_in_turn,
+            Step.APPLY: self._apply,
+            Step.FAIL_BACK: lambda _target: self._node.fail_back(),
+            Step.CHECK: self._check,
+            Step.PREPARE: self._prepare,
+            Step.STOP: self._stop,
+            Step.REPLACE: self._replace,
+            Step.DISCARD: lambda _target: self._cloud.terminate(),
+        }[step](target)
+
+    def _join(self, target: Target) -> None:
+        self._install(target)
+        self._apply(target)
+        self._packages.end_fallback()
+        self._node.allow_serving_alone()
+
+    def _prepare_to_join(self, target: Target) -> None:
+        self._install(target)
+        self._node.configure(target, "--tags", "router")
+        self._complete(PREPARED, target)
+
+    def _install(self, target: Target) -> None:
+        self._packages.install_ansible()
+        self._node.attach_interface(target)
+
+    def _apply_in_turn(self, target: Target) -> None:
+        """Apply a change, and count it as applied only if the instance could take over afterwards."""
+        try:
+            self._configure(target)
+            deadline = time.monotonic() + RECOVERY_SECONDS
+            while True:
+                time.sleep(SETTLE_SECONDS)
+                status = self._node.status()
+                if readiness.could_take_over(status, self._host):
+                    break
+                if time.monotonic() > deadline:
+                    problems = " ".join(readiness.problems(status))
+                    raise CommandError("evernat", f"With this change, the instance could not take over. {problems}")
+            self._record(target)
+        finally:
+            self._store.end_turn()
+
+    def _apply(self, target: Target) -> None:
+        self._configure(target)
+        if self._report.layout not in ([], target.layout):
+            self._free_removed_addresses(target)
+        self._record(target)
+
+    def _configure(self, target: Target) -> None:
+        self._begin_change()
+        self._node.configure(target, "--skip-tags", "verify")
+
+    def _check(self, target: Target) -> None:
+        self._node.configure(target, "--tags", "check")
+        self._complete(CHECKED, target)
+
+    def _prepare(self, target: Target) -> None:
+        self._begin_change()
+        remaining = layout.homes(target.layout)
+        self._node.stop_services([home for home in layout.homes(self._report.layout) if home not in remaining])
+        self._swap_own_address(target)
+        self._node.configure(target, "--tags", "router")
+        self._complete(PREPARED, target)
+
+    def _stop(self, target: Target) -> None:
+        self._begin_change()
+        self._node.stop_cluster()
+        self._swap_own_address(target)
+        self._complete(PREPARED, target)
+
+    def _replace(self, _target: Target) -> None:
+        """The new instance releases the lock."""
+        try:
+            self._node.hand_over()
+            time.sleep(SETTLE_SECONDS)
+            self._cloud.terminate()
+        except BaseException:
+            self._store.end_turn()
+            raise
+
+    def _swap_own_address(self, target: Target) -> None:
+        """Put a new egress IP in place of the old one in a single call, so that clients have NAT throughout."""
+        old, new = (self._own(nodes) for nodes in (self._report.layout, target.layout))
+        if old["allocation_id"] and new["allocation_id"] not in ("", old["allocation_id"]):
+            interface_id = self._own(target.variables["cluster_nodes"])["interface_id"]
+            self._cloud.associate(new["allocation_id"], interface_id, new["addresses"][self._host])
+
+    def _free_removed_addresses(self, target: Target) -> None:
+        """Disassociate the egress IP of a removed zone. It would block a private address, and its own release."""
+        wanted = {node["allocation_id"] for node in target.layout}
+        for address in self._cloud.addresses_on(self._own(target.variables["cluster_nodes"])["interface_id"]):
+            if address["AllocationId"] not in wanted:
+                try:
+                    self._cloud.disassociate(address["AssociationId"])
+                except ApiError as error:
+                    fix = f"aws ec2 disassociate-address --association-id {address['AssociationId']}"
+                    problem = f"The Elastic IP {address['PublicIp']} of a removed zone is still in use ({error.code})"
+                    raise CommandError("ec2", f"{problem}. Run `{fix}`, and apply again.") from error
+
+    def _own(self, nodes: list[Json]) -> Json:
+        return next(node for node in nodes if node["name"] == self._host)
+
+    def _begin_change(self) -> None:
+        """Record that the instance matches no target, in case the change is interrupted."""
+        self._report.digest = ""
+        self._node.save_report(self._report)
+
+    def _complete(self, stage: int, target: Target) -> None:
+        self._report.stage, self._report.stage_of = stage, target.config.revision
+
+    def _record(self, target: Target) -> None:
+        report = self._report
+        report.applied, report.digest, report.layout = target.config.revision, target.digest, target.layout
+        report.stage, report.stage_of = 0, ""
+        self._node.inform_playbooks(target)

@@ -1,0 +1,58 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Answer the wait conditions by which `terraform apply` waits for the instances. See rollout.tf."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+from rollout.cloud import Cloud
+from rollout.model import Config, Wait
+
+INSTANCES, ROUTES = "instances", "routes"  # the ends of the stacks' names
+MARGIN_SECONDS = 75.0  # before CloudFormation's timeout, which would give no reason
+ROUTES_SECONDS = 600.0  # the instances are ready by then, so a problem that lasts longer will not pass
+
+
+class Waits:
+    def __init__(self, cloud: Cloud, bucket: str, host: str) -> None:
+        self._cloud, self._bucket, self._host = cloud, bucket, host
+        self._answered: set[str] = set()
+        self.instances: Wait | None = None
+        self.routes: Wait | None = None
+        self._timeout = 0.0
+
+    def refresh(self, config: Config) -> None:
+        self._timeout = config.timeout
+        self.instances, self.routes = (
+            self._cloud.wait_condition(f"{self._bucket}-{config.revision}-{name}") if config.timeout else None
+            for name in (INSTANCES, ROUTES)
+        )
+
+    @property
+    def is_over(self) -> bool:
+        """Whether no `terraform apply` is waiting, or is about to."""
+        if not self._timeout or (self.instances and self.instances.has_failed):
+            return True
+        return all(wait and not wait.is_open for wait in (self.instances, self.routes))
+
+    def needs_answer(self, wait: Wait | None) -> bool:
+        return wait is not None and wait.is_open and wait.stack_id not in self._answered
+
+    def fail(self, reason: str) -> None:
+        for wait in (self.instances, self.routes):
+            if wait and wait.is_open and f"{wait.stack_id} failed" not in self._answered:
+                self._cloud.signal(wait, f"{self._host}-error", reason)  # a second signal with one ID is ignored
+                self._answered |= {wait.stack_id, f"{wait.stack_id} failed"}
+
+    def answer(self, wait: Wait, missing: list[str], explain: Callable[[], list[str]] = list) -> None:
+        """Signal success if nothing is missing, or a failure if time is running out."""
+        limit = self._timeout - MARGIN_SECONDS
+        if wait is self.routes:
+            limit = min(limit, ROUTES_SECONDS)
+        if not missing:
+            self._cloud.signal(wait, self._host)
+            self._answered.add(wait.stack_id)
+        elif time.time() - wait.since > limit:
+            self.fail(f"Not ready after {limit / 60:.0f} minutes: {'; '.join([*explain(), *missing])}")

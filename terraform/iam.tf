@@ -1,0 +1,136 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The instances' role. tests/terraform/test_parity.py compares its policy with the one that the playbook `site` creates.
+
+locals {
+  iam_path = replace("/${trim(var.iam_path, "/")}/", "////", "/")
+
+  ec2_arn        = "arn:${local.location.partition}:ec2:${local.location.region}:*"
+  interface_arns = values(aws_network_interface.nat)[*].arn
+  address_arns   = [for eip in values(local.elastic_ips) : "${local.ec2_arn}:elastic-ip/${eip.id}"]
+  is_owned       = { StringEquals = { "aws:ResourceTag/evernat:owner" = local.owner } }
+
+  repairs            = try(tostring(local.setting.cluster_repair_drift), join(",", local.setting.cluster_repair_drift), "")
+  repairs_attributes = can(regex("source_dest_check|delete_on_termination", local.repairs))
+  moves_addresses    = !local.has_floating_eni || can(regex("elastic_ip", local.repairs))
+  moves_routes       = !local.has_floating_eni || can(regex("route", local.repairs))
+
+  interface_actions = concat(
+    ["ec2:AttachNetworkInterface", local.has_floating_eni ? "ec2:DetachNetworkInterface" : "ec2:DisassociateAddress"],
+    local.moves_addresses ? ["ec2:AssociateAddress"] : [],
+    local.repairs_attributes ? ["ec2:ModifyNetworkInterfaceAttribute"] : [],
+  )
+
+  # A statement without resources is left out.
+  statements = [
+    {
+      Sid = "Describe"
+      Action = [
+        "autoscaling:DescribeAutoScalingGroups", "autoscaling:DescribeAutoScalingInstances", "autoscaling:DescribeScalingActivities",
+        "ec2:DescribeAddresses", "ec2:DescribeInstanceStatus", "ec2:DescribeNetworkAcls", "ec2:DescribeNetworkInterfaces", "ec2:DescribeRouteTables",
+        "ec2:DescribeSecurityGroups", "ec2:DescribeSubnets", "ec2:DescribeVpcBlockPublicAccessExclusions",
+      ]
+      Resource = ["*"]
+    },
+    {
+      Sid      = "FailOver"
+      Action   = local.interface_actions
+      Resource = concat(local.interface_arns, local.moves_addresses ? local.address_arns : [])
+    },
+    {
+      Sid      = "FailOverBetweenOwnInstances"
+      Action   = local.interface_actions
+      Resource = ["${local.ec2_arn}:instance/*"]
+      # Not by the owner tag, which instances launched by an earlier version of this module lack.
+      Condition = { ArnEquals = { "ec2:InstanceProfile" = aws_iam_instance_profile.hosts.arn } }
+    },
+    {
+      # Without ec2:CreateRoute: a failover must not bring back a route that Terraform has deleted.
+      Sid      = "MoveRoutes"
+      Action   = ["ec2:ReplaceRoute"]
+      Resource = [for id in local.route_table_ids : "${local.ec2_arn}:route-table/${id}" if local.moves_routes]
+    },
+    {
+      Sid       = "RecordTheActiveInstance"
+      Action    = ["ec2:CreateTags"]
+      Resource  = local.has_floating_eni ? [] : local.address_arns
+      Condition = { "ForAllValues:StringEquals" = { "aws:TagKeys" = ["evernat:asked", "evernat:serves"] } }
+    },
+    {
+      Sid       = "FreeTheAddressOfARemovedZone"
+      Action    = ["ec2:DisassociateAddress"]
+      Resource  = local.has_floating_eni ? [] : ["${local.ec2_arn}:elastic-ip/*"]
+      Condition = local.is_owned
+    },
+    {
+      Sid = "ManageOwnLifecycle"
+      Action = [
+        "autoscaling:CompleteLifecycleAction", "autoscaling:EnterStandby", "autoscaling:ExitStandby",
+        "autoscaling:RecordLifecycleActionHeartbeat", "autoscaling:TerminateInstanceInAutoScalingGroup",
+      ]
+      Resource  = ["arn:${local.location.partition}:autoscaling:${local.location.region}:*:autoScalingGroup:*"]
+      Condition = local.is_owned
+    },
+    {
+      Sid      = "FindWaitConditions"
+      Action   = ["cloudformation:DescribeStackResources"]
+      Resource = ["arn:${local.location.partition}:cloudformation:${local.location.region}:*:stack/${local.owner}-*"]
+    },
+    {
+      Sid      = "PublishEvents"
+      Action   = ["sns:Publish"]
+      Resource = compact([local.setting.monitoring_topic_arn])
+    },
+    {
+      Sid       = "PublishMetrics"
+      Action    = ["cloudwatch:PutMetricData"]
+      Resource  = [for namespace in compact([local.setting.monitoring_cloudwatch_namespace]) : "*"]
+      Condition = { StringEquals = { "cloudwatch:namespace" = local.setting.monitoring_cloudwatch_namespace } }
+    },
+    { Sid = "ListTheBucket", Action = ["s3:ListBucket"], Resource = [aws_s3_bucket.pair.arn] },
+    { Sid = "ReadTheBucket", Action = ["s3:GetObject", "s3:GetObjectVersion"], Resource = ["${aws_s3_bucket.pair.arn}/*"] },
+    { Sid = "WriteReports", Action = ["s3:PutObject"], Resource = ["${aws_s3_bucket.pair.arn}/hosts/*"] },
+  ]
+}
+
+resource "aws_iam_role" "hosts" {
+  name_prefix          = "${var.name}-"
+  path                 = local.iam_path
+  permissions_boundary = var.iam_permissions_boundary
+  tags                 = local.tags
+  assume_role_policy = jsonencode({
+    Version   = "2012-10-17"
+    Statement = [{ Effect = "Allow", Action = "sts:AssumeRole", Principal = { Service = "ec2.${local.location.dns_suffix}" } }]
+  })
+
+  lifecycle {
+    ignore_changes = [path]
+    postcondition {
+      condition     = self.path == local.iam_path
+      error_message = "The role has the path ${self.path}. Changing it to ${local.iam_path} would delete the role under the running instances. Keep iam_path, or create a second cluster."
+    }
+  }
+}
+
+resource "aws_iam_instance_profile" "hosts" {
+  name_prefix = "${var.name}-"
+  path        = aws_iam_role.hosts.path
+  role        = aws_iam_role.hosts.name
+  tags        = local.tags
+}
+
+resource "aws_iam_role_policy" "hosts" {
+  name = "hosts"
+  role = aws_iam_role.hosts.id
+  policy = jsonencode({
+    Version   = "2012-10-17"
+    Statement = [for statement in local.statements : merge(statement, { Effect = "Allow" }) if length(statement.Resource) > 0]
+  })
+}
+
+resource "aws_iam_role_policy_attachment" "additional" {
+  for_each   = var.iam_policy_arns
+  role       = aws_iam_role.hosts.name
+  policy_arn = each.value
+}

@@ -1,0 +1,41 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The AMI of new instances.
+
+locals {
+  # By the name, such as t4g or c7gn: a data source would be unknown at plan time if the module has depends_on.
+  architectures = [for type in var.instance_types : can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", type)) ? "arm64" : "x86_64"]
+  architecture  = local.architectures[0]
+  debian_name   = local.architecture == "arm64" ? "arm64" : "amd64"
+  image_id      = terraform_data.image.input
+}
+
+data "aws_ami" "this" {
+  #checkov:skip=CKV_AWS_386:The lookup is by Debian's account ID, or by the ID of the image.
+  owners             = var.image_id == null ? ["136693071363"] : null # Debian
+  most_recent        = var.image_id == null
+  include_deprecated = var.image_id != null
+
+  filter {
+    name   = var.image_id == null ? "name" : "image-id"
+    values = [coalesce(var.image_id, "debian-13-${local.debian_name}-*")]
+  }
+
+  lifecycle {
+    postcondition {
+      condition     = self.architecture == local.architecture
+      error_message = "The AMI ${self.id} is for ${self.architecture}, and instance_types ${jsonencode(var.instance_types)} are for ${local.architecture}. Choose an image_id and types of one architecture."
+    }
+  }
+}
+
+# Keeps the image in the state, so that a new Debian release does not replace the instances unasked.
+resource "terraform_data" "image" {
+  input            = data.aws_ami.this.id
+  triggers_replace = [local.architecture, var.image_id]
+
+  lifecycle {
+    ignore_changes = [input]
+  }
+}

@@ -1,0 +1,172 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Each instance has an Auto Scaling group of its own. A replacement gets the same primary ENI, so nothing here may use
+# create_before_destroy: the ENI would still be in use.
+
+data "aws_default_tags" "this" {}
+
+locals {
+  # The provider's default_tags reach neither Auto Scaling groups nor what a launch template creates.
+  instance_tags = merge(data.aws_default_tags.this.tags, local.tags)
+
+  # EC2 may reclaim all Spot Instances at once, so the neighbor of each is an On-Demand Instance.
+  is_spot = { for number, name in keys(local.hosts) : name => var.spot && number % 2 == 1 }
+
+  # What only a new instance can change. An instance that was launched with other values replaces itself.
+  launch = {
+    image_id      = local.image_id
+    instance_type = var.instance_types[0]
+    key_name      = var.key_name
+    kms_key_id    = var.kms_key_id
+    cloud_init    = trimspace(var.cloud_init) == "" ? null : sha256(var.cloud_init)
+  }
+
+  # The instance completes this hook once it could take over. If it makes no progress for 15 minutes, it is replaced.
+  hook = {
+    name                 = "evernat-ready"
+    lifecycle_transition = "autoscaling:EC2_INSTANCE_LAUNCHING"
+    heartbeat_timeout    = 900
+    default_result       = "ABANDON"
+  }
+
+  user_data = { for name in keys(local.hosts) : name => templatefile("${path.module}/host/user-data.tftpl", {
+    cloud_init = trimspace(var.cloud_init)
+    launch     = jsonencode(local.launch)
+    bootstrap  = file("${path.module}/host/bucket.py")
+    signature  = file("${local.collection}/roles/cluster/files/ocf/lib/evernat/aws/signature.py")
+    bucket_url = "https://s3.${local.location.region}.${local.location.dns_suffix}/${aws_s3_bucket.pair.id}"
+    region     = local.location.region
+    host       = name
+  }) }
+}
+
+resource "aws_launch_template" "host" {
+  for_each      = local.hosts
+  name_prefix   = "${each.key}-"
+  image_id      = local.image_id
+  instance_type = var.instance_types[0]
+  key_name      = var.key_name
+  user_data     = base64gzip(local.user_data[each.key])
+  tags          = merge(local.tags, { Name = each.key })
+
+  iam_instance_profile {
+    arn = aws_iam_instance_profile.hosts.arn
+  }
+  metadata_options {
+    http_endpoint               = "enabled"
+    http_tokens                 = "required"
+    http_put_response_hop_limit = 1
+  }
+  network_interfaces {
+    device_index          = 0
+    network_interface_id  = aws_network_interface.host[each.key].id
+    delete_on_termination = false
+  }
+  block_device_mappings {
+    device_name = data.aws_ami.this.root_device_name
+    ebs {
+      encrypted             = true
+      kms_key_id            = var.kms_key_id
+      volume_type           = "gp3"
+      delete_on_termination = true
+    }
+  }
+  dynamic "tag_specifications" {
+    for_each = ["instance", "volume"]
+    content {
+      resource_type = tag_specifications.value
+      tags          = merge(local.instance_tags, { Name = each.key })
+    }
+  }
+
+  lifecycle {
+    precondition {
+      condition     = length(base64gzip(local.user_data[each.key])) * 3 / 4 <= 16384
+      error_message = "cloud_init is too large: EC2 allows 16 kB of compressed user data, and the module uses 4 kB. Download large files from your script instead."
+    }
+  }
+}
+
+resource "terraform_data" "spot" {
+  for_each = local.hosts
+  input    = local.is_spot[each.key]
+}
+
+resource "aws_autoscaling_group" "host" {
+  for_each           = local.hosts
+  name_prefix        = "${each.key}-"
+  availability_zones = [local.subnets[each.key].availability_zone]
+  min_size           = 0 # a stopped instance enters Standby, which lowers the desired capacity
+  max_size           = 1
+  desired_capacity   = 1
+  force_delete       = true
+
+  # rollout.tf waits instead. A failed wait here would taint the groups, and the next apply would replace them together.
+  wait_for_capacity_timeout = "0"
+
+  dynamic "launch_template" {
+    for_each = local.is_spot[each.key] || length(var.instance_types) > 1 ? [] : [true]
+    content {
+      id      = aws_launch_template.host[each.key].id
+      version = aws_launch_template.host[each.key].latest_version
+    }
+  }
+  dynamic "mixed_instances_policy" {
+    for_each = local.is_spot[each.key] || length(var.instance_types) > 1 ? [true] : []
+    content {
+      instances_distribution {
+        on_demand_allocation_strategy            = "prioritized"
+        on_demand_percentage_above_base_capacity = local.is_spot[each.key] ? 0 : 100
+        spot_allocation_strategy                 = local.is_spot[each.key] ? "capacity-optimized-prioritized" : null
+      }
+      launch_template {
+        launch_template_specification {
+          launch_template_id = aws_launch_template.host[each.key].id
+          version            = aws_launch_template.host[each.key].latest_version
+        }
+        dynamic "override" {
+          for_each = var.instance_types
+          content {
+            instance_type = override.value
+          }
+        }
+      }
+    }
+  }
+  initial_lifecycle_hook {
+    name                 = local.hook.name
+    lifecycle_transition = local.hook.lifecycle_transition
+    heartbeat_timeout    = local.hook.heartbeat_timeout
+    default_result       = local.hook.default_result
+  }
+  dynamic "tag" {
+    for_each = merge(local.instance_tags, { Name = each.key })
+    content {
+      key                 = tag.key
+      value               = tag.value
+      propagate_at_launch = false # the launch template tags the instance
+    }
+  }
+
+  lifecycle {
+    ignore_changes = [desired_capacity, initial_lifecycle_hook]
+    # A group that changes its share of Spot Instances launches the new instance first, while the ENI is in use.
+    replace_triggered_by = [terraform_data.spot[each.key]]
+  }
+
+  depends_on = [
+    aws_eip.host, aws_eip_association.nat, aws_vpc_security_group_ingress_rule.hosts,
+    aws_iam_role_policy.hosts, aws_iam_role_policy_attachment.additional, aws_s3_bucket_policy.pair, aws_s3_object.collection,
+  ]
+}
+
+# initial_lifecycle_hook covers the first launch, but cannot be added to a group that exists.
+resource "aws_autoscaling_lifecycle_hook" "ready" {
+  for_each               = local.hosts
+  autoscaling_group_name = aws_autoscaling_group.host[each.key].name
+  name                   = local.hook.name
+  lifecycle_transition   = local.hook.lifecycle_transition
+  heartbeat_timeout      = local.hook.heartbeat_timeout
+  default_result         = local.hook.default_result
+}

@@ -1,0 +1,93 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The cluster's layout, derived from either form of the inputs.
+
+locals {
+  collection = "${path.module}/.."
+  letters    = ["a", "b", "c", "d", "e", "f", "g", "h"]
+  uses_lists = length(var.zones) == 0
+
+  listed_tables = var.route_table_ids == null ? [] : var.route_table_ids
+  listed_zones = { for number, subnet_id in var.subnet_ids : local.letters[number] => {
+    subnet_id          = subnet_id
+    route_table_ids    = [for index, id in local.listed_tables : id if index % length(var.subnet_ids) == number]
+    client_cidrs       = [for index, cidr in var.client_cidrs : cidr if index % length(var.subnet_ids) == number]
+    eip_allocation_ids = [for index, id in var.external_nat_ip_ids : id if index == number]
+    standby            = false
+  } }
+  keyed_zones = { for key, zone in var.zones : key => {
+    subnet_id          = zone.subnet_id
+    route_table_ids    = values(zone.route_tables)
+    client_cidrs       = concat(zone.client_cidrs, var.client_cidrs)
+    eip_allocation_ids = zone.eip_allocation_ids
+    standby            = zone.standby
+  } }
+  zones = merge(local.listed_zones, local.keyed_zones)
+
+  # With one zone, two instances share a floating ENI. With several, each instance has an ENI for client traffic, and
+  # a failover moves an Elastic IP and its routes.
+  has_floating_eni = length(local.zones) == 1
+
+  # Each of these maps a name to its zone.
+  hosts = merge([
+    for key, zone in local.zones : { for suffix in(local.has_floating_eni ? ["a", "b"] : [key]) : "${var.name}-${suffix}" => zone }
+  ]...)
+  interfaces = { for key, zone in local.zones : (local.has_floating_eni ? var.name : "${var.name}-${key}") => zone }
+  services   = { for name, zone in local.interfaces : name => zone if !zone.standby }
+
+  route_table_ids = flatten(values(local.zones)[*].route_table_ids)
+
+  # A plain address stands for a /32. checks.tf refuses what is left out here.
+  given_cidrs = concat(var.ssh_cidrs, flatten(values(local.zones)[*].client_cidrs))
+  cidrs = {
+    for name, cidrs in merge({ ssh = var.ssh_cidrs }, { for name, zone in local.interfaces : "of ${name}" => zone.client_cidrs }) :
+    name => [for cidr in cidrs : try(cidrsubnet(trimspace(cidr), 0, 0), "${trimspace(cidr)}/32")]
+  }
+
+  # The bucket's name is unique, unlike var.name. The playbooks leave resources with this tag alone.
+  owner     = aws_s3_bucket.pair.id
+  tags      = merge(var.tags, { "evernat:pair" = var.name, "evernat:owner" = local.owner })
+  host_tags = merge(var.tags, { "evernat:host" = var.name, "evernat:owner" = local.owner })
+}
+
+data "aws_partition" "here" {}
+
+data "aws_subnet" "host" {
+  for_each = local.hosts
+  id       = each.value.subnet_id
+}
+
+data "aws_vpc" "this" {
+  id = try(values(data.aws_subnet.host)[0].vpc_id, null)
+}
+
+# Facts that never change, kept in the state. If the module has depends_on, data sources are unknown at plan time, and
+# everything that used them directly would be planned for replacement.
+resource "terraform_data" "location" {
+  input = {
+    partition  = data.aws_partition.here.partition
+    dns_suffix = data.aws_partition.here.dns_suffix
+    region     = split(":", data.aws_vpc.this.arn)[3]
+    vpc_id     = data.aws_vpc.this.id
+  }
+  lifecycle {
+    ignore_changes = [input]
+  }
+}
+
+resource "terraform_data" "subnet" {
+  for_each = local.hosts
+  input = {
+    availability_zone = data.aws_subnet.host[each.key].availability_zone
+    cidr_block        = data.aws_subnet.host[each.key].cidr_block
+  }
+  lifecycle {
+    ignore_changes = [input]
+  }
+}
+
+locals {
+  location = terraform_data.location.input
+  subnets  = { for name, subnet in terraform_data.subnet : name => subnet.input }
+}

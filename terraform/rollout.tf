@@ -1,0 +1,136 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The configuration that the instances follow, and the two points at which apply waits for them.
+# host/rollout/__init__.py describes the instances' side.
+
+locals {
+  nodes = [for name in keys(local.hosts) : { name = name, address = aws_network_interface.host[name].private_ip }]
+
+  # These two are lists of one element or none, because their types differ.
+  floating_eni_variables = [for name in keys(local.interfaces) : {
+    cluster_nodes              = local.nodes
+    cluster_eni_id             = aws_network_interface.nat[name].id
+    cluster_eni_mac            = aws_network_interface.nat[name].mac_address
+    cluster_eni_ip             = aws_network_interface.nat[name].private_ip
+    cluster_subnet_cidr        = local.subnets["${var.name}-a"].cidr_block
+    cluster_egress_ip          = local.elastic_ips[name].public_ip
+    cluster_eip_allocation_id  = local.elastic_ips[name].id
+    cluster_security_group_ids = [aws_security_group.nat.id]
+    cluster_route_table_ids    = local.route_table_ids
+    router_client_cidrs        = local.cidrs["of ${name}"]
+  } if local.has_floating_eni]
+
+  zone_variables = [for nodes in [local.nodes] : {
+    cluster_nodes = [for node in nodes : merge(
+      node,
+      {
+        interface_id = aws_network_interface.nat[node.name].id
+        mac_address  = aws_network_interface.nat[node.name].mac_address
+        private_ips  = distinct(concat([aws_network_interface.nat[node.name].private_ip], tolist(aws_network_interface.nat[node.name].private_ips)))
+        subnet_cidr  = local.subnets[node.name].cidr_block
+      },
+      lookup(local.service_variables, node.name, null),
+    )]
+  } if !local.has_floating_eni]
+
+  service_variables = { for name, zone in local.services : name => {
+    public_ip       = local.elastic_ips[name].public_ip
+    allocation_id   = local.elastic_ips[name].id
+    route_table_ids = zone.route_table_ids
+    client_cidrs    = local.cidrs["of ${name}"]
+  } }
+
+  cluster_variables = {
+    cluster_name           = var.name
+    cluster_region         = local.location.region
+    cluster_hosts_replaced = true
+    cluster_managed_by     = "terraform"
+  }
+
+  rollout_minutes = coalesce(var.rollout_timeout, 15 + 10 * length(local.hosts))
+
+  configuration = jsonencode({
+    # An inventory for the playbook `configure`.
+    evernat_hosts = {
+      hosts = { for name in keys(local.hosts) : name => {} }
+      vars  = merge(concat(local.floating_eni_variables, local.zone_variables, [local.cluster_variables, var.settings])...)
+    }
+    rollout = {
+      collection_version = aws_s3_object.collection.version_id
+      vpc_id             = local.location.vpc_id
+      groups             = { for name, group in aws_autoscaling_group.host : name => group.name }
+      hook               = local.hook.name
+      launch             = local.launch
+      instance_types     = var.instance_types
+      image_is_pinned    = var.image_id != null
+      timeout            = local.rollout_minutes * 60
+    }
+  })
+  stack_tags = { for key, value in local.tags : key => value if value != "" } # CloudFormation refuses empty values
+  revision   = substr(sha256(local.configuration), 0, 12)
+
+  # A CloudFormation wait condition is the one resource of the AWS provider that waits for a signal from an instance and
+  # shows the instance's reason for a failure. The stacks contain nothing else, and cost nothing.
+  wait_condition = jsonencode({
+    Description = "Makes terraform apply wait for the NAT instances"
+    Resources = {
+      Handle = { Type = "AWS::CloudFormation::WaitConditionHandle" }
+      Instances = {
+        Type       = "AWS::CloudFormation::WaitCondition"
+        Properties = { Handle = { Ref = "Handle" }, Count = length(local.hosts), Timeout = tostring(local.rollout_minutes * 60) }
+      }
+    }
+  })
+}
+
+resource "aws_s3_object" "pair" {
+  bucket = aws_s3_bucket.pair.id
+  key    = "pair.json"
+  # The plan shows what changes, unless the settings include a secret.
+  content      = [local.configuration, sensitive(local.configuration)][min(1, length(local.secret_names))]
+  content_type = "application/json"
+  depends_on   = [aws_autoscaling_lifecycle_hook.ready]
+
+  override_provider {
+    default_tags {
+      tags = {}
+    }
+  }
+}
+
+# Complete when every instance runs this revision and could take over. Terraform prints the next line with an error.
+resource "aws_cloudformation_stack" "instances_ready" { # Timed out without a reason? No instance booted: run `aws autoscaling describe-scaling-activities`
+  #checkov:skip=CKV_AWS_124:The stack only waits for signals. Terraform reports its result.
+  count         = var.rollout_timeout == 0 ? 0 : 1
+  name          = "${local.owner}-${local.revision}-instances"
+  template_body = local.wait_condition
+  on_failure    = "DO_NOTHING"
+  tags          = local.stack_tags
+  depends_on    = [aws_s3_object.pair]
+
+  timeouts {
+    create = "${local.rollout_minutes + 5}m"
+  }
+  lifecycle {
+    ignore_changes = [tags, tags_all] # a wait condition does not support updates
+  }
+}
+
+# Complete when every route leads to its active instance, a failover would move it, and a test connection has passed.
+resource "aws_cloudformation_stack" "routes_ready" {
+  #checkov:skip=CKV_AWS_124:The stack only waits for signals. Terraform reports its result.
+  count         = var.rollout_timeout == 0 ? 0 : 1
+  name          = "${local.owner}-${local.revision}-routes"
+  template_body = local.wait_condition
+  on_failure    = "DO_NOTHING"
+  tags          = local.stack_tags
+  depends_on    = [aws_cloudformation_stack.instances_ready, aws_route.this, aws_route.clients, aws_route.clients_of_zone]
+
+  timeouts {
+    create = "${local.rollout_minutes + 5}m"
+  }
+  lifecycle {
+    ignore_changes = [tags, tags_all] # a wait condition does not support updates
+  }
+}

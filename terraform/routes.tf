@@ -1,0 +1,50 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The clients' default routes. They are created or switched only after the instances are ready for these clients.
+
+locals {
+  keyed_routes = merge([
+    for key, zone in var.zones : {
+      for table, id in zone.route_tables :
+      "${key}/${table}" => { route_table_id = id, service = local.has_floating_eni ? var.name : "${var.name}-${key}" }
+    }
+  ]...)
+
+  # A failover moves a route with its Elastic IP. Following the address keeps the plan empty afterwards. Unlike
+  # ignore_changes, it also lets a moved block take a route over from a NAT gateway.
+  associated_enis = merge(
+    { for name, eip in aws_eip.nat : name => eip.network_interface },
+    { for name, eip in data.aws_eip.external : name => eip.network_interface_id },
+  )
+  active_enis = {
+    for name, id in local.associated_enis :
+    name => contains(values(aws_network_interface.nat)[*].id, coalesce(id, "none")) ? id : aws_network_interface.nat[name].id
+  }
+}
+
+resource "aws_route" "this" {
+  for_each               = local.keyed_routes
+  route_table_id         = each.value.route_table_id
+  destination_cidr_block = "0.0.0.0/0"
+  network_interface_id   = local.has_floating_eni ? aws_network_interface.nat[var.name].id : local.active_enis[each.value.service]
+  depends_on             = [aws_cloudformation_stack.instances_ready]
+}
+
+# route_table_ids with one subnet
+resource "aws_route" "clients" {
+  count                  = local.has_floating_eni ? length(local.listed_tables) : 0
+  route_table_id         = local.listed_tables[count.index]
+  destination_cidr_block = "0.0.0.0/0"
+  network_interface_id   = aws_network_interface.nat[var.name].id
+  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_position]
+}
+
+# route_table_ids with several subnets
+resource "aws_route" "clients_of_zone" {
+  count                  = length(var.subnet_ids) > 1 ? length(local.listed_tables) : 0
+  route_table_id         = local.listed_tables[count.index]
+  destination_cidr_block = "0.0.0.0/0"
+  network_interface_id   = local.active_enis["${var.name}-${local.letters[count.index % length(var.subnet_ids)]}"]
+  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_position]
+}

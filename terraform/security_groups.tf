@@ -1,0 +1,131 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# Security groups. tests/terraform/test_parity.py compares their rules with those that the playbook `site` creates.
+
+locals {
+  # With three or more instances, each two neighbors replicate connections on a port of their own.
+  sync_port      = try(tonumber(coalesce(local.setting.router_sync_port)), local.options.router_sync_port.default)
+  last_sync_port = local.sync_port + (length(local.hosts) > 2 ? length(local.hosts) - 1 : 0)
+
+  cluster_traffic = merge(
+    {
+      Corosync   = { protocol = "udp", from = 5405, to = 5405 }
+      conntrackd = { protocol = "udp", from = local.sync_port, to = local.last_sync_port }
+      Echo       = { protocol = "icmp", from = 8, to = -1 }
+    },
+    local.has_floating_eni ? {} : { Tunnel = { protocol = "udp", from = 4789, to = 4789 } },
+  )
+
+  vpc_cidrs         = [for block in data.aws_vpc.this.cidr_block_associations : block.cidr_block if block.state == "associated"]
+  listed_clients    = flatten([for name in keys(local.interfaces) : local.cidrs["of ${name}"]])
+  restricts_clients = local.has_floating_eni && length(local.listed_clients) > 0
+  # A security group allows 60 rules, so networks that are inside the VPC get none of their own.
+  outside_clients = [
+    for cidr in local.listed_clients : cidr if !anytrue([
+      for block in local.vpc_cidrs :
+      try(cidrsubnet("${cidrhost(cidr, 0)}/${split("/", block)[1]}", 0, 0) == block && split("/", cidr)[1] >= split("/", block)[1], false)
+    ])
+  ]
+}
+
+resource "aws_security_group" "hosts" {
+  #checkov:skip=CKV_AWS_382:The instances need the AWS APIs and Debian's mirrors, which have no fixed addresses.
+  name_prefix = "${var.name}-hosts-"
+  description = "Hosts of ${var.name}"
+  vpc_id      = local.location.vpc_id
+  tags        = merge(local.tags, { Name = "${var.name}-hosts" })
+
+  #checkov:skip=CKV_AWS_23:Changing an inline rule removes it for a moment, which would cut existing clusters off.
+  egress {
+    protocol    = "-1"
+    from_port   = 0
+    to_port     = 0
+    cidr_blocks = ["0.0.0.0/0"]
+  }
+
+  lifecycle {
+    ignore_changes = [vpc_id]
+  }
+}
+
+# Separate resources, so that you can add rules of your own to this group.
+resource "aws_vpc_security_group_ingress_rule" "hosts" {
+  for_each                     = local.cluster_traffic
+  description                  = each.key
+  security_group_id            = aws_security_group.hosts.id
+  referenced_security_group_id = aws_security_group.hosts.id
+  ip_protocol                  = each.value.protocol
+  from_port                    = each.value.from
+  to_port                      = each.value.to
+}
+
+resource "aws_vpc_security_group_ingress_rule" "ssh" {
+  for_each          = toset(local.cidrs.ssh)
+  description       = "SSH"
+  security_group_id = aws_security_group.hosts.id
+  cidr_ipv4         = each.key
+  ip_protocol       = "tcp"
+  from_port         = 22
+  to_port           = 22
+}
+
+resource "aws_security_group" "nat" {
+  #checkov:skip=CKV_AWS_23:Changing an inline rule removes it for a moment, which would cut existing clusters off.
+  #checkov:skip=CKV_AWS_24:Open so that AWS does not track connections. The instances drop unsolicited packets. See untracked_flows.
+  #checkov:skip=CKV_AWS_25:Open so that AWS does not track connections. The instances drop unsolicited packets. See untracked_flows.
+  #checkov:skip=CKV_AWS_260:Open so that AWS does not track connections. The instances drop unsolicited packets. See untracked_flows.
+  #checkov:skip=CKV_AWS_382:A NAT forwards to any destination.
+  name_prefix = "${var.name}-"
+  description = "Clients of ${var.name}"
+  vpc_id      = local.location.vpc_id
+  tags        = merge(local.tags, { Name = var.name })
+
+  ingress {
+    description = "Clients"
+    protocol    = "-1"
+    from_port   = 0
+    to_port     = 0
+    cidr_blocks = distinct(local.restricts_clients ? local.listed_clients : concat(local.vpc_cidrs, local.outside_clients))
+  }
+  ingress {
+    description     = "The hosts look whether it is served"
+    protocol        = "icmp"
+    from_port       = 8
+    to_port         = -1
+    security_groups = [aws_security_group.hosts.id]
+  }
+  # AWS keeps the state of a tracked connection where it cannot be replicated. With these rules it tracks none, so
+  # connections survive a failover. The instances' own firewall drops unsolicited packets.
+  dynamic "ingress" {
+    for_each = var.untracked_flows ? ["tcp", "udp"] : []
+    content {
+      description = "Answers"
+      protocol    = ingress.value
+      from_port   = 0
+      to_port     = 65535
+      cidr_blocks = ["0.0.0.0/0"]
+    }
+  }
+  # Destination unreachable and time exceeded: path MTU discovery for untracked connections needs them.
+  dynamic "ingress" {
+    for_each = var.untracked_flows ? [3, 11] : []
+    content {
+      description = "Errors"
+      protocol    = "icmp"
+      from_port   = ingress.value
+      to_port     = -1
+      cidr_blocks = ["0.0.0.0/0"]
+    }
+  }
+  egress {
+    protocol    = "-1"
+    from_port   = 0
+    to_port     = 0
+    cidr_blocks = ["0.0.0.0/0"]
+  }
+
+  lifecycle {
+    ignore_changes = [vpc_id]
+  }
+}

@@ -1,0 +1,41 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# The input `settings`, interpreted by the roles' own argument specs.
+
+locals {
+  role_options = merge([
+    for role in ["router", "cluster", "monitoring"] :
+    yamldecode(file("${local.collection}/roles/${role}/meta/argument_specs.yml")).argument_specs.main.options
+  ]...)
+  options = merge(local.role_options, { verify_egress_url = {} })
+
+  setting_names = try(nonsensitive(keys(var.settings)), keys(var.settings))
+  secret_names  = [for name in local.setting_names : name if try(local.options[name].no_log, false)]
+
+  # Each setting but the secrets, with its default if it is not set.
+  setting = merge(
+    { for name, option in local.options : name => try(option.default, null) },
+    {
+      for name in local.setting_names : name => try(nonsensitive(var.settings[name]), var.settings[name])
+      if !contains(local.secret_names, name)
+    },
+  )
+
+  unknown_settings = concat(
+    [for name in local.setting_names : name if !contains(keys(local.options), name)],
+    flatten([
+      for name in local.setting_names :
+      [for key in try(keys(local.setting[name]), []) : "${name}.${key}" if !contains(keys(local.options[name].options), key)]
+      if can(local.options[name].options)
+    ]),
+  )
+
+  # A typo usually keeps the beginning or the end of a name.
+  similar_settings = distinct(flatten([
+    for typo in local.unknown_settings : [
+      for name in keys(local.options) : name
+      if startswith(name, substr(lower(typo), 0, 11)) || endswith(name, substr(lower(typo), -min(6, length(typo)), -1))
+    ]
+  ]))
+}

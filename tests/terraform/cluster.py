@@ -1,0 +1,215 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster that the Terraform module creates on a lab, with instances that boot and configure themselves."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import time
+from contextlib import ExitStack, contextmanager
+
+from pair_under_test import PairUnderTest
+from signed_repository import signed_repository
+from tofu import copy_module, tofu
+
+from lab import released
+from lab.cluster import wait_for
+from lab.hosts import image
+from lab.lab import OUT, Lab, LabError, LabSettings
+from lab.services import Services
+from lab.vpc.traffic import Traffic, TrafficSettings
+
+READY_SECONDS = 900.0  # on a busy machine: an instance installs packages and runs a playbook
+RECOVERY_SECONDS = 90.0
+NO_MIRRORS = "deb file:/srv/unreachable trixie main\n"
+# Light enough to run beside booting instances for an hour.
+LONG_TRAFFIC = {"udp_interval": 0.05, "tcp_interval": 1.0, "bulk": False, "maximum": 5400.0}
+
+
+class TofuLab(Lab):
+    """A lab whose package repository is signed like Debian's, and can be made unreachable for new instances."""
+
+    has_mirrors = True
+
+    def files_for(self, instance):
+        repository = signed_repository(image.ensure(self.settings.release), self.settings.release)
+        unreachable = {} if self.has_mirrors else {"/etc/apt/sources.list": NO_MIRRORS}
+        return {**super().files_for(instance), **repository, **unreachable}
+
+    def interface(self, address=""):
+        """Return the ENI to which the first client's route leads."""
+        found = self.aws.snapshot()
+        for route in found.route_tables[self.account.private_route_table_id].routes:
+            if route.target_id in found.interfaces:
+                return found.interfaces[route.target_id]
+        raise LabError("no route leads to the cluster yet")
+
+    def elastic_ip(self):
+        [address] = self.interface().public_ips.values()
+        return address
+
+
+class Cluster(PairUnderTest):
+    def __init__(self, lab, run):
+        super().__init__(lab)
+        self.tofu = run
+        # The lab's instances are x86 machines.
+        self.arguments = {"source": "../terraform", "instance_types": ["t3.small"]}
+
+    def zone(self, number, **more):
+        """Return an entry of the input `zones` for one of the lab's AZs."""
+        zone = self.lab.account.zones[number]
+        return {"subnet_id": zone.public_subnet_id, "route_tables": {"private": zone.private_route_table_id}, **more}
+
+    def lists(self):
+        """Return the list inputs for all of the lab's AZs."""
+        zones = self.lab.account.zones
+        return {
+            "subnet_ids": [zone.public_subnet_id for zone in zones],
+            "route_table_ids": [zone.private_route_table_id for zone in zones],
+            "client_cidrs": [zone.private_cidr for zone in zones] if len(zones) > 1 else [],
+        }
+
+    def set(self, **arguments):
+        """Change the module's arguments. None removes one."""
+        self.arguments = {name: value for name, value in {**self.arguments, **arguments}.items() if value is not None}
+        outputs = {name: {"value": f"${{module.nat.{name}}}"} for name in ("nat_public_ips", "bucket")}
+        configuration = {"module": {"nat": self.arguments}, "output": outputs}
+        self.tofu.folder.joinpath("main.tf.json").write_text(json.dumps(configuration))
+
+    def apply(self, **arguments):
+        """Apply changed arguments, and check that nothing is left to do."""
+        self.set(**arguments)
+        output = self.tofu.apply()
+        assert self.tofu.changes() == ""
+        return output
+
+    def use_module(self, commit=None):
+        """Put a released version of the module in place, or by default this checkout's."""
+        root = self.tofu.folder.parent
+        for part in ("meta", "playbooks", "plugins", "roles", "terraform"):
+            shutil.rmtree(root / part, ignore_errors=True)
+        released.unpack(commit, root) if commit else copy_module(root)
+        self.tofu("init", "-no-color")
+
+    def instances(self):
+        """Return the IDs of the instances that are not terminated, by name."""
+        known = self.lab.aws.snapshot().instances
+        return {known[each].tags["Name"]: each for each in self.lab.pair()}
+
+    def status(self, name):
+        return Services(self).said(self.instances()[name])
+
+    def objects(self, prefix=""):
+        """Return the objects in the cluster's bucket."""
+        s3 = self.lab.client("s3")
+        [bucket] = s3.list_buckets()["Buckets"]
+        names = [each["Key"] for each in s3.list_objects_v2(Bucket=bucket["Name"], Prefix=prefix).get("Contents", [])]
+        return {name: s3.get_object(Bucket=bucket["Name"], Key=name)["Body"].read() for name in names}
+
+    def reports(self):
+        return {name[len("hosts/") : -len(".json")]: json.loads(body) for name, body in self.objects("hosts/nat-").items()}
+
+    def wait_until(self, what, holds):
+        wait_for(what, lambda: holds() or time.sleep(1), READY_SECONDS, self.journals)
+
+    def wait_in_service(self, without=()):
+        """Wait until each Auto Scaling group has an instance InService, none of which is in `without`."""
+
+        def holds():
+            groups = [group.instances for group in self.lab.aws.groups().values()]
+            return all([*each.values()] == ["InService"] and each.keys().isdisjoint(without) for each in groups)
+
+        self.wait_until("all instances are InService", holds)
+
+    def wait_mirror_saved(self):
+        self.wait_until("the packages are saved in the bucket", lambda: bool(self.objects("hosts/mirror-")))
+
+    def journals(self, lines=25):
+        hosts = [self.lab.hosts[each] for each in self.lab.pair() if each in self.lab.hosts]
+        return "\n".join(host.journal("--unit=evernat-apply", f"--lines={lines}") for host in hosts if host.is_on())
+
+    def leftovers(self):
+        """Return what the module has left in the account."""
+        client, found = self.lab.client, self.lab.aws.snapshot()
+        left = {
+            "instances": self.lab.pair(),
+            "interfaces": [*found.interfaces],
+            "addresses": self.lab.ec2.describe_addresses()["Addresses"],
+            "launch templates": self.lab.ec2.describe_launch_templates()["LaunchTemplates"],
+            "security groups": [
+                group["GroupName"]
+                for group in self.lab.ec2.describe_security_groups()["SecurityGroups"]
+                if group["GroupName"] != "default"
+            ],
+            "routes": [
+                route
+                for table in self.lab.ec2.describe_route_tables()["RouteTables"]
+                for route in table["Routes"]
+                if route["State"] == "blackhole" or route.get("NetworkInterfaceId")
+            ],
+            "groups": [*self.lab.aws.groups()],
+            "stacks": [name for name, stack in self.lab.aws.stacks().items() if stack.status != "DELETE_COMPLETE"],
+            "buckets": client("s3").list_buckets()["Buckets"],
+            "roles": client("iam").list_roles()["Roles"],
+        }
+        return {kind: each for kind, each in left.items() if each}
+
+
+class Clients:
+    """Long-lived connections of clients that join one after the other."""
+
+    def __init__(self, lab):
+        self._lab, self._stack = lab, ExitStack()
+        self._traffic = {}
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *error):
+        self._stack.close()
+
+    def add(self, *names):
+        for name in names:
+            record = self._lab.state / f"{name}-{time.monotonic_ns()}.jsonl"
+            traffic = Traffic(self._lab.fabric, record, name, TrafficSettings(serve=not self._traffic, **LONG_TRAFFIC))
+            self._traffic[name] = self._stack.enter_context(traffic)
+            traffic.start(time.monotonic() + RECOVERY_SECONDS)
+            traffic.wait_until_established(time.monotonic() + RECOVERY_SECONDS)
+
+    def wait_flowing(self):
+        """Wait until each connection has had new data, or has been closed."""
+        now = time.monotonic()
+        for traffic in self._traffic.values():
+            traffic.wait_until_flowing(now + RECOVERY_SECONDS, since=now)
+            traffic.wait_for_flows(now + 2 * RECOVERY_SECONDS, since=now)
+
+    def stop(self):
+        """Return each client's record. The first client also runs the servers, so it stops last."""
+        self.wait_flowing()
+        records = {name: self._traffic[name].stop() for name in reversed(self._traffic)}
+        for name, record in records.items():
+            print(f"{name}: outages of {[round(each.milliseconds or 0) for each in record.outages]} ms")
+        return records
+
+
+def dead_connections(records):
+    return {name: record.died() for name, record in records.items() if record.died()}
+
+
+@contextmanager
+def cluster_on_lab(name, folder, zones=1):
+    """Yield a cluster on a lab with an empty VPC. Nothing is applied yet. The instances' logs end up in lab/out."""
+    main = folder / "main"
+    main.mkdir()
+    lab = TofuLab(LabSettings(name=name, zones=zones))
+    with lab, tofu(main, lab._endpoint, lab.aws.settings.region) as run:
+        cluster = Cluster(lab, run)
+        cluster.set()
+        cluster.use_module()
+        try:
+            yield cluster
+        finally:
+            OUT.mkdir(exist_ok=True)
+            (OUT / f"{name}-apply.log").write_text(cluster.journals(lines=5000))
