@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Has AWS start a lost host anew, by itself and as the host is now. The playbooks site and upgrade end with this.
+# It skips the clusters that site did not create (load_settings.yml).
 - name: Ask the hosts what is on their disks
-  hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups else '!all' }}"
+  hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
   connection: ssh
@@ -19,7 +20,7 @@
 
 - name: Have AWS replace lost hosts
   # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
+  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false

@@ -2,10 +2,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Looks at everything and changes nothing:  ansible-playbook evernat.aws.verify -e @pair.yml
+# For a Terraform cluster:  terraform output -raw inventory > nat.yml; ansible-playbook -i nat.yml evernat.aws.verify
 # verify_egress_url is asked from the interface which address the internet sees; any URL that answers with the caller's address does.
+- name: Load the settings of a Terraform or configure cluster
+  ansible.builtin.import_playbook: load_settings.yml
+
 - name: Verify what AWS says
   # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if __verify_is_needed | default(true) else '!all' }}"
+  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false
@@ -30,8 +34,6 @@
   become_method: ansible.builtin.sudo
   gather_facts: false
   any_errors_fatal: true  # trial, switchover and upgrade begin with this, and may not go on if a host can't be reached
-  vars:
-    verify_egress_url: https://checkip.amazonaws.com
   tasks:
     - name: Verify the hosts
       ansible.builtin.import_role:
@@ -39,7 +41,7 @@
         tasks_from: verify
         rolespec_validate: false
       vars:
-        cluster_egress_url: "{{ verify_egress_url }}"
+        cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
     # Once for each pair, and only where both hosts have passed.
     - name: Say how the pair stands

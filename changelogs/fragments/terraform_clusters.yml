@@ -7,4 +7,6 @@ bugfixes:
 security_fixes:
   - The instances' IAM policy, ``hosts-boundary.json`` and ``operator-policy.json`` exclude resources with the tag ``evernat:owner``, which the Terraform module sets.
 minor_changes:
+  - The playbooks ``verify``, ``switchover``, ``trial`` and ``upgrade`` work with the output ``inventory`` of the Terraform module. Only ``trial`` needs AWS credentials.
+  - The playbooks ``verify``, ``switchover`` and ``upgrade`` work with an inventory of the playbook ``configure``.
   - nat_pair_info - the option and the return value ``owner`` distinguish Terraform clusters from an Ansible cluster of the same name.

@@ -37,6 +37,11 @@ ROLES = Path(__file__).resolve().parents[2] / "roles"
 # Of the roles that a host has: they are judged with what is known of it.
 HOST_JUDGES = {"router": judge_router, "cluster": judge_cluster, "monitoring": judge_monitoring}
 CLAIMED = ("provision_name", "provision_route_table_ids", "provision_route_table_tags")
+OF_TERRAFORM = (
+    "This inventory describes a Terraform cluster (it sets evernat_owner). Change the cluster with `terraform apply`"
+    " and remove it with `terraform destroy`. The playbooks verify, switchover, trial and upgrade work with this"
+    " inventory."
+)
 ROLE_NAMES = {"type": "list", "elements": "str", "default": []}
 ARGUMENTS = {"role": {"type": "str"}, "roles": ROLE_NAMES, "others": ROLE_NAMES}
 
@@ -97,6 +102,8 @@ class ActionModule(ActionBase):
 
         is_inside: the task is one of the role's, where its defaults are. What is unclear outside may be clear there.
         """
+        if role == "provision" and _is_terraform_inventory(variables):
+            return Judged({}, [OF_TERRAFORM], [])
         roles = {each: _options(each) for each in (role, *others)}
         known = {name: option for options in roles.values() for name, option in options.items()}
         known.update({name: {} for name in (*_names.PLAYBOOKS, *_names.GROUPS)} if others else {})
@@ -167,6 +174,16 @@ class ActionModule(ActionBase):
 def failure(problems: Iterable[str]) -> dict[str, Any]:
     """A module's result that says what is wrong, a line for each."""
     return {"failed": True, "msg": "\n".join(problems)}
+
+
+def host_variable_names() -> set[str]:
+    """Return the variables of the roles that run on a node, except for secrets."""
+    return {name for role in HOST_JUDGES for name, option in _options(role).items() if not option.get("no_log")}
+
+
+def _is_terraform_inventory(variables: Mapping[str, Any]) -> bool:
+    nodes, hostvars = variables.get("groups", {}).get("evernat_hosts", ()), variables.get("hostvars", {})
+    return any("evernat_owner" in hostvars[node] for node in nodes if node in hostvars)
 
 
 def _judge(

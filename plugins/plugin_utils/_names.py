@@ -17,7 +17,7 @@ Option = Mapping[str, Any]
 # What the playbooks take, hand over to the hosts and look for in an inventory, beside the variables of the roles.
 PLAYBOOKS = (
     "verify_egress_url", "teardown_wait", "switchover_from", "switchover_service", "evernat_instance_id",
-    "evernat_public_ip",
+    "evernat_public_ip", "evernat_owner",
 )  # fmt: skip
 GROUPS = (
     "evernat_pairs",
@@ -26,6 +26,7 @@ GROUPS = (
     "evernat_holders",
     "evernat_remaining",
     "evernat_upgrades",
+    "evernat_preexisting",
 )
 # The hosts are told these (roles/provision/tasks/inventory.yml, playbooks/configure.yml). So nobody misspells them.
 HANDED = frozenset(parts.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))

@@ -159,4 +159,35 @@ SECOND_LINKS = {
     "verify_egress_url": "",
     "provision_hosts": [{"name": name, "second_address": f"10.0.7.{at}"} for at, name in enumerate("ab", 11)],
 }
+# The output `inventory` of the Terraform module, for each topology.
+TERRAFORM, TERRAFORM_ZONES = (
+    {
+        "evernat_hosts": {
+            "hosts": example["evernat_hosts"]["hosts"],
+            "vars": {
+                "ansible_user": "admin",
+                "ansible_python_interpreter": "/usr/bin/python3",
+                "cluster_name": "nat",
+                "cluster_region": "eu-west-1",
+                "evernat_owner": "nat-20261201",
+            },
+        }
+    }
+    for example in (EXISTING, ZONES)
+)
+# What its instances have applied. In the second one, nat-b has an egress IP but no clients.
+APPLIED = {
+    **EXISTING["evernat_hosts"]["vars"],
+    "ansible_connection": "local",
+    "cluster_hosts_replaced": True,
+    "cluster_holddown": 11,
+    "verify_egress_url": "https://checkip.example.com",
+}
+APPLIED_IN_ZONES = {
+    **OF_ZONES["vars"],
+    "cluster_nodes": [
+        {**node, "route_table_ids": [], "client_cidrs": []} if node["name"] == "nat-b" else node
+        for node in OF_ZONES["vars"]["cluster_nodes"]
+    ],
+}
 CONTROLLER = {"all": {"hosts": {"localhost": {"ansible_connection": "local"}}}}

@@ -8,6 +8,8 @@ from pathlib import Path
 
 from inventories import (
     ALTERNATIVE,
+    APPLIED,
+    APPLIED_IN_ZONES,
     CONTROLLER,
     EXISTING,
     FENCED,
@@ -19,6 +21,8 @@ from inventories import (
     PAIR,
     SECOND_LINKS,
     SETTINGS,
+    TERRAFORM,
+    TERRAFORM_ZONES,
     TRIAL,
     TRIAL_IN_ZONES,
     TWO_PAIRS,
@@ -37,6 +41,7 @@ from world import (
 RESTARTS = "restart corosync.service\nrestart conntrackd.service\n"
 UPGRADES = f"has packages to upgrade\nneeds a reboot\n{RESTARTS}"
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # before
+ONCE = {"trial_runs": 1, "trial_folder": "."}
 # The playbook that shows what is written on the first host, by the name of its file.
 WRITTEN = {
     "shared": "site",
@@ -74,6 +79,19 @@ SCENES = {
     "teardown-check": Scene("teardown", ["--check"], {**PAIR, "provision_region": ""}, NO_PAIR),
     "teardown-pairs": Scene("teardown", variables=NAMELESS, inventory=TWO_PAIRS),
     "verify-pairs": Scene("verify", variables=NAMELESS, inventory=TWO_PAIRS),
+    "verify-existing": Scene("verify", variables={}, inventory=EXISTING),
+    "switchover-terraform": Scene("switchover", variables={}, inventory=TERRAFORM, applied=APPLIED),
+    "upgrade-terraform": Scene("upgrade", [], {}, TERRAFORM_ZONES, applied=APPLIED_IN_ZONES, upgrades=RESTARTS),
+    "site-terraform": Scene("site", inventory=TERRAFORM, exit_code=2),
+    "teardown-terraform": Scene("teardown", variables={}, inventory=TERRAFORM, exit_code=2),
+    "trial-terraform": Scene("trial", [], {**ONCE, "trial_faults": ["stop"]}, TERRAFORM, applied=APPLIED),
+    "trial-terraform-spot": Scene(
+        "trial",
+        variables={**ONCE, "trial_runs": 2, "trial_faults": ["planned_move", "stop"], "trial_despite_troubles": True},
+        inventory=TERRAFORM_ZONES,
+        applied=APPLIED_IN_ZONES,
+        is_spot=True,
+    ),
     "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),
     "trial": Scene("trial", variables=TRIAL, inventory=NO_PAIR),
     "trial-zones": Scene(

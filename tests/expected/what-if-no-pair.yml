@@ -368,3 +368,7 @@ verify is given a value of another type:
 verify may find no pair:
   run: verify
   options: {must_be_sound: false}
+
+# --- Terraform
+a tag is reserved for the Terraform module:
+  with: {tags: {"evernat:owner": me}}

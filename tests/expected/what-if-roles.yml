@@ -366,7 +366,7 @@ a trial of a host per zone, with a service away from home:
   role: trial
   with:
     __trial_turn: 3
-    __provision_shown: {hosts: [{variables: {cluster_services: [{name: nat-a}, {name: nat-b}]}}]}
+    __provision_shown: {hosts: [{variables: {cluster_services: [{name: nat-a, route_table_ids: [rtb-a]}, {name: nat-b, route_table_ids: [rtb-b]}]}}]}
     __trial_status: {stdout: {services: [{name: nat-a, home: nat-a, holder: nat-a}, {name: nat-b, home: nat-b, holder: nat-a}]}}
   shows:
     - __trial_service
@@ -454,6 +454,13 @@ a host does not answer for the clients after a fault:
   role: trial
   with: {__trial_after: {results: [{}, *lost]}}
   shows: [__trial_unreached]
+a trial of a Terraform cluster without replication:
+  role: trial
+  with:
+    __trial_owner: nat-1
+    __trial_found: {troubles: [{text: AWS tracks the flows}]}
+    __trial_status: {stdout: {replicated: null}}
+  shows: [__trial_causes]
 a pair has two troubles:
   role: trial
   with:

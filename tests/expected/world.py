@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import base64
 import copy
 import json
 import re
@@ -22,6 +23,7 @@ from inventories import (
     HOSTS,
     OF_ZONES,
     PAIR,
+    TERRAFORM_ZONES,
     VERIFIED,
     ZONES,
 )
@@ -136,6 +138,8 @@ class Scene:
     cluster: str = AT_WORK
     upgrades: str = ""
     shown: Sequence[Any] = ()  # the hosts that AWS has, with a host per zone
+    applied: Mapping[str, Any] = field(default_factory=dict)  # the variables on the instances of a Terraform cluster
+    is_spot: bool = False
     fails: str = ""  # a module
     exit_code: int = 0
     leaving: list[str] = field(default_factory=list)  # hosts that the first look finds at work, and no longer wanted
@@ -143,12 +147,15 @@ class Scene:
     def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
         holder, is_first = _holder(past), not past[-1]["asked"]
-        has_zones = self.inventory in (ZONES, VERIFIED) or bool(self.shown)
+        has_zones = self.inventory in (ZONES, VERIFIED, TERRAFORM_ZONES) or bool(self.shown)
         status = _status_in_zones(past) if has_zones else _status(holder)
         if name and name == self.fails:
             return {"failed": True, "msg": "EC2 does not answer."}
         if name == "ec2_ami_info" and arguments.get("image_ids"):
             return {"images": []}  # the hosts have outlived theirs
+        if name == "slurp" and self.applied:
+            inventory = json.dumps({"evernat_hosts": {"hosts": {}, "vars": self.applied}})
+            return {"content": base64.b64encode(inventory.encode()).decode()}
         if name in TOLD:
             return TOLD[name]
         if name == "host_state":
@@ -160,9 +167,9 @@ class Scene:
         if name in ("ec2_instance", "ec2_instance_info"):
             asked = [each["ec2_instance"]["state"] for note in past for each in note["asked"] if "ec2_instance" in each]
             state = "stopped" if asked[-1:] == ["stopped"] else "running"
-            return {
-                "instances": [_machine(each, state) for each in arguments.get("instance_ids") or [arguments["name"]]]
-            }
+            found = [_machine(each, state) for each in arguments.get("instance_ids") or [arguments["name"]]]
+            found[-1].update({"instance_lifecycle": "spot"} if self.is_spot else {})
+            return {"instances": found}
         if name == "nat_host_verify":
             questions = arguments["questions"]
             answers = dict.fromkeys(questions["commands"], _said(""))

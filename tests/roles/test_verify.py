@@ -11,7 +11,7 @@ import pytest
 from emulated_site import Site
 from test_cluster import SOUND, said, trouble
 
-LINES = 30
+LINES = 33  # 3 of them for the play that only Terraform and configure clusters need
 
 
 @pytest.fixture(scope="module")

@@ -29,7 +29,7 @@ argument_specs:
           - What happens to the active host, in this order.
           - V(planned_move) moves the interface, as the playbook C(switchover) does. V(reboot) shuts the host down and boots it.
             V(crash) resets it without a shutdown, as a kernel panic does. V(stop) has EC2 stop the instance, and start it again.
-          - With O(evernat.aws.provision#role:main:provision_spot), V(stop) is left out, because EC2 stops no spot instance.
+          - V(stop) is left out if the cluster has a spot instance, because EC2 does not stop those.
       trial_runs:
         type: int
         default: 3

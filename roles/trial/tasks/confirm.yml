@@ -18,7 +18,9 @@
       - >-
         Then EC2's own time is measured. {{ __trial_homes | first ~ "'s clients" if __trial_homes else 'ALL clients' }} are without internet for some seconds
         {{ 'once' if __trial_wanted.runs == 1 else __trial_often }} more.
-      - "If you press Ctrl+C, client and server go on and cost money. Run trial again, or teardown: both remove them."
+      - >-
+        If you press Ctrl+C, client and server go on and cost money.
+        {{ 'Run trial again to remove them.' if __trial_is_terraform else 'Run trial again, or teardown: both remove them.' }}
 
 - name: Ask whether to begin
   ansible.builtin.pause:

@@ -4,6 +4,7 @@
 - name: Look at the pair
   evernat.aws.nat_pair_info:
     name: "{{ __trial_wanted.pair }}"
+    owner: "{{ __trial_owner | default('') }}"
     expected:
       untracked_flows: true
   register: __trial_pairs
@@ -41,10 +42,12 @@
 
 - name: Check that there is a subnet for each client
   ansible.builtin.assert:
-    that: __trial_places | rejectattr('subnet_id') | length == 0 and __trial_wanted.subnet_id in [''] + __trial_places | map(attribute='subnet_id') | list
+    that:
+      - __trial_places | rejectattr('subnet_id') | length == 0 and __trial_wanted.subnet_id in [''] + __trial_places | map(attribute='subnet_id') | list
+      - __trial_services | length > 0 or __trial_all_services | length == 0
     fail_msg: >-
-      No subnet gets its default route from {{ __trial_wanted.pair }}, so no client could use it. Put one of provision_route_table_ids on a subnet, or
-      name a subnet in trial_subnet_id.
+      No subnet gets its default route from {{ __trial_wanted.pair }}, so no client could use it. Put one of
+      {{ "the module's route tables" if __trial_is_terraform else 'provision_route_table_ids' }} on a subnet, or name a subnet in trial_subnet_id.
     quiet: true
 
 - name: Check that the hosts are known

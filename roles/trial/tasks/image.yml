@@ -26,17 +26,18 @@
         name: evernat.aws.provision
         tasks_from: settings
         rolespec_validate: false
+      when: not __trial_is_terraform
 
     - name: Look for the AMI of new hosts
       amazon.aws.ec2_ami_info:
-        image_ids: "{{ [__provision_wanted.image_id] if __provision_wanted.image_id else omit }}"
-        owners: "{{ omit if __provision_wanted.image_id else [__provision_wanted.image_owner] }}"
-        filters: "{{ omit if __provision_wanted.image_id else __trial_image }}"
+        image_ids: "{{ [__trial_fallback_image.image_id] if __trial_fallback_image.image_id else omit }}"
+        owners: "{{ omit if __trial_fallback_image.image_id else [__trial_fallback_image.image_owner] }}"
+        filters: "{{ omit if __trial_fallback_image.image_id else __trial_image }}"
       register: __trial_new_images
       failed_when: __trial_new_images.images | default([]) | length == 0
       vars:
         __trial_image:
-          name: "{{ __provision_wanted.image_name }}"
+          name: "{{ __trial_fallback_image.image_name }}"
           state: available
           architecture: *architectures
 

@@ -10,13 +10,20 @@ __trial_urls: >-
      | map('regex_replace', '^', 'http://') | map('regex_replace', '$', ':' ~ __trial_record_port ~ '/record.jsonl') | list }}
 # The pair's hosts, as the inventory has them.
 __trial_hosts: "{{ __trial_found.hosts | map(attribute='name') | list }}"
-__trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if provision_spot | default(false) | bool else []) | list }}" # EC2 stops no spot instance
+__trial_is_terraform: "{{ __trial_owner is defined }}" # set by the playbook
+__trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if __trial_has_spot else []) | list }}" # EC2 stops no spot instance
+__trial_has_spot: >-
+  {{ provision_spot | default(false) | bool or 'spot' in __trial_instances.instances | default([]) | map(attribute='instance_lifecycle', default='') | list }}
+__trial_from_id: "{{ __trial_found.hosts | selectattr('name', 'equalto', __trial_from) | map(attribute='instance_id') | first }}"
 __trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"
 __trial_often: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
 __trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | sum + 1) }}"
-# With a host per zone: the services, each called like its home. The faults hit the homes in turns.
-__trial_services: "{{ (__provision_shown.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}"
+# With a host per zone: the services, each called like its home. The faults hit the homes in turns. Those without clients are skipped.
+__trial_services: "{{ __trial_all_services | selectattr('route_table_ids') | list }}"
+__trial_all_services: >-
+  {{ __trial_terraform_services if __trial_is_terraform else
+     (__provision_shown.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}
 __trial_homes: "{{ __trial_services | map(attribute='name') | list }}"
 __trial_service: "{{ __trial_homes[__trial_turn % __trial_homes | length] if __trial_homes else '' }}"
 # What the active host says of the pair, and of what the fault hits: a service, or the interface.
@@ -29,6 +36,9 @@ __trial_troubles: "{{ __trial_said.troubles | default([], true) | rejectattr('ki
 __trial_names: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop}
 __trial_type: "{{ __trial_wanted.instance_type or __trial_instances.instances[0].instance_type }}"
 __trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # not made of a host
+# The AMI of client and server if that of the instances is gone. The Terraform module's default is Debian 13.
+__trial_fallback_image: >-
+  {{ {'image_id': '', 'image_owner': '136693071363', 'image_name': 'debian-13-a*'} if __trial_is_terraform else __provision_wanted }}
 __trial_file: "{{ __trial_wanted.folder }}/trial-{{ __trial_wanted.pair }}"
 # EC2's own times, or why they could not be measured.
 __trial_ec2: >-
@@ -38,9 +48,10 @@ __trial_ec2: >-
 __trial_causes: >-
   {{ (__trial_troubles | map(attribute='text') | zip(__trial_troubles | map(attribute='remedy')) | map('join', '. To end that: ') | list)
      + (__trial_found.troubles | map(attribute='text') | map('regex_replace', '$', '. To end that: ' ~ __trial_mend) | list)
-     + (['Connections are not replicated. To end that: set router_replication to true, and run the playbook site.']
+     + (['Connections are not replicated. To end that: set router_replication to true, and ' ~ __trial_apply ~ '.']
         if (__trial_said.replicated | default(0)) is none else []) }}
-__trial_mend: set provision_untracked_flows to true if it is false, and run the playbook site.
+__trial_apply: "{{ 'run terraform apply' if __trial_is_terraform else 'run the playbook site' }}"
+__trial_mend: "set {{ '' if __trial_is_terraform else 'provision_' }}untracked_flows to true if it is false, and {{ __trial_apply }}."
 # Why a host could not be reached, if that was it.
 __trial_unreached: >-
   {{ ([__trial_status | default({}), __trial_made | default({}), __cluster_move | default({})]

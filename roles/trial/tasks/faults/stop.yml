@@ -3,7 +3,7 @@
 ---
 - name: Stop the instance of the active host
   amazon.aws.ec2_instance:
-    instance_ids: ["{{ hostvars[__trial_from].evernat_instance_id }}"]
+    instance_ids: ["{{ __trial_from_id }}"]
     state: stopped
     wait: false
   vars:

@@ -1,0 +1,30 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The first play of verify and trial, for a cluster that Terraform or the playbook configure has built. It changes nothing.
+# It gives each node its role variables and adds it to the group evernat_preexisting. If that group exists, the plays of the role provision are skipped.
+- name: Load the settings of a Terraform or configure cluster
+  hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and 'evernat_preexisting' not in groups else '!all' }}"
+  strategy: ansible.builtin.linear
+  timeout: 0
+  connection: ssh
+  become: true
+  become_user: root
+  become_method: ansible.builtin.sudo
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    # The inventory of a site cluster may list the nodes too, for their connection variables.
+    __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_groups_before is defined }}"
+  tasks:
+    - name: Read the node's settings
+      evernat.aws.nat_host_settings:
+      register: __load_settings
+      when: evernat_owner is defined or (cluster_nodes is defined and not __load_is_site)
+
+    # Ansible runs this task once, not for each host.
+    - name: Add the settings to the inventory
+      ansible.builtin.add_host: "{{ hostvars[item].__load_settings.variables | combine({'name': item, 'groups': ['evernat_preexisting']}) }}"
+      loop: "{{ ansible_play_hosts }}"
+      changed_when: false
+      when: hostvars[item].__load_settings.variables is defined

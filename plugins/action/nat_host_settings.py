@@ -1,0 +1,56 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""The module `evernat.aws.nat_host_settings`: the role variables of a node that `site` did not create."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Mapping
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule as PairParts
+from ansible_collections.evernat.aws.plugins.action.role_settings import failure, host_variable_names
+from ansible_collections.evernat.aws.plugins.plugin_utils import _applied_inventory
+from ansible_collections.evernat.aws.plugins.plugin_utils._applied_inventory import IDENTITY, PATH, InvalidInventory
+
+NOT_WRITTEN = (
+    "An instance writes this file when it has configured itself. Wait until `terraform apply` has finished with the"
+    " current module."
+)
+SOURCE = (
+    f"These settings are from {PATH} on the instance. If the cluster has changed, create your inventory again with"
+    " `terraform output -raw inventory`."
+)
+
+
+class ActionModule(PairParts):
+    _requires_connection = True
+
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
+        self.validate_argument_spec({})
+        variables = task_vars or {}
+        is_terraform = "evernat_owner" in variables
+        try:
+            own = self._applied(variables) if is_terraform else {}
+        except InvalidInventory as error:
+            return {**result, **failure([f"{variables['inventory_hostname']}: {PATH} {error}"])}
+        if is_terraform or not variables.get("cluster_managed_by"):
+            own["cluster_managed_by"] = "terraform" if is_terraform else "configure"
+        parts, problems, result["warnings"] = self.parts({**variables, **own})
+        if problems:
+            return {**result, **failure([*problems, *([SOURCE] if is_terraform else [])])}
+        return {**result, "changed": False, "variables": {**own, **parts}}
+
+    def _applied(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """Use only the content of slurp's result. Ansible would act on other keys, such as ansible_facts."""
+        read = self._execute_module("ansible.builtin.slurp", {"src": PATH}, task_vars=variables)
+        try:
+            content = base64.b64decode(read["content"])
+        except (KeyError, TypeError, ValueError) as error:
+            raise InvalidInventory(f"could not be read: {read.get('msg', 'no content')}. {NOT_WRITTEN}") from error
+        accepted = {*host_variable_names(), "verify_egress_url"}
+        expected = {name: self._templar.template(variables.get(name)) for name in IDENTITY}
+        return _applied_inventory.variables(content, variables["inventory_hostname"], accepted, expected)

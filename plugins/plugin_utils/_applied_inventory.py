@@ -1,0 +1,53 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Parse the inventory that an instance of a Terraform cluster last applied. No I/O. PRIVATE to the collection.
+
+The file is untrusted: a compromised instance must not run code on the control node or change how Ansible connects.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Mapping
+from typing import Any
+
+PATH = "/etc/evernat/inventory.json"
+IDENTITY = ("cluster_name", "cluster_region")
+TEMPLATE_MARKERS = ("{{", "{%", "{#", "#jinja2:")  # ansible-core 2.18 renders any string that is not marked unsafe
+
+
+class InvalidInventory(ValueError):
+    """The file cannot be used. The message continues a sentence that starts with its path."""
+
+
+def variables(content: bytes, host: str, accepted: Collection[str], expected: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the accepted variables of a host, and ignore all others.
+
+    expected: the values of IDENTITY in the control node's inventory.
+    """
+    try:
+        group = json.loads(content)["evernat_hosts"]
+        given = {**group["vars"], **(group.get("hosts", {}).get(host) or {})}
+    except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
+        raise InvalidInventory("is not a JSON inventory with the group evernat_hosts.") from error
+    found = {name: value for name, value in given.items() if name in accepted}
+    templates = [name for name, value in found.items() if _has_template(value)]
+    if templates:
+        raise InvalidInventory(
+            f"has a Jinja template in {', '.join(templates)}. Templates from an instance are never rendered on the"
+            " control node: use a plain value in the module's settings."
+        )
+    for name in IDENTITY:
+        if found.get(name) != expected.get(name):
+            raise InvalidInventory(
+                f"has {name} {found.get(name)!r}, but your inventory has {expected.get(name)!r}. Create your inventory"
+                " again with `terraform output -raw inventory`."
+            )
+    return found
+
+
+def _has_template(value: Any) -> bool:
+    """JSON's own braces never form a marker, because a key in quotes follows each opening one."""
+    text = json.dumps(value)
+    return any(marker in text for marker in TEMPLATE_MARKERS)
