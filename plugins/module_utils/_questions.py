@@ -24,7 +24,7 @@ TIMEOUT = 10.0  # seconds, for each step of a connection to the internet
 BLOCKED, TRIES, PAUSE = 2, 4, 2.0  # of `evernat trace`: after a move, AWS may need a moment
 NOT_RUN = 127
 # Troubles that end by a planned move, which begins with a verification, and rights without which the pair works.
-HINTS = ("updates", "reboot", "throttled", "rights")
+HINTS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
 
 
 def ask(questions: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, Answer]:

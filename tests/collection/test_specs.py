@@ -145,6 +145,7 @@ def test_no_fact_hides_a_task_s_own_variable() -> None:
 UNCHANGED = {
     *_names.HANDED,
     "cluster_home_after",
+    "cluster_managed_by",
     "cluster_switchover_from",
     "cluster_switchover_service",
     "router_sync_port",
