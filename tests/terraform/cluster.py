@@ -20,6 +20,7 @@ from lab.lab import OUT, Lab, LabError, LabSettings
 from lab.services import Services
 from lab.vpc.traffic import Traffic, TrafficSettings
 
+RELEASED = "3a49e224"  # the first release with the module
 READY_SECONDS = 900.0  # on a busy machine: an instance installs packages and runs a playbook
 RECOVERY_SECONDS = 90.0
 NO_MIRRORS = "deb file:/srv/unreachable trixie main\n"
@@ -62,19 +63,36 @@ class Cluster(PairUnderTest):
         zone = self.lab.account.zones[number]
         return {"subnet_id": zone.public_subnet_id, "route_tables": {"private": zone.private_route_table_id}, **more}
 
-    def lists(self):
-        """Return the list inputs for all of the lab's AZs."""
-        zones = self.lab.account.zones
-        return {
-            "subnet_ids": [zone.public_subnet_id for zone in zones],
-            "route_table_ids": [zone.private_route_table_id for zone in zones],
-            "client_cidrs": [zone.private_cidr for zone in zones] if len(zones) > 1 else [],
-        }
+    def create_with(self, commit, zones=1):
+        """Create the cluster with a released module, whose apply does not wait, and with the list inputs."""
+        chosen = self.lab.account.zones[:zones]
+        self.set(
+            subnet_ids=[zone.public_subnet_id for zone in chosen],
+            route_table_ids=[zone.private_route_table_id for zone in chosen],
+            client_cidrs=[zone.private_cidr for zone in chosen] if zones > 1 else None,
+        )
+        self.use_module(commit)
+        self.tofu.apply()
+        self.wait_until(
+            "both instances have applied the configuration",
+            lambda: [bool(report["applied"]) for report in self.reports().values()] == [True, True],
+        )
+        Services(self).bring_home() if zones > 1 else self.wait_replicated()
+
+    def identity(self):
+        """Return what an upgrade must keep: instances, ENIs, Elastic IPs with their associations, and routes."""
+        ec2 = self.lab.ec2
+        return (
+            self.instances(),
+            set(self.lab.aws.snapshot().interfaces),
+            {(each["AllocationId"], each.get("AssociationId")) for each in ec2.describe_addresses()["Addresses"]},
+            {table["RouteTableId"]: table["Routes"] for table in ec2.describe_route_tables()["RouteTables"]},
+        )
 
     def set(self, **arguments):
         """Change the module's arguments. None removes one."""
         self.arguments = {name: value for name, value in {**self.arguments, **arguments}.items() if value is not None}
-        outputs = {name: {"value": f"${{module.nat.{name}}}"} for name in ("nat_public_ips", "bucket")}
+        outputs = {name: {"value": f"${{try(module.nat.{name}, null)}}"} for name in ("nat_public_ips", "inventory")}
         configuration = {"module": {"nat": self.arguments}, "output": outputs}
         self.tofu.folder.joinpath("main.tf.json").write_text(json.dumps(configuration))
 
@@ -109,7 +127,9 @@ class Cluster(PairUnderTest):
         return {name: s3.get_object(Bucket=bucket["Name"], Key=name)["Body"].read() for name in names}
 
     def reports(self):
-        return {name[len("hosts/") : -len(".json")]: json.loads(body) for name, body in self.objects("hosts/nat-").items()}
+        return {
+            name[len("hosts/") : -len(".json")]: json.loads(body) for name, body in self.objects("hosts/nat-").items()
+        }
 
     def wait_until(self, what, holds):
         wait_for(what, lambda: holds() or time.sleep(1), READY_SECONDS, self.journals)

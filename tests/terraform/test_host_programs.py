@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host does with the pair's bucket, against the emulated S3."""
+"""What an instance does with the cluster's bucket, against the emulated S3."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import apply
+import apply  # noqa: F401  it puts the agents' library on the path
 import bucket as store
 import pytest
 from bucket import Bucket
+from rollout.store import TURN_SECONDS, Store
 
 from lab.aws import DEBIAN_13_AMI, Aws
 from lab.aws.access import client
 
-HOSTS = ["nat-a", "nat-b"]
 TRUST = {"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "ec2.amazonaws.com"}}]}
 
 
@@ -40,7 +40,8 @@ def account() -> Iterator[tuple[Aws, str]]:
         endpoint, region = f"http://{host}:{port}", aws.settings.region
         s3, iam, ec2 = (client(name, endpoint, region) for name in ("s3", "iam", "ec2"))
         s3.create_bucket(Bucket="pair", CreateBucketConfiguration={"LocationConstraint": region})
-        allow(iam, "hosts", "s3:GetObject", "s3:PutObject", "s3:ListBucket")
+        s3.put_bucket_versioning(Bucket="pair", VersioningConfiguration={"Status": "Enabled"})
+        allow(iam, "hosts", "s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:ListBucket")
         allow(iam, "readers", "s3:Get*", "s3:List*")
         vpc = ec2.create_vpc(CidrBlock="10.0.0.0/16")["Vpc"]["VpcId"]
         subnet = ec2.create_subnet(VpcId=vpc, CidrBlock="10.0.1.0/24")["Subnet"]["SubnetId"]
@@ -88,38 +89,38 @@ def test_only_the_first_host_writes(bucket: Bucket) -> None:
 
 
 def test_all_hosts_have_one_key_and_readers_have_none(bucket: Bucket, monkeypatch: pytest.MonkeyPatch) -> None:
-    key = apply.authkey(bucket)
+    key = Store(bucket, "nat-a").authkey()
     assert len(key) == 256
-    assert apply.authkey(bucket) == key
+    assert Store(bucket, "nat-a").authkey() == key
     monkeypatch.setattr(store, "METADATA", METADATA["readers"])
-    assert bucket.get("hosts/turn") is None
+    assert bucket.get("nothing") is None
     with pytest.raises(OSError, match="403"):
         bucket.get("hosts/authkey")
 
 
-def test_one_host_at_a_time_has_its_turn(bucket: Bucket) -> None:
-    assert apply.take_turn(bucket, "nat-a", now=1000)
-    assert not apply.take_turn(bucket, "nat-b", now=1001)
-    assert apply.take_turn(bucket, "nat-b", now=1001 + apply.TURN_SECONDS), "the host that had it is lost"
-    apply.end_turn(bucket, "nat-b")
-    assert apply.take_turn(bucket, "nat-a", now=1002)
+def test_a_planted_key_is_refused(bucket: Bucket) -> None:
+    key = Store(bucket, "nat-a").authkey()
+    bucket.put("hosts/authkey", b"{{ 6 * 7 }}".ljust(256))
+    with pytest.raises(ValueError, match="not 256 hex digits"):
+        Store(bucket, "nat-b").authkey()
+    bucket.put("hosts/authkey", key.encode())
 
 
-@pytest.mark.parametrize(
-    ("host", "applied", "expected"),
-    [
-        ("nat-b", {}, True),  # the standby
-        ("nat-a", {"nat-b": "old"}, False),
-        ("nat-a", {"nat-b": "new"}, True),
-    ],
-)
-def test_the_host_that_serves_goes_last(host: str, applied: dict[str, str], expected: bool) -> None:
-    assert apply.is_turn_of(host, HOSTS, "nat-a", applied, "new") is expected
+def test_an_earlier_version_can_be_read(bucket: Bucket) -> None:
+    bucket.put("changing", b"good")
+    good = bucket.get("changing")
+    bucket.put("changing", b"bad")
+    assert (bucket.get("changing").body, bucket.get("changing", good.version).body) == (b"bad", b"good")
 
 
-def test_a_host_that_nobody_serves_from_goes_in_order() -> None:
-    assert apply.is_turn_of("nat-a", HOSTS, "", {}, "new")
-    assert not apply.is_turn_of("nat-b", HOSTS, "", {}, "new")
+def test_one_instance_at_a_time_has_its_turn(bucket: Bucket) -> None:
+    first, second = Store(bucket, "nat-a"), Store(bucket, "nat-b")
+    assert first.take_turn(now=1000)
+    second.end_turn()
+    assert not second.take_turn(now=1001)
+    assert second.take_turn(now=1001 + TURN_SECONDS), "the instance that had it is lost"
+    second.end_turn()
+    assert first.take_turn(now=1002)
 
 
 def test_an_unpacked_collection_replaces_the_last_one(tmp_path: Path) -> None:

@@ -12,7 +12,6 @@ from ipaddress import IPv4Network
 from typing import NamedTuple
 
 from module_utils import _routes
-
 from rollout.model import Json
 
 
@@ -113,4 +112,6 @@ def _covers(networks: Sequence[str], cidr: str) -> bool:
 
 def _outermost(cidrs: Sequence[str]) -> list[str]:
     """Drop more specific local routes."""
-    return sorted((cidr for cidr in cidrs if not _covers([each for each in cidrs if each != cidr], cidr)), key=IPv4Network)
+    return sorted(
+        (cidr for cidr in cidrs if not _covers([each for each in cidrs if each != cidr], cidr)), key=IPv4Network
+    )

@@ -16,7 +16,6 @@ from aws.described import described
 from aws.metadata import Metadata
 from eip import association
 from module_utils._call import ApiError
-
 from rollout.clients import Vpc
 from rollout.model import Json, Wait
 
@@ -25,10 +24,10 @@ LONGEST_REASON = 700  # characters: CloudFormation shortens the reason of a stac
 
 
 class Cloud:
-    def __init__(self, region: str, instance_id: str, endpoint: str | None = None) -> None:
+    def __init__(self, region: str, instance_id: str) -> None:
         metadata = Metadata()
         self._instance_id = instance_id
-        self._ec2 = connection.to_ec2(region, endpoint, metadata)
+        self._ec2 = connection.to_ec2(region, metadata=metadata)
         self._scaling = connection.to_service("autoscaling", region, metadata)
         self._stacks = connection.to_service("cloudformation", region, metadata)
 

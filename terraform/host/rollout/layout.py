@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from plugin_utils._pair import parts
-
 from rollout.model import Json, Layout
 
 

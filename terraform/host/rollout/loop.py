@@ -9,8 +9,8 @@ import json
 import time
 
 from bucket import Bucket
-from module_utils._call import ApiError
 
+from module_utils._call import ApiError
 from rollout import clients, decisions, launch, layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError
@@ -104,8 +104,8 @@ class Run:
         rejected = decisions.is_rejected(self._desired, failure, self._waits.instances)
         view = self._view(last_good, vpc, rejected)
         decision = decisions.next_step(view)
-        if rejected and view.target.config is self._desired and self._report.layout and decision.step is not Step.IDLE:
-            decision = Decision(Step.WAIT, "the last change has failed")
+        if rejected and view.target.config is self._desired and decision.step is Step.APPLY_IN_TURN:
+            decision = Decision(Step.WAIT, "the last change has failed")  # and there is no earlier one to return to
 
         self._inform_status(failure if rejected else None)
         self._answer_launch_hook()
@@ -144,7 +144,9 @@ class Run:
 
     def _view(self, last_good: LastGood, vpc: clients.Vpc, rejected: bool) -> View:
         desired = complete(self._desired, last_good, vpc)
-        earlier = self._store.config(last_good.version) if last_good.version not in ("", self._desired.version) else None
+        earlier = (
+            self._store.config(last_good.version) if last_good.version not in ("", self._desired.version) else None
+        )
         hosts = {*self._desired.hosts, *(earlier.hosts if earlier and rejected else ())} - {self._host}
         found = self._store.reports(sorted(hosts))
         reports = {name: report for name, report in found.items() if report.expires > time.time()}

@@ -14,8 +14,8 @@ from typing import Any
 from urllib.error import HTTPError
 
 from bucket import metadata, unpack
-from replication import notes
 
+from replication import notes
 from rollout import launch, layout
 from rollout.commands import CommandError, output_of, run
 from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
@@ -113,6 +113,7 @@ class Node:
                 "ANSIBLE_COLLECTIONS_PATH": str(self._collection(target.config.collection_version)),
                 "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "0",
                 "ANSIBLE_NOCOLOR": "1",
+                "ANSIBLE_NO_TARGET_SYSLOG": "1",
                 "ANSIBLE_PIPELINING": "1",
             },
         )  # fmt: skip

@@ -25,8 +25,8 @@ from bucket import Bucket
 
 from rollout.commands import CommandError, output_of, run
 
-APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300"]
-UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "update"]
+APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300", "-o", "Dpkg::Use-Pty=0"]
+UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "-o", "Acquire::http::Timeout=15", "update"]
 FALLBACK = Path("/var/cache/evernat-mirror")
 KEYRINGS = ("usr/share/keyrings/debian-archive-keyring.gpg", "etc/apt/trusted.gpg.d/*.[ga][ps][gc]")
 
@@ -76,12 +76,17 @@ class Packages:
 
 
 def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -> Path:
-    """Unpack a saved mirror. Return an apt configuration that has it as the only source, and trusts the keys in root."""
+    """Unpack a saved mirror. Return an apt configuration with it as the only source, and the keys in root."""
     (folder / "lists/partial").mkdir(parents=True)
     (folder / "no-sources").mkdir()
     try:
         with tarfile.open(fileobj=BytesIO(archive)) as packed:
-            packed.extractall(folder / "mirror", filter="data")
+            for member in packed:  # plain files only, and none outside the folder
+                path = (folder / "mirror" / member.name).resolve()
+                content = packed.extractfile(member) if member.isfile() else None
+                if content and path.is_relative_to(folder.resolve() / "mirror"):
+                    path.parent.mkdir(parents=True, exist_ok=True)
+                    path.write_bytes(content.read())
     except (tarfile.TarError, EOFError) as error:
         raise CommandError("tar", f"The packages in the bucket cannot be unpacked: {error}") from error
     keys = ",".join(str(file) for pattern in KEYRINGS for file in sorted(root.glob(pattern)))
@@ -129,7 +134,9 @@ def _download(names: list[str], mirror: Path) -> None:
     ]
     available = {record["SHA256"]: record for record in records if "Filename" in record}
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        run(*APT, "download", *(record["Package"] for record in available.values()), folder=Path(name))
+        wanted = [record["Package"] for record in available.values()]
+        shutil.chown(name, "_apt")  # apt downloads as this user
+        run(*APT, "download", *wanted, folder=Path(name))
         for file in Path(name).glob("*.deb"):
             path = mirror / available[hashlib.sha256(file.read_bytes()).hexdigest()]["Filename"]
             path.parent.mkdir(parents=True, exist_ok=True)

@@ -7,7 +7,6 @@ from __future__ import annotations
 import time
 
 from module_utils._call import ApiError
-
 from rollout import layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError

@@ -1,0 +1,57 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Time the Terraform module on a lab: from `apply` to a working NAT, and from a terminated instance to a whole cluster.
+
+Each run creates a cluster with a floating ENI, terminates its active instance under traffic, and destroys the cluster.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from cluster import Clients, cluster_on_lab, dead_connections
+
+from lab.benchmark.figures import summary
+
+
+def measure(cluster):
+    """Return the seconds of one run."""
+    lab, mark, began = cluster.lab, cluster.lab.aws.calls.mark(), time.monotonic()
+    cluster.tofu.apply()
+    applied = time.monotonic()
+    [routed] = [call.monotonic for call in lab.aws.calls.mutating(mark) if call.action == "CreateRoute"]
+    with Clients(lab) as clients:
+        clients.add("client")
+        lost, terminated = cluster.holder, time.monotonic()
+        lab.ec2.terminate_instances(InstanceIds=[lost])
+        cluster.wait_in_service(without=[lost])
+        whole = time.monotonic()
+        died = dead_connections(clients.stop())
+    if died:
+        sys.exit(f"connections died: {died}")
+    cluster.tofu.destroy()
+    return {"apply to route": routed - began, "apply to its end": applied - began, "replacement": whole - terminated}
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tests/terraform/bench", description=__doc__)
+    parser.add_argument("--runs", type=int, default=5, metavar="N", help="default: %(default)s")
+    options, runs = parser.parse_args(), []
+    with tempfile.TemporaryDirectory() as folder, cluster_on_lab("tfbench", Path(folder)) as cluster:
+        cluster.set(zones={"a": cluster.zone(0)})
+        for _number in range(options.runs):
+            runs.append(measure(cluster))
+            print({name: round(seconds) for name, seconds in runs[-1].items()}, f"load {os.getloadavg()[1]:.1f}")
+        delays = cluster.lab.settings.delays
+        print(f"Injected delays: {delays}, Auto Scaling {delays.scaling:g} s")
+    for name in runs[0] if runs else ():
+        print(name, {key: round(value) for key, value in summary([run[name] for run in runs]).items()})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,66 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The real apt takes packages from the bucket only if a trusted key has signed their index."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import os
+import shutil
+import subprocess
+import tarfile
+
+import apply  # noqa: F401  it puts the agents' library on the path
+import pytest
+from rollout.packages import unpack_mirror
+from signed_repository import INDEX, sign
+
+pytestmark = pytest.mark.skipif(not shutil.which("gpg-agent"), reason="needs Debian's packages gpg and gpg-agent")
+GENUINE, PLANTED = b"the genuine package", b"the planted package"
+
+
+def index_of(package):
+    return (
+        "Package: example\nVersion: 1\nArchitecture: all\nFilename: pool/example.deb\n"
+        f"Size: {len(package)}\nSHA256: {hashlib.sha256(package).hexdigest()}\n"
+    ).encode()
+
+
+def download(folder, key, in_release, index, package):
+    """Return the package as apt gets it from a saved mirror, or None if apt refuses."""
+    packed = io.BytesIO()
+    with tarfile.open(fileobj=packed, mode="w:gz") as archive:
+        files = {"dists/trixie/InRelease": in_release, f"dists/trixie/{INDEX}": index, "pool/example.deb": package}
+        for name, data in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(data)
+            archive.addfile(entry, io.BytesIO(data))
+    keys = folder / "root/etc/apt/trusted.gpg.d"
+    keys.mkdir(parents=True)
+    (keys / "trusted.asc").write_bytes(key)
+    configuration = unpack_mirror(packed.getvalue(), folder / "fallback", folder / "root", ["trixie"])
+    with configuration.open("a") as file:  # nothing of this machine's own apt
+        file.write(
+            f'Dir::Etc::Parts "{keys}";\nDir::Cache "{folder}";\nAPT::Sandbox::User "";\nAPT::Architecture "amd64";\n'
+        )
+    for command in (["update"], ["download", "example"]):
+        environment = {**os.environ, "APT_CONFIG": str(configuration)}
+        subprocess.run(["apt-get", *command], cwd=folder, env=environment, timeout=120, check=False)
+    return next((file.read_bytes() for file in folder.glob("example*.deb")), None)
+
+
+@pytest.fixture(scope="module")
+def signed():
+    return sign("trixie", index_of(GENUINE))
+
+
+def test_a_genuine_package_is_taken(tmp_path, signed):
+    assert download(tmp_path, signed[1], signed[0], index_of(GENUINE), GENUINE) == GENUINE
+
+
+@pytest.mark.parametrize("forged", ["package", "index", "signature"])
+def test_a_planted_package_is_refused(tmp_path, signed, forged):
+    index = index_of(GENUINE if forged == "package" else PLANTED)
+    in_release = sign("trixie", index)[0] if forged == "signature" else signed[0]
+    assert download(tmp_path, signed[1], in_release, index, PLANTED) is None
