@@ -1,0 +1,102 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The module's documentation matches its code. tests/collection/test_manual.py checks the links."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import shutil
+from pathlib import Path
+
+import migration
+import module_readme
+import pytest
+from module_readme import MODULE, README
+from rollout import model, store
+from tofu import copy_module, tofu
+
+from lab import ROOT
+from lab.aws import Aws
+
+TASKS, REFERENCE = ROOT / "docs/terraform.md", ROOT / "docs/terraform-reference.md"
+CODE = "\n".join(file.read_text() for file in MODULE.glob("*.tf"))
+RESOURCES = {f"{kind}.{name}" for kind, name in re.findall(r'^resource "(\w+)" "(\w+)"', CODE, re.M)}
+VPC = """
+module "vpc" {
+  source          = "./vpc"
+  name            = "example"
+  cidr            = "10.0.0.0/16"
+  azs             = ["eu-west-1a", "eu-west-1b", "eu-west-1c"]
+  public_subnets  = ["10.0.1.0/24", "10.0.2.0/24", "10.0.3.0/24"]
+  private_subnets = ["10.0.11.0/24", "10.0.12.0/24", "10.0.13.0/24"]
+}
+"""
+
+
+def first_column(page: Path, heading: str) -> set[str]:
+    """Return the names in the first column of a section's table."""
+    section = page.read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return {name for cell in re.findall(r"^\| (.+?) \|", section, re.M) for name in re.findall(r"`(.+?)`", cell)}
+
+
+def test_the_input_and_output_tables_are_current() -> None:
+    assert README.read_text() == module_readme.updated_readme(), "Run python3 tests/terraform/module_readme.py"
+
+
+def test_the_tables_show_types_and_required_inputs(tmp_path: Path) -> None:
+    tmp_path.joinpath("main.tf").write_text(
+        'variable "a_b" {\n  description = "Say \\"x|y\\"."\n  type = object({\n    default = string\n  })\n'
+        "  validation {\n    condition = true\n  }\n}\n"
+    )
+    assert (
+        r'| <a name="input_a_b"></a> [a\_b](#input\_a\_b) | Say "x\|y". | '
+        "<pre>object({<br/>    default = string<br/>  })</pre> | n/a | yes |"
+    ) in module_readme.tables(tmp_path).splitlines()
+
+
+def test_each_attribute_of_a_zone_is_described() -> None:
+    attributes = re.findall(r"^    (\w+) *=", module_readme.blocks("variable")["zones"]["type"], re.M)
+    assert first_column(README, "Attributes of a zone") == set(attributes)
+
+
+def test_the_reference_lists_each_resource() -> None:
+    assert first_column(REFERENCE, "Resources") == {each for each in RESOURCES if each.startswith("aws_")}
+
+
+def test_the_reference_lists_each_report_field_and_shared_object() -> None:
+    assert first_column(REFERENCE, "Report fields") == {field.name for field in dataclasses.fields(model.Report)}
+    objects = {value for value in vars(store).values() if isinstance(value, str) and value.startswith("hosts/")}
+    assert objects
+    assert objects <= first_column(REFERENCE, "Bucket objects")
+
+
+def test_the_tasks_name_only_resources_and_outputs_that_exist() -> None:
+    named = set(re.findall(r"module\.nat\.(\w+(?:\.\w+)?)", TASKS.read_text()))
+    assert named
+    assert named <= {*RESOURCES, *module_readme.blocks("output")}
+
+
+def test_the_readme_links_each_section_that_an_error_names() -> None:
+    titles = re.findall(r'\\"([^"]+)\\" in the module\'s documentation', CODE)
+    assert titles
+    for title in titles:
+        assert f"[{title}](../docs/terraform.md#" in README.read_text()
+        assert f"\n## {title}\n" in TASKS.read_text()
+
+
+@pytest.mark.usefixtures("installed")
+def test_each_usage_block_of_the_readme_plans(tmp_path: Path) -> None:
+    usages = re.findall(r'^module "nat" \{\n.*?^\}\n', README.read_text(), re.M | re.S)
+    blocks = [block.replace('"nat"', f'"nat{number}"') for number, block in enumerate(usages)]
+    tmp_path.joinpath("main.tf").write_text("".join([VPC, *blocks]))
+    copy_module((tmp_path / migration.SOURCE).parent)
+    shutil.copytree(ROOT / "tests/terraform/vpc", tmp_path / "vpc")
+    with Aws() as aws, tofu(tmp_path, "http://{}:{}".format(*aws.listen("127.0.0.1", 0)), aws.settings.region) as run:
+        run("init", "-no-color")
+        planned = run.planned()
+    # The README's figures: three Elastic IPs for one AZ, otherwise two per AZ.
+    addresses = [
+        sum(each.startswith(f"module.nat{number}.aws_eip.") for each in planned) for number in range(len(blocks))
+    ]
+    assert addresses == [3, 6, 3]
