@@ -25,7 +25,14 @@ READY_SECONDS = 900.0  # on a busy machine: an instance installs packages and ru
 RECOVERY_SECONDS = 90.0
 NO_MIRRORS = "deb file:/srv/unreachable trixie main\n"
 # Light enough to run beside booting instances for an hour.
-LONG_TRAFFIC = {"udp_interval": 0.05, "tcp_interval": 1.0, "bulk": False, "maximum": 5400.0}
+LONG_TRAFFIC = {
+    "udp_interval": 0.05,
+    "tcp_interval": 2.0,
+    "echo_flows": 3,
+    "download_flows": 2,
+    "bulk": False,
+    "maximum": 5400.0,
+}
 
 
 class TofuLab(Lab):

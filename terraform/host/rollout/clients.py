@@ -53,6 +53,11 @@ def route_table_ids(variables: Json) -> list[str]:
     return [*variables.get("cluster_route_table_ids", ()), *of_nodes]
 
 
+def without_route_tables(variables: Json) -> Json:
+    nodes = [{**node, "route_table_ids": []} for node in variables["cluster_nodes"]]
+    return {**variables, "cluster_nodes": nodes, "cluster_route_table_ids": []}
+
+
 def resolve(variables: Json, vpc: Vpc, once_routed: Collection[str]) -> Json:
     """Return the variables with all client networks, and without the route tables that Terraform has yet to route.
 

@@ -15,7 +15,7 @@ from rollout import clients, decisions, launch, layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError
 from rollout.decisions import TRIES, Decision, Step, View
-from rollout.model import ACTIVE, APPLIED, IN_SERVICE, WAITING, Config, Failure, LastGood, Target
+from rollout.model import ACTIVE, APPLIED, IN_SERVICE, TERMINATING, WAITING, Config, Failure, LastGood, Target
 from rollout.node import FOR_STATUS, STATE, Node, write
 from rollout.packages import Packages
 from rollout.steps import Steps
@@ -26,7 +26,7 @@ from rollout.waits import Waits
 PAUSE = 3.0  # between two rounds while something is pending
 LONGEST_RUN = 1500.0  # systemd ends a run after an hour
 IDLE_INTERVAL = 50.0  # between two rounds otherwise, unless pair.json changes
-STATUS_AGE = 10.0  # `evernat status` takes about a second of CPU time
+STATUS_AGE, STATUS_AGE_WAITING = 10.0, 40.0  # `evernat status` takes about a second of CPU time
 REPORT_LIFETIME, STEP_LIFETIME = 240.0, 1500.0  # until a silent instance counts as gone; the same during a step
 CONVERSION = 300.0  # within which a running peer picks up this version of the program
 MISROUTED = 10.0  # for which a route may lag behind its Elastic IP: a failover is moving it
@@ -68,6 +68,7 @@ class Run:
         self._steps = Steps(host, self._report, self._node, store, self._cloud, self._packages)
         self._began = time.monotonic()
         self._status_at = self._published_at = self._heartbeat_at = float("-inf")
+        self._status_age = STATUS_AGE
         self._published = self._group = ""
         self._errors, self._last_error, self._attempt = 0, "", ""
         self._has_failed_back = False
@@ -107,6 +108,8 @@ class Run:
         if rejected and view.target.config is self._desired and decision.step is Step.APPLY_IN_TURN:
             decision = Decision(Step.WAIT, "the last change has failed")  # and there is no earlier one to return to
 
+        is_peer_busy = any(name not in view.reports or view.reports[name].is_busy() for name in view.peers)
+        self._status_age = STATUS_AGE_WAITING if is_peer_busy and self._report.lifecycle == IN_SERVICE else STATUS_AGE
         self._inform_status(failure if rejected else None)
         self._answer_launch_hook()
         self._publish(decision)
@@ -129,7 +132,7 @@ class Run:
 
     def _observe_self(self) -> None:
         report, instance = self._report, self._node.instance
-        if time.monotonic() - self._status_at > STATUS_AGE:
+        if time.monotonic() - self._status_at > self._status_age:
             report.status, self._status_at = self._node.status(), time.monotonic()
         report.role, report.problems = readiness.role(report.status, self._host), readiness.problems(report.status)
         report.could_take_over = (
@@ -176,14 +179,15 @@ class Run:
 
     # -- publishing
 
-    def _publish(self, decision: Decision, lifetime: float = REPORT_LIFETIME) -> None:
+    def _publish(self, decision: Decision, in_step: bool = False) -> None:
         """Write the report if a peer could care about the change, and otherwise about once a minute."""
         report = self._report
         activity = decision.reason or decision.step.value
         if activity != report.activity:
             print(f"{activity[:1].upper()}{activity[1:]}.", flush=True)
-        report.activity = activity
-        essence = json.dumps([lifetime, vars(dataclasses.replace(report, updated="", expires=0.0, status={}))])
+        report.activity, report.in_step = activity, in_step
+        lifetime = STEP_LIFETIME if in_step else REPORT_LIFETIME
+        essence = json.dumps(vars(dataclasses.replace(report, updated="", expires=0.0, status={})))
         if essence != self._published or time.monotonic() - self._published_at > IDLE_INTERVAL:
             report.updated, report.expires = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), time.time() + lifetime
             self._node.save_report(report)
@@ -283,7 +287,7 @@ class Run:
         if step in (Step.APPLY_IN_TURN, Step.REPLACE) and not self._store.take_turn(time.time()):
             time.sleep(PAUSE)
             return
-        self._publish(decision, STEP_LIFETIME)
+        self._publish(decision, in_step=True)
         try:
             self._steps.run(step, target)
         except ERRORS as error:
@@ -291,7 +295,7 @@ class Run:
         else:
             self._errors = 0
             if step in (Step.REPLACE, Step.DISCARD):
-                self._report.could_take_over, self._report.lifecycle, self._report.role = False, "Terminating", ""
+                self._report.could_take_over, self._report.lifecycle, self._report.role = False, TERMINATING, ""
                 self._publish(decision)
                 time.sleep(REPORT_LIFETIME)  # until the shutdown ends this program
         self._status_at = float("-inf")

@@ -17,7 +17,7 @@ Layout = list[Json]
 Record = TypeVar("Record")
 
 ACTIVE, STANDBY = "active", "standby"
-IN_SERVICE, WAITING = "InService", "Pending:Wait"  # lifecycle states in an Auto Scaling group
+IN_SERVICE, WAITING, TERMINATING = "InService", "Pending:Wait", "Terminating"  # states in an Auto Scaling group
 CHECKED, PREPARED, APPLIED = 1, 2, 3  # stages of a change that all instances apply together
 
 
@@ -75,6 +75,7 @@ class Report:
     lifecycle: str = ""
     could_take_over: bool = False
     activity: str = ""
+    in_step: bool = False
     problems: list[str] = field(default_factory=list)
     applied: str = ""  # a revision
     failed: str = ""  # a revision
@@ -86,6 +87,10 @@ class Report:
     stage_of: str = ""  # a revision
     expires: float = 0.0  # after this time, the instance counts as gone
     status: Json = field(default_factory=dict)  # of `evernat status --json`
+
+    def is_busy(self) -> bool:
+        """Return whether the instance is in a step that takes a while, or is being replaced."""
+        return self.in_step or self.lifecycle == TERMINATING
 
     def progress(self, target: Target) -> int:
         """Return the last stage that the instance has completed on its way to the target."""

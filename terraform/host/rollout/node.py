@@ -16,7 +16,7 @@ from urllib.error import HTTPError
 from bucket import metadata, unpack
 
 from replication import notes
-from rollout import launch, layout
+from rollout import clients, launch, layout
 from rollout.commands import CommandError, output_of, run
 from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
 from rollout.store import Store
@@ -96,6 +96,11 @@ class Node:
 
     def inform_playbooks(self, target: Target) -> None:
         write(FOR_PLAYBOOKS, json.dumps(_inventory(target), indent=2).encode())
+
+    def differs_only_in_route_tables(self, target: Target) -> bool:
+        inventories = json.loads(FOR_PLAYBOOKS.read_text()), _inventory(target)
+        applied, wanted = (clients.without_route_tables(each["evernat_hosts"]["vars"]) for each in inventories)
+        return applied == wanted
 
     # -- the playbook
 

@@ -81,8 +81,11 @@ class Steps:
         self._record(target)
 
     def _configure(self, target: Target) -> None:
+        # Until the cluster knows a newly routed table, a failover would not move it. So that change is kept short.
+        is_same_revision = bool(self._report.digest) and self._report.applied == target.config.revision
+        only_tables = is_same_revision and self._node.differs_only_in_route_tables(target)
         self._begin_change()
-        self._node.configure(target, "--skip-tags", "verify")
+        self._node.configure(target, *(("--tags", "cluster") if only_tables else ("--skip-tags", "verify")))
 
     def _check(self, target: Target) -> None:
         self._node.configure(target, "--tags", "check")
