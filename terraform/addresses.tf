@@ -37,6 +37,11 @@ data "aws_network_interfaces" "with_external_ip" {
     name   = "association.allocation-id"
     values = [each.value]
   }
+  # In an account with many ENIs, EC2 refuses the call without a filter such as this one.
+  filter {
+    name   = "vpc-id"
+    values = [data.aws_vpc.this.id]
+  }
 }
 
 # Keeps the address of an allocation in the state, for the same reason as terraform_data.location.
@@ -50,6 +55,11 @@ resource "terraform_data" "external_ip" {
     precondition {
       condition     = coalesce(data.aws_eip.external[each.key].network_interface_id, "free") == "free" || length(data.aws_network_interfaces.with_external_ip[each.key].ids) > 0
       error_message = "The Elastic IP ${data.aws_eip.external[each.key].public_ip} (${each.value}) is in use by another resource, such as a NAT gateway. Apply without it, delete that resource, and then name the Elastic IP here."
+    }
+    precondition {
+      # Separate from the check above, which needs no ENI and so already works in the first plan.
+      condition     = length(data.aws_network_interfaces.with_external_ip[each.key].ids) == 0 || contains(values(aws_network_interface.nat)[*].id, coalesce(data.aws_eip.external[each.key].network_interface_id, "free"))
+      error_message = "The Elastic IP ${data.aws_eip.external[each.key].public_ip} (${each.value}) is in use by another cluster named ${var.name}. Apply without it, remove it from that cluster, and then name it here."
     }
     precondition {
       condition     = lookup(data.aws_eip.external[each.key].tags, "evernat:owner", "") != local.owner

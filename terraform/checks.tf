@@ -11,15 +11,11 @@ resource "terraform_data" "inputs" {
   lifecycle {
     ignore_changes = [input]
     precondition {
-      condition     = (length(var.zones) > 0) != (length(var.subnet_ids) > 0)
-      error_message = "Set either zones or subnet_ids."
-    }
-    precondition {
-      condition     = length(var.subnet_ids) == 0 || var.route_table_ids != null
+      condition     = !local.uses_lists || length(var.subnet_ids) == 0 || var.route_table_ids != null
       error_message = "subnet_ids needs route_table_ids. To create the cluster without routes, set route_table_ids = []."
     }
     precondition {
-      condition     = local.uses_lists || length(local.listed_tables) + length(var.external_nat_ip_ids) == 0
+      condition     = local.uses_lists || length(var.subnet_ids) > 0 || length(local.listed_tables) + length(var.external_nat_ip_ids) == 0
       error_message = "route_table_ids and external_nat_ip_ids go with subnet_ids. With zones, set route_tables and eip_allocation_ids in each entry."
     }
     precondition {
@@ -50,6 +46,14 @@ resource "terraform_data" "inputs" {
       condition     = length(local.unknown_settings) == 0
       error_message = "settings has unknown names: ${join(", ", local.unknown_settings)}. ${length(local.similar_settings) > 0 ? "Did you mean ${join(" or ", local.similar_settings)}? " : ""}The READMEs of the roles router, cluster and monitoring list all settings."
     }
+    precondition {
+      condition     = local.setting.router_sync_port == null || can(parseint(tostring(local.setting.router_sync_port), 10))
+      error_message = "settings.router_sync_port must be a port number, such as 3780."
+    }
+    precondition {
+      condition     = local.setting.cluster_fencing != "aws"
+      error_message = "settings.cluster_fencing does not work with this module: Auto Scaling would replace a fenced instance. Remove the setting."
+    }
     postcondition {
       condition     = length(local.zones) == 0 || self.input == (local.has_floating_eni ? "a floating ENI" : "an instance per zone")
       error_message = "This cluster was created with ${self.input}. Changing between one zone and several would release its Elastic IPs. Create a second cluster, and move the routes to it: see \"Change the topology\" in the module's documentation."
@@ -58,7 +62,7 @@ resource "terraform_data" "inputs" {
 }
 
 data "aws_route_tables" "of_subnet" {
-  for_each = local.hosts
+  for_each = local.checked_hosts
   filter {
     name   = "association.subnet-id"
     values = [each.value.subnet_id]
@@ -67,12 +71,12 @@ data "aws_route_tables" "of_subnet" {
 
 # The main route table is only a placeholder: in a new VPC, the subnet's association may not exist yet.
 data "aws_route_table" "of_subnet" {
-  for_each       = local.hosts
+  for_each       = local.checked_hosts
   route_table_id = concat(data.aws_route_tables.of_subnet[each.key].ids, [data.aws_vpc.this.main_route_table_id])[0]
 }
 
 data "aws_ec2_instance_type_offerings" "of_subnet" {
-  for_each      = local.hosts
+  for_each      = local.checked_hosts
   location_type = "availability-zone"
   filter {
     name   = "location"
@@ -85,7 +89,7 @@ data "aws_ec2_instance_type_offerings" "of_subnet" {
 }
 
 resource "terraform_data" "placement" {
-  for_each = local.hosts
+  for_each = local.checked_hosts
 
   lifecycle {
     precondition {
@@ -108,17 +112,14 @@ resource "terraform_data" "placement" {
   }
 }
 
-# Keeps the route table that each position of route_table_ids first had. The routes are identified by position, so a
-# shift would delete routes that are in use.
-resource "terraform_data" "route_position" {
-  count = length(local.listed_tables)
-  input = local.listed_tables[count.index]
-
+# Measured without the bucket's name and the other short values, so that the first plan can check it.
+resource "terraform_data" "user_data_size" {
   lifecycle {
-    ignore_changes = [input]
-    postcondition {
-      condition     = !anytrue([for index, id in local.listed_tables : id == self.input if index != count.index])
-      error_message = "${self.input} is no longer at position ${count.index} of route_table_ids, so its route would be deleted and created again. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation."
+    precondition {
+      condition = length(base64gzip(templatefile(
+        local.user_data_template, merge(local.user_data_files, { launch = "", bucket_url = "", region = "", host = "" })
+      ))) * 3 / 4 <= 16384 - 512
+      error_message = "cloud_init is too large: EC2 allows 16 kB of compressed user data, and the module uses 4 kB. Download large files from your script instead."
     }
   }
 }

@@ -97,7 +97,7 @@ locals {
 resource "aws_iam_role" "hosts" {
   name_prefix          = "${var.name}-"
   path                 = local.iam_path
-  permissions_boundary = var.iam_permissions_boundary
+  permissions_boundary = var.iam_permissions_boundary == "" ? null : var.iam_permissions_boundary
   tags                 = local.tags
   assume_role_policy = jsonencode({
     Version   = "2012-10-17"

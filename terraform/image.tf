@@ -13,13 +13,13 @@ locals {
 
 data "aws_ami" "this" {
   #checkov:skip=CKV_AWS_386:The lookup is by Debian's account ID, or by the ID of the image.
-  owners             = var.image_id == null ? ["136693071363"] : null # Debian
-  most_recent        = var.image_id == null
-  include_deprecated = var.image_id != null
+  owners             = local.optional.image_id == null ? ["136693071363"] : null # Debian
+  most_recent        = local.optional.image_id == null
+  include_deprecated = local.optional.image_id != null
 
   filter {
-    name   = var.image_id == null ? "name" : "image-id"
-    values = [coalesce(var.image_id, "debian-13-${local.debian_name}-*")]
+    name   = local.optional.image_id == null ? "name" : "image-id"
+    values = [coalesce(local.optional.image_id, "debian-13-${local.debian_name}-*")]
   }
 
   lifecycle {
@@ -33,7 +33,7 @@ data "aws_ami" "this" {
 # Keeps the image in the state, so that a new Debian release does not replace the instances unasked.
 resource "terraform_data" "image" {
   input            = data.aws_ami.this.id
-  triggers_replace = [local.architecture, var.image_id]
+  triggers_replace = [local.architecture, local.optional.image_id]
 
   lifecycle {
     ignore_changes = [input]

@@ -11,14 +11,14 @@ locals {
   instance_tags = merge(data.aws_default_tags.this.tags, local.tags)
 
   # EC2 may reclaim all Spot Instances at once, so the neighbor of each is an On-Demand Instance.
-  is_spot = { for number, name in keys(local.hosts) : name => var.spot && number % 2 == 1 }
+  is_spot = { for name in keys(local.hosts) : name => var.spot && terraform_data.position[name].input % 2 == 1 }
 
   # What only a new instance can change. An instance that was launched with other values replaces itself.
   launch = {
     image_id      = local.image_id
     instance_type = var.instance_types[0]
-    key_name      = var.key_name
-    kms_key_id    = var.kms_key_id
+    key_name      = local.optional.key_name
+    kms_key_id    = local.optional.kms_key_id
     cloud_init    = trimspace(var.cloud_init) == "" ? null : sha256(var.cloud_init)
   }
 
@@ -30,15 +30,18 @@ locals {
     default_result       = "ABANDON"
   }
 
-  user_data = { for name in keys(local.hosts) : name => templatefile("${path.module}/host/user-data.tftpl", {
+  user_data_template = "${path.module}/host/user-data.tftpl"
+  user_data_files = {
     cloud_init = trimspace(var.cloud_init)
-    launch     = jsonencode(local.launch)
     bootstrap  = file("${path.module}/host/bucket.py")
     signature  = file("${local.collection}/roles/cluster/files/ocf/lib/evernat/aws/signature.py")
+  }
+  user_data = { for name in keys(local.hosts) : name => templatefile(local.user_data_template, merge(local.user_data_files, {
+    launch     = jsonencode(local.launch)
     bucket_url = "https://s3.${local.location.region}.${local.location.dns_suffix}/${aws_s3_bucket.pair.id}"
     region     = local.location.region
     host       = name
-  }) }
+  })) }
 }
 
 resource "aws_launch_template" "host" {
@@ -46,9 +49,10 @@ resource "aws_launch_template" "host" {
   name_prefix   = "${each.key}-"
   image_id      = local.image_id
   instance_type = var.instance_types[0]
-  key_name      = var.key_name
+  key_name      = local.optional.key_name
   user_data     = base64gzip(local.user_data[each.key])
   tags          = merge(local.tags, { Name = each.key })
+  depends_on    = [terraform_data.user_data_size]
 
   iam_instance_profile {
     arn = aws_iam_instance_profile.hosts.arn
@@ -67,7 +71,7 @@ resource "aws_launch_template" "host" {
     device_name = data.aws_ami.this.root_device_name
     ebs {
       encrypted             = true
-      kms_key_id            = var.kms_key_id
+      kms_key_id            = local.optional.kms_key_id
       volume_type           = "gp3"
       delete_on_termination = true
     }
@@ -79,12 +83,16 @@ resource "aws_launch_template" "host" {
       tags          = merge(local.instance_tags, { Name = each.key })
     }
   }
+}
+
+# Keeps the position that an instance first had. Otherwise, adding or removing a zone would switch the instances after it
+# between Spot and On-Demand, which replaces them all at once.
+resource "terraform_data" "position" {
+  for_each = local.hosts
+  input    = index(keys(local.hosts), each.key)
 
   lifecycle {
-    precondition {
-      condition     = length(base64gzip(local.user_data[each.key])) * 3 / 4 <= 16384
-      error_message = "cloud_init is too large: EC2 allows 16 kB of compressed user data, and the module uses 4 kB. Download large files from your script instead."
-    }
+    ignore_changes = [input]
   }
 }
 

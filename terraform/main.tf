@@ -15,7 +15,7 @@ locals {
     client_cidrs       = [for index, cidr in var.client_cidrs : cidr if index % length(var.subnet_ids) == number]
     eip_allocation_ids = [for index, id in var.external_nat_ip_ids : id if index == number]
     standby            = false
-  } }
+  } if local.uses_lists }
   keyed_zones = { for key, zone in var.zones : key => {
     subnet_id          = zone.subnet_id
     route_table_ids    = values(zone.route_tables)
@@ -23,7 +23,16 @@ locals {
     eip_allocation_ids = zone.eip_allocation_ids
     standby            = zone.standby
   } }
-  zones = merge(local.listed_zones, local.keyed_zones)
+
+  # IDs and networks are sensitive if they come from an SSM parameter, which would hide the messages of the checks.
+  zones = { for key, zone in merge(local.listed_zones, local.keyed_zones) : key => {
+    subnet_id          = try(nonsensitive(zone.subnet_id), zone.subnet_id)
+    route_table_ids    = [for id in zone.route_table_ids : try(nonsensitive(id), id)]
+    client_cidrs       = [for cidr in zone.client_cidrs : try(nonsensitive(cidr), cidr)]
+    eip_allocation_ids = [for id in zone.eip_allocation_ids : try(nonsensitive(id), id)]
+    standby            = zone.standby
+  } }
+  ssh_cidrs = [for cidr in var.ssh_cidrs : try(nonsensitive(cidr), cidr)]
 
   # With one zone, two instances share a floating ENI. With several, each instance has an ENI for client traffic, and
   # a failover moves an Elastic IP and its routes.
@@ -36,13 +45,22 @@ locals {
   interfaces = { for key, zone in local.zones : (local.has_floating_eni ? var.name : "${var.name}-${key}") => zone }
   services   = { for name, zone in local.interfaces : name => zone if !zone.standby }
 
+  # One instance of each zone, so that a check reports a problem once.
+  checked_hosts = { for name, zone in local.hosts : name => zone if !local.has_floating_eni || name == "${var.name}-a" }
+
   route_table_ids = flatten(values(local.zones)[*].route_table_ids)
 
   # A plain address stands for a /32. checks.tf refuses what is left out here.
-  given_cidrs = concat(var.ssh_cidrs, flatten(values(local.zones)[*].client_cidrs))
+  given_cidrs = concat(local.ssh_cidrs, flatten(values(local.zones)[*].client_cidrs))
   cidrs = {
-    for name, cidrs in merge({ ssh = var.ssh_cidrs }, { for name, zone in local.interfaces : "of ${name}" => zone.client_cidrs }) :
+    for name, cidrs in merge({ ssh = local.ssh_cidrs }, { for name, zone in local.interfaces : "of ${name}" => zone.client_cidrs }) :
     name => [for cidr in cidrs : try(cidrsubnet(trimspace(cidr), 0, 0), "${trimspace(cidr)}/32")]
+  }
+
+  # Callers often pass "" for an input that is not set.
+  optional = {
+    for name, value in { image_id = var.image_id, key_name = var.key_name, kms_key_id = var.kms_key_id } :
+    name => try(nonsensitive(value == "" ? null : value), value == "" ? null : value)
   }
 
   # The bucket's name is unique, unlike var.name. The playbooks leave resources with this tag alone.
@@ -60,6 +78,14 @@ data "aws_subnet" "host" {
 
 data "aws_vpc" "this" {
   id = try(values(data.aws_subnet.host)[0].vpc_id, null)
+
+  lifecycle {
+    # Not in checks.tf: without a subnet, this lookup would add an error of its own.
+    precondition {
+      condition     = (length(var.zones) > 0) != (length(var.subnet_ids) > 0)
+      error_message = "Set either zones or subnet_ids."
+    }
+  }
 }
 
 # Facts that never change, kept in the state. If the module has depends_on, data sources are unknown at plan time, and

@@ -63,7 +63,7 @@ locals {
       hook               = local.hook.name
       launch             = local.launch
       instance_types     = var.instance_types
-      image_is_pinned    = var.image_id != null
+      image_is_pinned    = local.optional.image_id != null
       timeout            = local.rollout_minutes * 60
     }
   })

@@ -21,6 +21,9 @@ locals {
     for name, id in local.associated_enis :
     name => contains(values(aws_network_interface.nat)[*].id, coalesce(id, "none")) ? id : aws_network_interface.nat[name].id
   }
+
+  # The routes of route_table_ids are identified by position, so a shift would delete routes that are in use.
+  position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation."
 }
 
 resource "aws_route" "this" {
@@ -37,7 +40,18 @@ resource "aws_route" "clients" {
   route_table_id         = local.listed_tables[count.index]
   destination_cidr_block = "0.0.0.0/0"
   network_interface_id   = aws_network_interface.nat[var.name].id
-  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_position]
+  depends_on             = [aws_cloudformation_stack.instances_ready]
+
+  lifecycle {
+    ignore_changes = [route_table_id]
+    postcondition {
+      condition = alltrue(concat(
+        [for index, id in local.listed_tables : id != self.route_table_id if index > count.index],
+        [self.route_table_id == local.listed_tables[count.index]],
+      ))
+      error_message = "Position ${count.index} of route_table_ids has the route of ${self.route_table_id}. ${local.position_advice}"
+    }
+  }
 }
 
 # route_table_ids with several subnets
@@ -46,5 +60,16 @@ resource "aws_route" "clients_of_zone" {
   route_table_id         = local.listed_tables[count.index]
   destination_cidr_block = "0.0.0.0/0"
   network_interface_id   = local.active_enis["${var.name}-${local.letters[count.index % length(var.subnet_ids)]}"]
-  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_position]
+  depends_on             = [aws_cloudformation_stack.instances_ready]
+
+  lifecycle {
+    ignore_changes = [route_table_id]
+    postcondition {
+      condition = alltrue(concat(
+        [for index, id in local.listed_tables : id != self.route_table_id if index > count.index],
+        [self.route_table_id == local.listed_tables[count.index]],
+      ))
+      error_message = "Position ${count.index} of route_table_ids has the route of ${self.route_table_id}. ${local.position_advice}"
+    }
+  }
 }

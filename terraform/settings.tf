@@ -31,11 +31,11 @@ locals {
     ]),
   )
 
-  # A typo usually keeps the beginning or the end of a name.
+  # A typo usually keeps the role and the next three letters, or the end of a name.
   similar_settings = distinct(flatten([
     for typo in local.unknown_settings : [
       for name in keys(local.options) : name
-      if startswith(name, substr(lower(typo), 0, 11)) || endswith(name, substr(lower(typo), -min(6, length(typo)), -1))
+      if startswith(name, regex("^[^_]*_?.{0,3}", lower(typo))) || endswith(name, substr(lower(typo), -min(6, length(typo)), -1))
     ]
   ]))
 }

@@ -151,7 +151,7 @@ variable "key_name" {
 }
 
 variable "ssh_cidrs" {
-  description = "Networks from which SSH to the instances is allowed."
+  description = "Networks from which SSH to the instances is allowed. They must be known at plan time."
   type        = list(string)
   default     = []
   nullable    = false
