@@ -24,10 +24,13 @@ from lab.aws.access import environment
 from lab.hosts.image import cache_root, locked
 
 PACKAGES = ("opentofu=1.11", "terraform-provider-aws=6.46")
+TFLINT, CHECKOV = "tflint=0.62", "checkov==3.4.5"
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
 INSTALL_SECONDS, COMMAND_SECONDS = 600.0, 3000.0
 # Else the provider writes a trace of each call, also to nobody: `validate` took three times as long.
 QUIET = dict.fromkeys(("TF_LOG", "TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_SDK_FRAMEWORK"), "off")
+# Both programs spend much of their CPU time on garbage collection, mostly for the provider's schema.
+LAZY_GC = {"GOGC": "400", "GOMEMLIMIT": "1200MiB"}
 
 
 class Missing(Exception):
@@ -39,19 +42,40 @@ class Failed(Exception):
 
 
 def install() -> Path:
-    """The folder that has both programs. Raises Missing."""
-    folder = cache_root() / f"opentofu-{'-'.join(each.partition('=')[2] for each in PACKAGES)}"
+    """Return the folder that has OpenTofu and the provider. Raise Missing if they cannot be installed."""
+    return _from_conda_forge("OpenTofu", PACKAGES)
+
+
+def install_tflint() -> Path:
+    """Return the program. Raise Missing if it cannot be installed."""
+    return _from_conda_forge("tflint", (TFLINT,)) / "bin/tflint"
+
+
+def install_checkov() -> Path:
+    """Return the program, in a virtualenv of its own because it pins boto3. Raise Missing if it cannot be installed."""
+    folder = cache_root() / CHECKOV.replace("==", "-")
+    pip = [str(folder / "bin/pip"), "install", "-q", "--disable-pip-version-check", "--no-compile", CHECKOV]
+    return _install_once("checkov", folder, [sys.executable, "-m", "venv", str(folder)], pip) / "bin/checkov"
+
+
+def _from_conda_forge(name: str, packages: tuple[str, ...]) -> Path:
+    folder = cache_root() / "-".join([name.lower(), *(each.partition("=")[2] for each in packages)])
+    return _install_once(
+        name, folder, ["micromamba", "create", "-y", "-q", "-p", str(folder), "-c", "conda-forge", *packages]
+    )
+
+
+def _install_once(name: str, folder: Path, *commands: list[str]) -> Path:
     folder.parent.mkdir(parents=True, exist_ok=True)
     with locked(folder.with_suffix(".lock")):
         if not folder.joinpath("complete").exists():
-            program = shutil.which("micromamba")
-            if program is None:
-                raise Missing("OpenTofu is not here, and micromamba, which would install it, is not either")
             shutil.rmtree(folder, ignore_errors=True)
-            argv = [program, "create", "-y", "-q", "-p", str(folder), "-c", "conda-forge", *PACKAGES]
-            done = subprocess.run(argv, capture_output=True, text=True, timeout=INSTALL_SECONDS)
-            if done.returncode:
-                raise Missing(f"micromamba could not install OpenTofu: {(done.stderr or done.stdout)[-2000:]}")
+            for argv in commands:
+                if shutil.which(argv[0]) is None:
+                    raise Missing(f"{name} is not installed, and installing it needs {argv[0]}")
+                done = subprocess.run(argv, capture_output=True, text=True, timeout=INSTALL_SECONDS)
+                if done.returncode:
+                    raise Missing(f"{name} could not be installed: {(done.stderr or done.stdout)[-2000:]}")
             folder.joinpath("complete").touch()
     return folder
 
@@ -102,7 +126,8 @@ def tofu(folder: Path, endpoint: str, region: str, prefix: tuple[str, ...] = ())
     [provider] = installed.glob(PROVIDER)
     # S3's calls for tags go to ACCOUNT.HOST, which has no address: a proxy is given the name itself.
     account = {**environment(endpoint, region), "AWS_EC2_METADATA_DISABLED": "true", "HTTP_PROXY": endpoint}
-    variables = {"PATH": os.environ["PATH"], "HOME": str(folder), "CHECKPOINT_DISABLE": "1", **account, **QUIET}
+    variables = {"PATH": os.environ["PATH"], "HOME": str(folder), "CHECKPOINT_DISABLE": "1", **account}
+    variables.update(QUIET, **LAZY_GC)
     with subprocess.Popen(
         [*prefix, provider, "-debug"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=variables
     ) as process:
@@ -128,9 +153,10 @@ def copy_example(folder: Path, name: str) -> Path:
     copy_module(folder)
     shutil.copytree(ROOT / "tests/terraform/vpc", folder / "vpc")
     example = folder / "terraform/examples" / name
-    text = (example / "main.tf").read_text()
-    assert '"terraform-aws-modules/vpc/aws"' in text
-    (example / "main.tf").write_text(text.replace('"terraform-aws-modules/vpc/aws"', '"../../../vpc"'))
+    main = example / "main.tf"
+    text, count = re.subn(r'"terraform-aws-modules/vpc/aws"\n +version += .*', '"../../../vpc"', main.read_text())
+    assert count == 1
+    main.write_text(text)
     return example
 
 

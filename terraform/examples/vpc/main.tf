@@ -1,12 +1,27 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# A VPC whose private subnets reach the internet by the pair.
+# A VPC in one AZ. Two NAT instances share a floating ENI.
 
-provider "aws" { region = "eu-west-1" }
+terraform {
+  required_version = ">= 1.4"
+  required_providers {
+    aws = {
+      source  = "hashicorp/aws"
+      version = "~> 6.0"
+    }
+  }
+}
+
+provider "aws" {
+  region = "eu-west-1"
+}
 
 module "vpc" {
-  source          = "terraform-aws-modules/vpc/aws"
+  #checkov:skip=CKV_TF_1:A registry module is pinned by its version.
+  source  = "terraform-aws-modules/vpc/aws"
+  version = "~> 6.6"
+
   name            = "example"
   cidr            = "10.0.0.0/16"
   azs             = ["eu-west-1a"]
@@ -20,4 +35,7 @@ module "nat" {
   route_table_ids = module.vpc.private_route_table_ids
 }
 
-output "public_ip" { value = module.nat.nat_public_ips[0] }
+output "public_ip" {
+  description = "The egress IP of the private subnet."
+  value       = module.nat.nat_public_ips[0]
+}

@@ -1,24 +1,52 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# A VPC in two zones, each with a host of its own. So no traffic crosses zones while both hosts work.
+# A VPC in three AZs, each with a NAT instance of its own. No traffic crosses AZs while all instances work.
+# The cluster needs six Elastic IPs. A new account has a quota of five, so request an increase first.
 
-provider "aws" { region = "eu-west-1" }
+terraform {
+  required_version = ">= 1.4"
+  required_providers {
+    aws = {
+      source  = "hashicorp/aws"
+      version = "~> 6.0"
+    }
+  }
+}
+
+provider "aws" {
+  region = "eu-west-1"
+}
+
+locals {
+  azs = ["eu-west-1a", "eu-west-1b", "eu-west-1c"]
+}
 
 module "vpc" {
-  source          = "terraform-aws-modules/vpc/aws"
+  #checkov:skip=CKV_TF_1:A registry module is pinned by its version.
+  source  = "terraform-aws-modules/vpc/aws"
+  version = "~> 6.6"
+
   name            = "example"
   cidr            = "10.0.0.0/16"
-  azs             = ["eu-west-1a", "eu-west-1b"]
-  public_subnets  = ["10.0.1.0/24", "10.0.2.0/24"]
-  private_subnets = ["10.0.11.0/24", "10.0.12.0/24"]
+  azs             = local.azs
+  public_subnets  = ["10.0.1.0/24", "10.0.2.0/24", "10.0.3.0/24"]
+  private_subnets = ["10.0.11.0/24", "10.0.12.0/24", "10.0.13.0/24"]
 }
 
 module "nat" {
-  source          = "../.."
-  subnet_ids      = module.vpc.public_subnets
-  route_table_ids = module.vpc.private_route_table_ids
-  client_cidrs    = module.vpc.private_subnets_cidr_blocks
+  source = "../.."
+
+  # The keys must be known at plan time, so they are the AZs' names rather than IDs.
+  zones = {
+    for index, az in local.azs : az => {
+      subnet_id    = module.vpc.public_subnets[index]
+      route_tables = { private = module.vpc.private_route_table_ids[index] }
+    }
+  }
 }
 
-output "public_ips" { value = module.nat.nat_public_ips }
+output "public_ips" {
+  description = "The egress IP of each AZ."
+  value       = module.nat.nat_public_ips
+}

@@ -1,0 +1,74 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+#
+# A cluster under company rules: login by Session Manager without an open port, root volumes encrypted with your KMS
+# key, a permissions boundary and path for the role, and default tags.
+
+terraform {
+  required_version = ">= 1.4"
+  required_providers {
+    aws = {
+      source  = "hashicorp/aws"
+      version = "~> 6.0"
+    }
+  }
+}
+
+provider "aws" {
+  region = "eu-west-1"
+  default_tags {
+    tags = { CostCenter = "network" }
+  }
+}
+
+variable "kms_key_arn" {
+  description = "KMS key for the root volumes. Its key policy must let the role AWSServiceRoleForAutoScaling use the key and create grants."
+  type        = string
+}
+
+variable "permissions_boundary_arn" {
+  description = "Permissions boundary of the instances' role. It must allow the actions of the module's policy and of Session Manager."
+  type        = string
+}
+
+module "vpc" {
+  #checkov:skip=CKV_TF_1:A registry module is pinned by its version.
+  source  = "terraform-aws-modules/vpc/aws"
+  version = "~> 6.6"
+
+  name            = "example"
+  cidr            = "10.0.0.0/16"
+  azs             = ["eu-west-1a"]
+  public_subnets  = ["10.0.1.0/24"]
+  private_subnets = ["10.0.2.0/24"]
+}
+
+module "nat" {
+  source = "../.."
+  zones = {
+    a = {
+      subnet_id    = module.vpc.public_subnets[0]
+      route_tables = { private = module.vpc.private_route_table_ids[0] }
+    }
+  }
+
+  kms_key_id               = var.kms_key_arn
+  iam_permissions_boundary = var.permissions_boundary_arn
+  iam_path                 = "/network/"
+  iam_policy_arns          = { ssm = "arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore" }
+
+  # Debian's image has no SSM Agent. The URL is the regional one in AWS's guide for Debian.
+  cloud_init = <<-EOT
+    #!/bin/sh
+    set -eu
+    curl --fail --silent --show-error --retry 5 --output /tmp/amazon-ssm-agent.deb \
+      "https://s3.eu-west-1.amazonaws.com/amazon-ssm-eu-west-1/latest/debian_$(dpkg --print-architecture)/amazon-ssm-agent.deb"
+    dpkg --install /tmp/amazon-ssm-agent.deb
+    systemctl enable --now amazon-ssm-agent
+  EOT
+}
+
+output "public_ip" {
+  description = "The egress IP of the private subnet."
+  value       = module.nat.nat_public_ips[0]
+}
