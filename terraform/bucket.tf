@@ -48,7 +48,9 @@ resource "aws_s3_bucket_versioning" "pair" {
 
 resource "aws_s3_bucket_lifecycle_configuration" "pair" {
   #checkov:skip=CKV_AWS_300:Nothing uploads in parts.
-  bucket = aws_s3_bucket_versioning.pair.bucket
+  bucket     = aws_s3_bucket.pair.id
+  depends_on = [aws_s3_bucket_versioning.pair]
+
   rule {
     id     = "expire-old-reports"
     status = "Enabled"

@@ -12,7 +12,6 @@ locals {
 }
 
 data "aws_ami" "this" {
-  #checkov:skip=CKV_AWS_386:The lookup is by Debian's account ID, or by the ID of the image.
   owners             = local.optional.image_id == null ? ["136693071363"] : null # Debian
   most_recent        = local.optional.image_id == null
   include_deprecated = local.optional.image_id != null

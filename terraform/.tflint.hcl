@@ -1,0 +1,7 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+plugin "terraform" {
+  enabled = true
+  preset  = "all"
+}
