@@ -38,3 +38,12 @@ resource "terraform_data" "image" {
     ignore_changes = [input]
   }
 }
+
+resource "terraform_data" "root_device" {
+  input            = data.aws_ami.this.root_device_name
+  triggers_replace = [local.architecture, local.optional.image_id]
+
+  lifecycle {
+    ignore_changes = [input]
+  }
+}

@@ -4,11 +4,10 @@
 # Each instance has an Auto Scaling group of its own. A replacement gets the same primary ENI, so nothing here may use
 # create_before_destroy: the ENI would still be in use.
 
-data "aws_default_tags" "this" {}
-
 locals {
-  # The provider's default_tags reach neither Auto Scaling groups nor what a launch template creates.
-  instance_tags = merge(data.aws_default_tags.this.tags, local.tags)
+  # The provider's default_tags reach neither Auto Scaling groups nor what a launch template creates. They are taken from
+  # a resource, because the data source aws_default_tags is unknown at plan time if the module has depends_on.
+  instance_tags = merge(aws_iam_instance_profile.hosts.tags_all, local.tags)
 
   # EC2 may reclaim all Spot Instances at once, so the neighbor of each is an On-Demand Instance.
   is_spot = { for name in keys(local.hosts) : name => var.spot && terraform_data.position[name].input % 2 == 1 }
@@ -68,7 +67,7 @@ resource "aws_launch_template" "host" {
     delete_on_termination = false
   }
   block_device_mappings {
-    device_name = data.aws_ami.this.root_device_name
+    device_name = terraform_data.root_device.input
     ebs {
       encrypted             = true
       kms_key_id            = local.optional.kms_key_id
