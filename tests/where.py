@@ -93,7 +93,11 @@ ELSEWHERE = {
     "roles/router/files/ports.py": "tests/unit/agent/test_router_ports.py",
     "roles/router/templates/": ON_A_HOST,
     "roles/trial/": TRIAL,
-    "terraform/": "tests/terraform",
+    "terraform/": "tests/terraform/test_inputs.py",
+    "terraform/.tflint.hcl": "tests/terraform/test_linters.py",
+    "terraform/examples/": "tests/terraform/test_examples.py",
+    "terraform/host/": "tests/terraform/test_host_programs.py",
+    "terraform/host/user-data.tftpl": "tests/terraform/test_company_rules.py",
     LIBRARY: "tests/unit/agent/test_ocf.py",
     f"{LIBRARY}__main__.py": "tests/unit/agent/test_main.py",
     f"{LIBRARY}aws/": "tests/unit/agent/aws/test_ec2.py",
@@ -192,6 +196,13 @@ ALSO = {
     "tests/roles/test_host_state_module.py": ["plugins/action/host_state.py"],
     "tests/roles/test_host_steps.py": ["plugins/action/nat_host_ready.py"],
     "tests/roles/test_verify.py": ["plugins/action/nat_host_verify.py"],
+    "tests/terraform/test_parity.py": ["terraform/iam.tf", "terraform/security_groups.tf"],
+    "tests/terraform/test_waits.py": ["terraform/outputs.tf", "terraform/rollout.tf"],
+    "tests/terraform/test_layouts.py": [f"terraform/{name}.tf" for name in ("addresses", "main", "network", "routes")],
+    "tests/terraform/test_company_rules.py": [
+        f"terraform/{name}.tf" for name in ("bucket", "checks", "iam", "image", "instances")
+    ],
+    "tests/terraform": ["terraform/"],
 }
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module's examples, applied by OpenTofu to an emulated account whose hosts don't boot. The tests are steps."""
+"""The README's example, applied by OpenTofu to an emulated account whose hosts don't boot. The tests are steps."""
 
 from __future__ import annotations
 
@@ -91,15 +91,27 @@ def having(example: Tofu, argument: str) -> Iterator[None]:
     """The module has one more argument."""
     main = example.folder / "main.tf"
     before = main.read_text()
-    main.write_text(before.replace('  source          = "../.."\n', f'  source = "../.."\n  {argument}\n'))
-    yield
-    main.write_text(before)
+    main.write_text(before.replace('module "nat" {', f'module "nat" {{\n  {argument}'))
+    try:
+        yield
+    finally:
+        main.write_text(before)
 
 
 def test_a_setting_changes_the_description_and_no_host(example: Tofu) -> None:
     with having(example, "settings = { cluster_token = 2000 }"):
         changed = re.findall(r"^  # (\S+) (?:will|must) be", example.changes(), re.MULTILINE)
-    assert changed == ["module.nat.aws_s3_object.pair"]
+    waits = [f"module.nat.aws_cloudformation_stack.{name}_ready[0]" for name in ("instances", "routes")]
+    assert changed == [*waits, "module.nat.aws_s3_object.pair"]
+
+
+def test_depends_on_and_a_changed_vpc_tag_replace_nothing(aws: Aws, example: Tofu) -> None:
+    main = example.folder / "main.tf"
+    with having(example, "depends_on = [module.vpc]"):
+        main.write_text(main.read_text().replace('module "vpc" {', 'module "vpc" {\n  tags = { Stage = "production" }'))
+        mark = aws.calls.mark()
+        assert re.search(r"Resources: 0 added, [1-9]\d* changed, 0 destroyed", example.apply())
+    assert {call.action for call in aws.calls.mutating(mark)} == {"CreateTags"}
 
 
 def test_the_second_host_can_become_a_spot_instance(aws: Aws, endpoint: str, example: Tofu) -> None:
@@ -123,35 +135,3 @@ def test_nothing_is_left_at_the_end(aws: Aws, endpoint: str, example: Tofu) -> N
     assert ec2.describe_launch_templates()["LaunchTemplates"] == []
     assert s3.list_buckets()["Buckets"] == []
     assert iam.list_roles()["Roles"] == []
-
-
-def test_with_several_zones_each_has_a_host_and_an_address(
-    aws: Aws, endpoint: str, tmp_path_factory: pytest.TempPathFactory
-) -> None:
-    ec2 = client("ec2", endpoint, aws.settings.region)
-    with tofu(copy_example(tmp_path_factory.mktemp("zones"), "zones"), endpoint, aws.settings.region) as run:
-        run("init", "-no-color")
-        run.apply()
-        assert {name: host.zone for name, host in hosts(aws).items()} == {"nat-a": "eu-west-1a", "nat-b": "eu-west-1b"}
-        # What the hosts do: here nat-b serves all clients.
-        of_clients = [{"Name": "tag:Name", "Values": ["nat-b"]}]
-        [second] = ec2.describe_network_interfaces(Filters=of_clients)["NetworkInterfaces"]
-        ec2.attach_network_interface(
-            NetworkInterfaceId=second["NetworkInterfaceId"], InstanceId=hosts(aws)["nat-b"].id, DeviceIndex=1
-        )
-        for address, private in zip(run.outputs()["public_ips"], second["PrivateIpAddresses"], strict=True):
-            [found] = ec2.describe_addresses(PublicIps=[address])["Addresses"]
-            ec2.associate_address(
-                AllocationId=found["AllocationId"], NetworkInterfaceId=second["NetworkInterfaceId"],
-                PrivateIpAddress=private["PrivateIpAddress"],
-            )  # fmt: skip
-            ec2.create_tags(Resources=[found["AllocationId"]], Tags=[{"Key": "evernat:serves", "Value": "nat-b"}])
-        for table in aws.snapshot().route_tables.values():
-            if any(route.target_kind == "interface" for route in table.routes):
-                ec2.replace_route(
-                    RouteTableId=table.id, DestinationCidrBlock="0.0.0.0/0",
-                    NetworkInterfaceId=second["NetworkInterfaceId"],
-                )  # fmt: skip
-        assert run.changes() == ""
-        run.destroy()
-        assert (hosts(aws), aws.snapshot().interfaces, aws.snapshot().vpcs) == ({}, {}, {})

@@ -1,0 +1,95 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When `apply` waits, and what a failure leaves behind. The test signals in place of the instances."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
+from typing import Any
+
+import pytest
+from deployment import Deployment, deployment
+
+pytestmark = pytest.mark.usefixtures("installed")
+REASON = "nat-b cannot reach the package mirror"
+DEPENDENT = """
+resource "aws_ec2_tag" "dependent" {
+  resource_id = "%s"
+  key         = "Dependent"
+  value       = module.nat.nat_public_ips[0]
+}
+"""
+
+
+@contextmanager
+def applying(root: Deployment, code: int) -> Iterator[Future[str]]:
+    """Run `apply` in the background. If the block fails, fail the wait conditions so that `apply` ends."""
+    with ThreadPoolExecutor() as pool:
+        future = pool.submit(root.apply, codes=(code,))
+        try:
+            yield future
+        finally:
+            while not future.done():
+                for name in root.aws.stacks():
+                    root.aws.signal(name, "test", "FAILURE", "the test has ended")
+                time.sleep(0.2)
+
+
+def wait_for(apply: Future[str], find: Callable[[], Any]) -> Any:
+    while not (found := find()):
+        assert not apply.done(), apply.result()
+        time.sleep(0.2)
+    return found
+
+
+def waiting_stack(root: Deployment, apply: Future[str], suffix: str) -> str:
+    def find() -> list[str]:
+        stacks = root.aws.stacks().items()
+        return [name for name, stack in stacks if name.endswith(suffix) and stack.status == "CREATE_IN_PROGRESS"]
+
+    [name] = wait_for(apply, find)
+    time.sleep(2)  # for whatever does not wait for it
+    return str(name)
+
+
+def succeed(root: Deployment, stack: str) -> None:
+    for name in ("nat-a", "nat-b"):
+        root.aws.signal(stack, name)
+
+
+def test_apply_waits_for_the_instances_and_survives_a_failure(tmp_path) -> None:
+    with deployment(tmp_path, instances_report_ready=False, failed_first_launches=1) as root:
+        net = root.create_network()
+        root.write(DEPENDENT % net.vpc_id, nat={"zones": net.zones("ab")})
+
+        def dependent_exists() -> bool:
+            return bool(root.ec2.describe_tags(Filters=[{"Name": "key", "Values": ["Dependent"]}])["Tags"])
+
+        with applying(root, code=1) as apply:
+            stack = waiting_stack(root, apply, "-instances")
+            root.aws.signal(stack, "nat-b", "FAILURE", REASON)
+            assert REASON in " ".join(apply.result().split())
+        assert (root.routes(), dependent_exists()) == ({}, False)
+
+        activities = root.client("autoscaling").describe_scaling_activities()["Activities"]
+        assert [each["StatusCode"] for each in activities].count("Failed") == 2
+        tainted = [address for address, each in root.state().items() if each["tainted"]]
+        assert tainted == ["aws_cloudformation_stack.instances_ready[0]"]
+        groups = root.aws.groups()
+        assert [[*group.instances.values()] for group in groups.values()] == [["Pending:Wait"]] * 2
+
+        with applying(root, code=0) as apply:
+            stack = waiting_stack(root, apply, "-instances")
+            root.aws.signal(stack, "nat-a")
+            time.sleep(1)
+            assert root.routes() == {}
+            succeed(root, stack)
+            stack = waiting_stack(root, apply, "-routes")
+            assert ({*root.routes()}, dependent_exists()) == ({*net.tables[:2]}, False)
+            succeed(root, stack)
+            apply.result()
+        assert dependent_exists()
+        assert root.aws.groups() == groups
