@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import base64
+import gzip
 import itertools
 import json
 import os
@@ -25,6 +26,7 @@ HERE = Path(__file__).parent
 # AWS, the provider or the order of the calls chooses them: each gets a number by its kind.
 IDS = r"[a-z]+-(?:[a-z]+-)?(?=[0-9a-f]{17}\b|[0-9a-f]{8}\b|[0-9]{18}[0-9a-f]{8}\b)[0-9a-f]+"
 ADDRESSES = r"(?:10\.0\.[0-9]+|198\.51\.100)\.[0-9]+(?![0-9./])|(?:[0-9a-f]{2}:){5}[0-9a-f]{2}"
+UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 CHOSEN = re.compile(rf"\b(?:{IDS}|{ADDRESSES})\b")
 FILES = "content_base64"  # of the collection, which has tests of its own
 OF_PROVIDER = (
@@ -60,7 +62,9 @@ def test_what_an_example_makes(name: str, tmp_path: Path) -> None:
 
 def as_text(module: dict[str, Any]) -> str:
     made = {each["address"].removeprefix("module.nat."): shown(each["values"]) for each in of_pair(module)}
-    text = yaml.safe_dump(made, width=140, default_flow_style=None)
+    # The revision is a hash of IDs, and the version of an object is random.
+    stable = re.sub(r"-[0-9a-f]{12}-(?=instances|routes)", "-REVISION-", re.sub(UUID, "UUID", json.dumps(made)))
+    text = yaml.safe_dump(json.loads(stable), width=140, default_flow_style=None)
     numbers: dict[str, Iterator[int]] = defaultdict(lambda: itertools.count(1))
     known: dict[str, str] = {}
 
@@ -89,6 +93,7 @@ def shown(value: Any) -> Any:
         return [shown(each) for each in value]
     if isinstance(value, str) and value.startswith("{"):
         return shown(json.loads(value))
-    if isinstance(value, str) and value.startswith("I2Nsb3VkLWNvbmZpZ"):  # "#cloud-config"
-        return shown(base64.b64decode(value).decode().partition("\n")[2])
-    return "(a program)" if isinstance(value, str) and "from __future__" in value else value
+    if isinstance(value, str) and value.startswith("H4sI"):  # gzip
+        text = gzip.decompress(base64.b64decode(value)).decode()
+        return re.sub(r"(?s)(\.py <<'END_OF_FILE'\n).*?(\nEND_OF_FILE)", r"\1(a program)\2", text).splitlines()
+    return value
