@@ -73,5 +73,11 @@ resource "aws_eip_association" "nat" {
   for_each             = { for name, zone in local.services : name => zone if local.has_floating_eni }
   allocation_id        = local.elastic_ips[each.key].id
   network_interface_id = aws_network_interface.nat[each.key].id
+  allow_reassociation  = true
   depends_on           = [terraform_data.external_ip]
+
+  lifecycle {
+    create_before_destroy = true # a new egress IP displaces the old one in a single call
+    ignore_changes        = [allow_reassociation]
+  }
 }

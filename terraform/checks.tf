@@ -47,6 +47,10 @@ resource "terraform_data" "inputs" {
       error_message = "settings has unknown names: ${join(", ", local.unknown_settings)}. ${length(local.similar_settings) > 0 ? "Did you mean ${join(" or ", local.similar_settings)}? " : ""}The READMEs of the roles router, cluster and monitoring list all settings."
     }
     precondition {
+      condition     = length(local.reserved_settings) == 0
+      error_message = "settings has ${join(", ", local.reserved_settings)}, which the module derives from its other inputs. Remove that from settings."
+    }
+    precondition {
       condition     = local.setting.router_sync_port == null || can(parseint(tostring(local.setting.router_sync_port), 10))
       error_message = "settings.router_sync_port must be a port number, such as 3780."
     }

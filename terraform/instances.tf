@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Each instance has an Auto Scaling group of its own. A replacement gets the same primary ENI, so nothing here may use
+# Each instance has an Auto Scaling group of its own. A replacement gets the same primary ENI, so a group must not use
 # create_before_destroy: the ENI would still be in use.
 
 locals {

@@ -23,7 +23,7 @@ locals {
   }
 
   # The routes of route_table_ids are identified by position, so a shift would delete routes that are in use.
-  position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation."
+  position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation. To exchange only this table, apply with -replace and this route's address."
 }
 
 resource "aws_route" "this" {

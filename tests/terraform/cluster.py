@@ -205,16 +205,17 @@ class Clients:
             traffic.start(time.monotonic() + RECOVERY_SECONDS)
             traffic.wait_until_established(time.monotonic() + RECOVERY_SECONDS)
 
-    def wait_flowing(self):
+    def wait_flowing(self, connections_survive=True):
         """Wait until each connection has had new data, or has been closed."""
         now = time.monotonic()
         for traffic in self._traffic.values():
             traffic.wait_until_flowing(now + RECOVERY_SECONDS, since=now)
-            traffic.wait_for_flows(now + 2 * RECOVERY_SECONDS, since=now)
+            if connections_survive:
+                traffic.wait_for_flows(now + 2 * RECOVERY_SECONDS, since=now)
 
-    def stop(self):
+    def stop(self, connections_survive=True):
         """Return each client's record. The first client also runs the servers, so it stops last."""
-        self.wait_flowing()
+        self.wait_flowing(connections_survive)
         records = {name: self._traffic[name].stop() for name in reversed(self._traffic)}
         for name, record in records.items():
             print(f"{name}: outages of {[round(each.milliseconds or 0) for each in record.outages]} ms")

@@ -62,6 +62,7 @@ REFUSED = {
         lambda net: one(net, settings={"monitoring_topic": UNKNOWN, "verify_egress_url": UNKNOWN}),
         "unknown names: monitoring_topic. Did you mean monitoring_topic_arn?",
     ),
+    "setting of the module": (lambda net: one(net, settings={"cluster_nodes": []}), "which the module derives"),
     "fencing": (lambda net: one(net, settings={"cluster_fencing": "aws"}), "cluster_fencing does not work"),
     "port that is no number": (lambda net: one(net, settings={"router_sync_port": "high"}), "router_sync_port must be"),
     "neither form": (lambda net: {}, "Set either zones or subnet_ids"),

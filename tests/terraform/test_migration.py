@@ -241,6 +241,5 @@ def test_the_cluster_takes_the_elastic_ips_of_the_gateways(account: Account) -> 
     account.plan()
 
 
-@pytest.mark.xfail(strict=True, reason="Terraform deletes the old aws_eip_association before it creates the new one")
 def test_the_floating_eni_has_a_public_address_throughout_the_swap(account: Account) -> None:
     assert [lapse for lapse in account.lapses if lapse[0] in account.vpcs[0].tables] == []

@@ -102,6 +102,7 @@ def test_each_egress_ip_keeps_its_private_address_when_the_first_zone_goes():
     after = target("bc", after=GROWN)
     assert GROWN.layout[1]["addresses"] == {"nat-a": "b.1", "nat-b": "b.2"}
     assert after.layout[0]["addresses"] == {"nat-b": "b.2", "nat-c": "b.1"}
+    assert layout.associations(after.layout, "nat-b") == {("eipalloc-b", "b.2"), ("eipalloc-c", "b.1")}
     assert layout.needs_restart(GROWN.layout, after.layout)
 
 

@@ -60,6 +60,12 @@ def homes(layout: Layout) -> list[str]:
     return [node["name"] for node in layout if node.get("allocation_id")]
 
 
+def associations(layout: Layout, host: str) -> set[tuple[str, str]]:
+    """Return the allocation ID and the private address of each egress IP that a node can hold."""
+    nodes = {node["name"]: node for node in layout}
+    return {(nodes[home]["allocation_id"], address) for home, address in nodes[host]["addresses"].items()}
+
+
 def needs_restart(old: Layout, new: Layout) -> bool:
     """Return whether a remaining node gets another node ID or packet mark, which a running cluster cannot change."""
     return any(

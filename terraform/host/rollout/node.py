@@ -159,7 +159,7 @@ class Node:
         """Return whether the replica of each neighbor's connections is complete. `evernat status` allows it 10 s."""
         if status.get("replicated") is None:  # replication is off
             return True
-        own = next((node["addresses"] for node in nodes if node["name"] == self._host), {})
+        own: Json = next((node["addresses"] for node in nodes if node["name"] == self._host), {})
         services = [node["allocation_id"] for node in nodes if node["name"] in own]
         return all(notes.read_state(service) for service in services or [""])
 

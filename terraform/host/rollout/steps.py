@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 
 from module_utils._call import ApiError
@@ -44,6 +45,8 @@ class Steps:
 
     def _join(self, target: Target) -> None:
         self._install(target)
+        with contextlib.suppress(CommandError):  # a working instance matters more
+            self._free_misplaced_addresses(target)
         self._apply(target)
         self._packages.end_fallback()
         self._node.allow_serving_alone()
@@ -77,7 +80,7 @@ class Steps:
     def _apply(self, target: Target) -> None:
         self._configure(target)
         if self._report.layout not in ([], target.layout):
-            self._free_removed_addresses(target)
+            self._free_misplaced_addresses(target)
         self._record(target)
 
     def _configure(self, target: Target) -> None:
@@ -122,11 +125,15 @@ class Steps:
             interface_id = self._own(target.variables["cluster_nodes"])["interface_id"]
             self._cloud.associate(new["allocation_id"], interface_id, new["addresses"][self._host])
 
-    def _free_removed_addresses(self, target: Target) -> None:
-        """Disassociate the egress IP of a removed zone. It would block a private address, and its own release."""
-        wanted = {node["allocation_id"] for node in target.layout}
-        for address in self._cloud.addresses_on(self._own(target.variables["cluster_nodes"])["interface_id"]):
-            if address["AllocationId"] not in wanted:
+    def _free_misplaced_addresses(self, target: Target) -> None:
+        """Disassociate egress IPs that do not belong where they are on this instance's ENI, as after a zone's removal.
+
+        Such an address blocks a private address and its own release, and the agents would not take it.
+        """
+        interface_id = self._own(target.variables["cluster_nodes"]).get("interface_id")
+        wanted = layout.associations(target.layout, self._host)
+        for address in self._cloud.addresses_on(interface_id) if interface_id else ():
+            if (address["AllocationId"], address["PrivateIpAddress"]) not in wanted:
                 try:
                     self._cloud.disassociate(address["AssociationId"])
                 except ApiError as error:
