@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Time the Terraform module on a lab: from `apply` to a working NAT, and from a terminated instance to a whole cluster.
 
-Each run creates a cluster with a floating ENI, terminates its active instance under traffic, and destroys the cluster.
+Each run creates a cluster with a floating ENI on a new lab, and terminates its active instance under traffic.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from pathlib import Path
 from cluster import Clients, cluster_on_lab, dead_connections
 
 from lab.benchmark.figures import summary
+from lab.lab import Delays
 
 
 def measure(cluster):
@@ -34,7 +35,6 @@ def measure(cluster):
         died = dead_connections(clients.stop())
     if died:
         sys.exit(f"connections died: {died}")
-    cluster.tofu.destroy()
     return {"apply to route": routed - began, "apply to its end": applied - began, "replacement": whole - terminated}
 
 
@@ -42,13 +42,12 @@ def main():
     parser = argparse.ArgumentParser(prog="tests/terraform/bench", description=__doc__)
     parser.add_argument("--runs", type=int, default=5, metavar="N", help="default: %(default)s")
     options, runs = parser.parse_args(), []
-    with tempfile.TemporaryDirectory() as folder, cluster_on_lab("tfbench", Path(folder)) as cluster:
-        cluster.set(zones={"a": cluster.zone(0)})
-        for _number in range(options.runs):
+    print(f"Injected delays: {Delays()}, Auto Scaling {Delays().scaling:g} s")
+    for _number in range(options.runs):
+        with tempfile.TemporaryDirectory() as folder, cluster_on_lab("tfbench", Path(folder)) as cluster:
+            cluster.set(zones={"a": cluster.zone(0)})
             runs.append(measure(cluster))
-            print({name: round(seconds) for name, seconds in runs[-1].items()}, f"load {os.getloadavg()[1]:.1f}")
-        delays = cluster.lab.settings.delays
-        print(f"Injected delays: {delays}, Auto Scaling {delays.scaling:g} s")
+        print({name: round(seconds) for name, seconds in runs[-1].items()}, f"load {os.getloadavg()[1]:.1f}")
     for name in runs[0] if runs else ():
         print(name, {key: round(value) for key, value in summary([run[name] for run in runs]).items()})
 
