@@ -106,6 +106,11 @@ def test_each_egress_ip_keeps_its_private_address_when_the_first_zone_goes():
     assert layout.needs_restart(GROWN.layout, after.layout)
 
 
+def test_only_an_exchanged_egress_ip_counts_as_readdressed():
+    changed = [{**GROWN.layout[0], "allocation_id": "eipalloc-own"}, *GROWN.layout[1:]]
+    assert layout.readdressed(OLD.layout, changed) == ["nat-a"]
+
+
 def test_a_forged_layout_only_sorts_terraforms_values():
     forged = [{"name": "nat-b", "addresses": {"nat-a": "{{ code }}", "nat-b": "b.1"}}, {"name": "intruder"}]
     nodes = layout.arrange([zone("a"), zone("b")], forged)

@@ -66,6 +66,12 @@ def associations(layout: Layout, host: str) -> set[tuple[str, str]]:
     return {(nodes[home]["allocation_id"], address) for home, address in nodes[host]["addresses"].items()}
 
 
+def readdressed(old: Layout, new: Layout) -> list[str]:
+    """Return the nodes whose egress IP is exchanged for another one."""
+    before, after = ({node["name"]: node["allocation_id"] for node in each} for each in (old, new))
+    return [name for name in homes(new) if name in homes(old) and before[name] != after[name]]
+
+
 def needs_restart(old: Layout, new: Layout) -> bool:
     """Return whether a remaining node gets another node ID or packet mark, which a running cluster cannot change."""
     return any(

@@ -180,16 +180,27 @@ class Node:
 
     def stop_services(self, homes: list[str]) -> None:
         for home in homes:
-            stopped = ["--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"]
-            output_of("crm_resource", "--resource", f"eip-{home}", *stopped)  # a peer may have removed it already
+            _set_meta_attribute(home, "target-role", "Stopped")
         if homes:
             run("crm_resource", "--wait", "--timeout", "120s")
+
+    def suspend_services(self, homes: list[str]) -> None:
+        """Have Pacemaker leave these services as they are. The playbook ends that when it writes their parameters."""
+        for home in homes:
+            _set_meta_attribute(home, "maintenance", "true")
 
     def stop_cluster(self) -> None:
         """Stop everything without a failover. Without corosync.conf, the playbook builds the cluster afresh."""
         output_of("crm_attribute", "--type", "crm_config", "--name", "stop-all-resources", "--update", "true")
         run("systemctl", "stop", "pacemaker.service", "corosync.service")
         Path("/etc/corosync/corosync.conf").unlink(missing_ok=True)
+
+
+def _set_meta_attribute(home: str, name: str, value: str) -> None:
+    """Ignore a failure: a peer may be making the same change, or may have removed the resource."""
+    output_of(
+        "crm_resource", "--resource", f"eip-{home}", "--meta", "--set-parameter", name, "--parameter-value", value
+    )
 
 
 def _inventory(target: Target) -> Json:

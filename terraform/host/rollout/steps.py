@@ -98,6 +98,8 @@ class Steps:
         self._begin_change()
         remaining = layout.homes(target.layout)
         self._node.stop_services([home for home in layout.homes(self._report.layout) if home not in remaining])
+        # With the new NAT rules, a monitor that still expects the old egress IP would fail and stop the service.
+        self._node.suspend_services(layout.readdressed(self._report.layout, target.layout))
         self._swap_own_address(target)
         self._node.configure(target, "--tags", "router")
         self._complete(PREPARED, target)
@@ -120,8 +122,8 @@ class Steps:
 
     def _swap_own_address(self, target: Target) -> None:
         """Put a new egress IP in place of the old one in a single call, so that clients have NAT throughout."""
-        old, new = (self._own(nodes) for nodes in (self._report.layout, target.layout))
-        if old["allocation_id"] and new["allocation_id"] not in ("", old["allocation_id"]):
+        if self._host in layout.readdressed(self._report.layout, target.layout):
+            new = self._own(target.layout)
             interface_id = self._own(target.variables["cluster_nodes"])["interface_id"]
             self._cloud.associate(new["allocation_id"], interface_id, new["addresses"][self._host])
 
