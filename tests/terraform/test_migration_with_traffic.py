@@ -11,7 +11,7 @@ import pytest
 from cluster import Clients, cluster_on_lab
 
 pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
-LONGEST_OUTAGE_MS = 15_000  # on a busy machine. Waiting for the instances would take minutes
+LONGEST_OUTAGE_MS = 30_000  # exchanging an egress IP restarts its service, on a busy machine
 START = 'module "vpc" {\n  source = "../vpc"\n}\n'
 # The gateways of terraform-aws-modules/vpc, at its resource addresses, in the VPC that the lab has created.
 VPC_MODULE = """

@@ -16,7 +16,7 @@ from rollout.cloud import Cloud
 from rollout.commands import CommandError
 from rollout.decisions import TRIES, Decision, Step, View
 from rollout.model import ACTIVE, APPLIED, IN_SERVICE, TERMINATING, WAITING, Config, Failure, LastGood, Target
-from rollout.node import FOR_STATUS, STATE, Node, write
+from rollout.node import FOR_STATUS, LOCAL_PLAY, STATE, Node, write
 from rollout.packages import Packages
 from rollout.steps import Steps
 from rollout.store import Store
@@ -92,6 +92,7 @@ class Run:
         variables = self._node.earlier_variables()
         if variables:
             self._report.layout = layout.describe(variables["cluster_nodes"])
+            self._node.record_applied({name: value for name, value in variables.items() if name not in LOCAL_PLAY})
             first = LastGood("", self._report.layout, clients.route_table_ids(variables))
             self._store.save_last_good(first, only_first=True)
         self._node.save_report(self._report)

@@ -16,7 +16,7 @@ from urllib.error import HTTPError
 from bucket import metadata, unpack
 
 from replication import notes
-from rollout import clients, launch, layout
+from rollout import clients, launch
 from rollout.commands import CommandError, output_of, run
 from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
 from rollout.store import Store
@@ -94,11 +94,11 @@ class Node:
     def inform_status(self, facts: Json) -> None:
         write(FOR_STATUS, json.dumps(facts).encode(), 0o644)
 
-    def inform_playbooks(self, target: Target) -> None:
-        write(FOR_PLAYBOOKS, json.dumps(_inventory(target), indent=2).encode())
+    def record_applied(self, variables: Json) -> None:
+        write(FOR_PLAYBOOKS, json.dumps(_inventory(variables), indent=2).encode())
 
     def differs_only_in_route_tables(self, target: Target) -> bool:
-        inventories = json.loads(FOR_PLAYBOOKS.read_text()), _inventory(target)
+        inventories = json.loads(FOR_PLAYBOOKS.read_text()), _inventory(target.variables)
         applied, wanted = (clients.without_route_tables(each["evernat_hosts"]["vars"]) for each in inventories)
         return applied == wanted
 
@@ -110,7 +110,7 @@ class Node:
         extra = {**as_text(secrets), **LOCAL_PLAY, "cluster_authkey": self._store.authkey(), "__cluster_waits": False}
         # Apart from the inventory, because Ansible quotes the lines around a value that it rejects.
         write(STATE / "extra.json", json.dumps(extra, indent=2).encode())
-        write(STATE / "inventory.json", json.dumps(as_text(_inventory(target)), indent=2).encode())
+        write(STATE / "inventory.json", json.dumps(as_text(_inventory(target.variables)), indent=2).encode())
         run(
             "ansible-playbook", "--inventory", str(STATE / "inventory.json"), "--extra-vars", f"@{STATE}/extra.json",
             "--limit", self._host, *options, "evernat.aws.configure",
@@ -189,6 +189,15 @@ class Node:
         for home in homes:
             _set_meta_attribute(home, "maintenance", "true")
 
+    def forget_connections_of_former_addresses(self, target: Target) -> None:
+        """Delete conntrack entries that use a former egress IP. A busy UDP flow would keep its dead entry for ever."""
+        applied = json.loads(FOR_PLAYBOOKS.read_text())["evernat_hosts"]["vars"]
+        before, after = (
+            {node.get("public_ip") for node in each["cluster_nodes"]} for each in (applied, target.variables)
+        )
+        for address in filter(None, before - after):
+            output_of("conntrack", "--delete", "--reply-dst", address)
+
     def stop_cluster(self) -> None:
         """Stop everything without a failover. Without corosync.conf, the playbook builds the cluster afresh."""
         output_of("crm_attribute", "--type", "crm_config", "--name", "stop-all-resources", "--update", "true")
@@ -203,9 +212,9 @@ def _set_meta_attribute(home: str, name: str, value: str) -> None:
     )
 
 
-def _inventory(target: Target) -> Json:
-    variables = {name: value for name, value in target.variables.items() if name not in SECRETS}
-    return {"evernat_hosts": {"hosts": {name: {} for name in layout.names(target.layout)}, "vars": variables}}
+def _inventory(variables: Json) -> Json:
+    public = {name: value for name, value in variables.items() if name not in SECRETS}
+    return {"evernat_hosts": {"hosts": {node["name"]: {} for node in variables["cluster_nodes"]}, "vars": public}}
 
 
 def _key_name() -> str | None:

@@ -80,6 +80,7 @@ class Steps:
     def _apply(self, target: Target) -> None:
         self._configure(target)
         if self._report.layout not in ([], target.layout):
+            self._node.forget_connections_of_former_addresses(target)
             self._free_misplaced_addresses(target)
         self._record(target)
 
@@ -102,6 +103,7 @@ class Steps:
         self._node.suspend_services(layout.readdressed(self._report.layout, target.layout))
         self._swap_own_address(target)
         self._node.configure(target, "--tags", "router")
+        self._node.forget_connections_of_former_addresses(target)
         self._complete(PREPARED, target)
 
     def _stop(self, target: Target) -> None:
@@ -158,4 +160,4 @@ class Steps:
         report = self._report
         report.applied, report.digest, report.layout = target.config.revision, target.digest, target.layout
         report.stage, report.stage_of = 0, ""
-        self._node.inform_playbooks(target)
+        self._node.record_applied(target.variables)
