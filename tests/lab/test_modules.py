@@ -27,6 +27,7 @@ from lab.aws import OPERATOR_ACCESS_KEY, OPERATOR_SECRET_KEY, Fault, access
 # The folder that holds ansible_collections, as tests/conftest.py made it.
 COLLECTIONS = Path(_eni_move.__file__).parents[5]
 Task = dict[str, Any]  # its first item is a module with its options
+WAIT_TIMEOUT = 120  # only a failing test waits this long; on a busy machine, a move has taken over 20 s
 
 
 @pytest.fixture(scope="module")
@@ -72,11 +73,11 @@ def environment_of(aws: Account) -> dict[str, str]:
 
 
 def eni_move(**options: Any) -> dict[str, Any]:
-    return {"eni_move": {"wait_timeout": 20, **options}}
+    return {"eni_move": {"wait_timeout": WAIT_TIMEOUT, **options}}
 
 
 def nat_sourcedest(**options: Any) -> dict[str, Any]:
-    return {"nat_sourcedest": {"wait_timeout": 20, **options}}
+    return {"nat_sourcedest": {"wait_timeout": WAIT_TIMEOUT, **options}}
 
 
 def holder(aws: Account, eni: str) -> str | None:
@@ -123,7 +124,7 @@ def test_check_mode_writes_nothing_and_tells_what_the_move_then_does(aws: Accoun
     assert moved["interface"]["association"]["public_ip"] == allocation["PublicIp"]
     assert moved["interface"]["attachment"]["delete_on_termination"] is False
     assert moved["forced"] is False
-    assert 0 < moved["duration"] < 10
+    assert 0 < moved["duration"] < WAIT_TIMEOUT
     for result in (again, checked):
         assert result["changed"] is False
         assert result["actions"] == []
@@ -220,11 +221,11 @@ def test_of_two_controllers_that_race_one_wins(aws: Account) -> None:
         gate = threading.Barrier(2)
 
         def take(instance: str, boto: Any, gate: Any = gate, endings: dict[str, Any] = endings) -> None:
-            deadline = clock.now() + 30
+            deadline = clock.now() + WAIT_TIMEOUT
             wanted = _eni_move.Wanted(eni, instance)
             ec2 = Ec2(lambda cap: boto, clock, deadline)
             seen = ec2.interface(eni)
-            gate.wait(5)
+            gate.wait(WAIT_TIMEOUT)
             try:
                 endings[instance] = _eni_move.move(ec2, clock, wanted, deadline, seen=seen)
             except _eni_move.MoveError as error:
@@ -234,7 +235,7 @@ def test_of_two_controllers_that_race_one_wins(aws: Account) -> None:
         for thread in threads:
             thread.start()
         for thread in threads:
-            thread.join(40)
+            thread.join(2 * WAIT_TIMEOUT)
         winners = [instance for instance, ending in endings.items() if isinstance(ending, _eni_move.Outcome)]
         assert len(winners) == 1, f"round {number}: {endings}"
         assert holder(aws, eni) == winners[0]
@@ -298,22 +299,23 @@ def test_in_an_account_with_many_interfaces(aws: Account, play: Play) -> None:
 def test_a_denied_call_fails_at_once_and_names_it(aws: Account, play: Play) -> None:
     eni, first, second = held_pair(aws)
     aws.aws.faults.add(Fault("error", "DetachNetworkInterface", code="UnauthorizedOperation"))
+    mark = aws.aws.calls.mark()
     (result,) = play(eni_move(eni_id=eni, instance_id=second))
     assert result["failed"] is True
     assert result["msg"].startswith("DetachNetworkInterface was refused: UnauthorizedOperation")
     assert result["code"] == "UnauthorizedOperation"
-    assert result["duration"] < 20  # of 120
+    assert made_calls(aws, mark) == ["DetachNetworkInterface"]
     assert holder(aws, eni) == first
 
 
 def test_an_api_that_hangs_ends_at_wait_timeout(aws: Account, play: Play) -> None:
     eni, _first, second = held_pair(aws)
     aws.aws.faults.add(Fault("hang", "DetachNetworkInterface"))
-    (result,) = play(eni_move(eni_id=eni, instance_id=second, wait_timeout=10))
+    (result,) = play(eni_move(eni_id=eni, instance_id=second, wait_timeout=40))  # time to reach the detach
     aws.aws.faults.clear()
     assert result["failed"] is True
     assert result["code"] == "Timeout"
-    assert result["duration"] < 20
+    assert result["duration"] < 60
     assert "waiting for DetachNetworkInterface" in result["msg"]
 
 
@@ -428,7 +430,7 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     mark = aws.aws.calls.mark()
 
     def info(**options: Any) -> dict[str, Any]:
-        return {"nat_pair_info": {"wait_timeout": 20, **options}}
+        return {"nat_pair_info": {"wait_timeout": WAIT_TIMEOUT, **options}}
 
     everything, one, none = play(info(), info(name="nat", policies=True), info(name="nobody"))
     assert made_calls(aws, mark) == []

@@ -122,7 +122,10 @@ def test_the_role_may_move_this_interface_between_these_hosts_and_nothing_else(s
     ]
     # Whoever takes a lost host's place has another id.
     assert (on_hosts["Action"], on_hosts["Resource"]) == (move["Action"], f"{prefix}instance/*")
-    assert on_hosts["Condition"] == {"StringEquals": {"aws:ResourceTag/evernat:pair": "nat"}}
+    assert on_hosts["Condition"] == {
+        "StringEquals": {"aws:ResourceTag/evernat:pair": "nat"},
+        "Null": {"aws:ResourceTag/evernat:owner": "true"},  # excludes a Terraform cluster of the same name
+    }
 
 
 def test_the_groups_let_in_what_is_needed_and_no_more(site: Site) -> None:

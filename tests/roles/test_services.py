@@ -147,7 +147,10 @@ def test_the_role_may_move_these_addresses_and_routes_and_no_others(zones: Site)
     assert sorted(by_name["LeadTheClientsHere"]["Resource"]) == sorted(tables)
     assert sorted(by_name["SayWhoServes"]["Resource"]) == sorted(addresses)
     keys = {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}
-    assert by_name["SayWhoServes"]["Condition"] == {"ForAllValues:StringEquals": keys}
+    assert by_name["SayWhoServes"]["Condition"] == {
+        "ForAllValues:StringEquals": keys,
+        "Null": {"aws:ResourceTag/evernat:owner": "true"},
+    }
 
 
 def test_a_second_run_changes_nothing(zones: Site) -> None:
