@@ -25,7 +25,7 @@ locals {
   # These describe the cluster's resources, so the module sets them.
   reserved_settings = [
     for name in local.setting_names : name
-    if can(regex("^(cluster_(nodes|services|region|managed_by|subnet_cidr|route_table_ids|eni_(id|mac|ip))|router_(services|hosts|eni_(mac|ip|last_ip)))$", name))
+    if can(regex("^(cluster_(nodes|services|region|managed_by|subnet_cidr|route_table_ids|eni_(id|mac|ip))|router_(services|hosts|node_ids|eni_(mac|ip|last_ip)))$", name))
   ]
 
   unknown_settings = concat(

@@ -33,6 +33,8 @@ def plan(settings: Settings, host: str) -> dict[str, Any]:
 
     rehearsals: what a verification has this host's agents try
 
+    node_ids: Corosync's ID of each node
+
     second_addresses: of the hosts, for a second link of Corosync's. The user's own; or, of three hosts or more, those
     at which two hosts reach each other by way of a third one
     """
@@ -40,6 +42,7 @@ def plan(settings: Settings, host: str) -> dict[str, Any]:
     return {
         "kept": kept,
         "rehearsals": _rehearsals(kept, host),
+        "node_ids": _node_ids(settings["nodes"]),
         "second_addresses": _second_addresses(settings["nodes"]),
     }
 
@@ -58,9 +61,13 @@ def order(hosts: Sequence[str]) -> dict[str, dict[str, Any]]:
     return found
 
 
+def _node_ids(nodes: Sequence[Settings]) -> list[int]:
+    return [node.get("node_id") or position for position, node in enumerate(nodes, 1)]
+
+
 def _second_addresses(nodes: Sequence[Settings]) -> list[str]:
     given = [node["second_address"] for node in nodes if node.get("second_address")]
-    return given or [f"{DETOUR_NET}{place}" for place in range(1, len(nodes) + 1) if len(nodes) > 2]
+    return given or [f"{DETOUR_NET}{node_id}" for node_id in _node_ids(nodes) if len(nodes) > 2]
 
 
 def _rehearsals(kept: list[dict[str, Any]], host: str) -> list[dict[str, Any]]:

@@ -15,6 +15,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
 from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.parts import NODE_IDS
 
 Settings = Mapping[str, Any]
 
@@ -77,7 +78,16 @@ def judge_router(settings: Settings, host: str, facts: Mapping[str, Any]) -> lis
     for name in ("sync_address", "sync_peer") if hosts else ():
         if settings[name] not in hosts:
             problems.append(f"router_hosts has {', '.join(hosts)}, and not router_{name} ({settings[name] or 'none'}).")
+    problems += _node_ids("router_node_ids", settings.get("node_ids", []), len(hosts))
     return _without_repeats(problems)
+
+
+def _node_ids(variable: str, node_ids: list[int], nodes: int) -> Iterable[str]:
+    if node_ids and not len(node_ids) == len({*node_ids} & {*NODE_IDS}) == nodes:
+        yield (
+            f"{variable} has the node IDs {node_ids} for {nodes} nodes. Give each node a different ID from"
+            f" {NODE_IDS[0]} to {NODE_IDS[-1]}, or set none."
+        )
 
 
 def _addresses(role: str, settings: Settings, names: Iterable[str]) -> Iterable[str]:
@@ -245,6 +255,8 @@ def _nodes(settings: Settings, host: str, own_addresses: list[str]) -> Iterable[
             f"cluster_fencing is {settings['fencing']}, and there are {len(nodes)} hosts: only two can fence each"
             " other. Set it to none. EC2 decides who has an Elastic IP."
         )
+    node_ids = [node["node_id"] for node in nodes if node.get("node_id") is not None]
+    yield from _node_ids("cluster_nodes", node_ids, len(nodes))
     seconds = {node["name"]: node["second_address"] for node in nodes if node.get("second_address")}
     addresses = [node["address"] for node in nodes] + [*seconds.values()]
     yield from map(address_problem, addresses)

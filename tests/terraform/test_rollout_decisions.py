@@ -103,7 +103,24 @@ def test_each_egress_ip_keeps_its_private_address_when_the_first_zone_goes():
     assert GROWN.layout[1]["addresses"] == {"nat-a": "b.1", "nat-b": "b.2"}
     assert after.layout[0]["addresses"] == {"nat-b": "b.2", "nat-c": "b.1"}
     assert layout.associations(after.layout, "nat-b") == {("eipalloc-b", "b.2"), ("eipalloc-c", "b.1")}
-    assert layout.needs_restart(GROWN.layout, after.layout)
+
+
+@pytest.mark.parametrize(("keys", "expected"), [("bc", [2, 3]), ("ac", [1, 3]), ("bcd", [2, 3, 4])])
+def test_the_remaining_nodes_keep_their_ids(keys, expected):
+    after = target(keys, after=GROWN)
+    assert [each["node_id"] for each in after.variables["cluster_nodes"]] == expected
+    assert not layout.needs_restart(GROWN.layout, after.layout)
+    assert target(keys, after=after).layout == after.layout
+
+
+def test_a_later_change_reuses_a_free_id():
+    assert [each["node_id"] for each in target("bcd", after=target("bc", after=GROWN)).layout] == [2, 3, 1]
+
+
+@pytest.mark.parametrize("forged", ["{{ code }}", 0, 255, [2], 1])
+def test_a_forged_id_is_replaced(forged):
+    previous = [{"name": "nat-a", "node_id": forged}, {"name": "nat-b", "node_id": 1}]
+    assert [each["node_id"] for each in layout.arrange([zone("a"), zone("b")], previous)] == [2, 1]
 
 
 def test_only_an_exchanged_egress_ip_counts_as_readdressed():
@@ -232,9 +249,10 @@ def test_an_egress_ip_fails_back_before_its_standby_changes():
     assert steps(GROWN, OLD, b=running(OLD, "standby", status=status(away="nat-b"))) == {"b": Step.FAIL_BACK}
 
 
-def test_renumbered_nodes_stop_the_cluster():
+@pytest.mark.parametrize(("recorded", "step"), [(GROWN, Step.PREPARE), (None, Step.STOP)])
+def test_removing_the_first_zone_stops_only_a_cluster_that_was_never_complete(recorded, step):
     checked = running(GROWN, stage=CHECKED, stage_of="shrunk")
-    assert steps(target("bc", "shrunk", GROWN), GROWN, b=checked, c=checked) == {"b": Step.STOP, "c": Step.STOP}
+    assert steps(target("bc", "shrunk", recorded), GROWN, b=checked, c=checked) == {"b": step, "c": step}
 
 
 def test_outdated_instances_are_replaced_one_at_a_time_the_standby_first():

@@ -69,21 +69,27 @@ def test_the_lists_become_zones_with_a_third_one_that_has_no_route_table(cluster
     assert (dead_connections(records), outages(records)) == ({}, {})
 
 
-def test_the_last_zone_is_removed_without_a_lost_packet(cluster, clients):
-    clients.add(*names(cluster, 0, 1))
-    cluster.apply(zones={"a": cluster.zone(0), "b": cluster.zone(1)})
+def test_the_first_zone_is_removed_without_a_lost_packet(cluster, clients):
+    clients.add(*names(cluster, 1))
+    cluster.tofu.folder.joinpath("moved.tf").unlink()
+    cluster.apply(zones={"b": cluster.zone(1), "c": cluster.zone(2)})
+    clients.add(*names(cluster, 2))
     records = clients.stop()
     assert (dead_connections(records), outages(records)) == ({}, {})
     assert len(cluster.lab.ec2.describe_addresses()["Addresses"]) == 4
 
 
-def test_the_first_zone_gives_way_to_a_standby_in_the_same_subnet(cluster, clients):
-    """The remaining node gets another node ID, so the cluster restarts."""
+def test_the_last_zone_gives_way_to_a_standby_in_the_same_subnet(cluster, clients):
+    """The standby gets the node ID of the zone that was removed before."""
     clients.add(*names(cluster, 1))
     standby = {"subnet_id": cluster.zone(1)["subnet_id"], "standby": True}
-    cluster.tofu.folder.joinpath("moved.tf").unlink()
     cluster.apply(zones={"b": cluster.zone(1), "spare": standby})
-    clients.wait_flowing()
+    records = clients.stop()
+    assert (dead_connections(records), outages(records)) == ({}, {})
+
+
+def test_connections_survive_a_failover_to_the_standby(cluster, clients):
+    clients.add(*names(cluster, 1))
     cluster.lab.power_cut(cluster.instances()["nat-b"])
     assert dead_connections(clients.stop()) == {}
     assert cluster.tofu.changes() == ""

@@ -21,8 +21,9 @@ from typing import Any
 Raw = Mapping[str, Any]
 
 FIRST_MARK = 70  # of the packets of the first service's clients
+NODE_IDS = range(1, 33)
 # What a node has: for all hosts; and with a host per zone of its interface, and of its own clients.
-OF_HOST = ("name", "address", "second_address", "instance_id", "zone")
+OF_HOST = ("name", "address", "second_address", "instance_id", "zone", "node_id")
 OF_INTERFACE = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
 OF_EGRESS_IP = ("public_ip", "allocation_id")
 CLIENT_LISTS = ("route_table_ids", "client_cidrs")  # empty or missing while an egress IP has no clients
@@ -45,6 +46,7 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
     others = {name: address for name, address in addresses.items() if name != host}
     services = _services(pair["nodes"]) if has_zones(pair) else []
     own = _own_of(host, services) if services else _shared_interface(pair)
+    node_ids = [node["node_id"] for node in nodes if node.get("node_id")]
     return {
         "evernat_instance_id": next(node.get("instance_id", "") for node in nodes if node["name"] == host),
         "evernat_public_ip": own["public_ip"],
@@ -54,6 +56,7 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
         "router_eni_mac": own["mac_address"],
         "router_services": [_for_router(each, host, others) for each in services if host in each["hosts"]],
         "router_hosts": [*addresses.values()],
+        **({"router_node_ids": node_ids} if services and node_ids else {}),
         "router_sync_address": addresses[host],
         "router_sync_peer": next(iter(others.values())),
         "cluster_name": pair.get("name", ""),
@@ -135,10 +138,10 @@ def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
             "home": ring.hosts_of(home)[0],
             **{key: by_name[home][key] for key in OF_EGRESS_IP},
             **{key: by_name[home].get(key) or [] for key in CLIENT_LISTS},
-            "mark": FIRST_MARK + place,
+            "mark": FIRST_MARK - 1 + (by_name[home].get("node_id") or place),
             "hosts": {host: _at(host, home, ring, by_name) for host in ring.present if host in ring.hosts_of(home)},
         }
-        for place, home in enumerate(ring.homes)
+        for place, home in enumerate(ring.homes, 1)
     ]
 
 

@@ -43,6 +43,11 @@ argument_specs:
             type: str
             default: ""
             description: Its availability zone, which C(evernat status) names. The role provision sets it.
+          node_id:
+            type: int
+            description:
+              - The node's ID in Corosync, from 1 to 32. By default its position in the list. It also determines the node's tunnel address and packet mark.
+              - Set it for all nodes or for none, and never change it. The Terraform module sets it, so that removing a node does not renumber the others.
           interface_id:
             type: str
             description:

@@ -7,6 +7,7 @@ router_fast_path: 1  # true, unless there are other firewall rules: evernat-rout
 router_eni_last_ip: "{{ router_eni_ip }}"
 router_services: []
 router_hosts: []
+router_node_ids: []
 router_table: 100
 router_rule_priority: 100
 router_mark: 0x45

@@ -74,6 +74,12 @@ argument_specs:
         description: >-
           Private IPv4 addresses of all hosts' primary network interfaces, in one order on all hosts. Needed with more than two hosts. The role
           provision sets them.
+      router_node_ids:
+        type: list
+        elements: int
+        default: []
+        description: >-
+          The node ID for each address of O(router_hosts), by default its position. The playbook C(configure) takes the IDs from C(cluster_nodes).
       router_firewall:
         type: str
         choices: [iptables, nftables]

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep the order of the nodes and their private addresses stable when zones come and go. Pure.
+"""Keep the nodes' order, IDs and private addresses stable when zones come and go. Pure.
 
-Terraform lists the nodes by name. Corosync's node IDs, the packet marks and each node's standby follow from the
-order, so a running cluster keeps its order and appends new nodes.
+Terraform lists the nodes by name. Each node's standby follows from the order, so a running cluster keeps its order and
+appends new nodes. A node's ID determines its tunnel address and packet mark, which cannot change under traffic.
 """
 
 from __future__ import annotations
@@ -15,18 +15,32 @@ from rollout.model import Json, Layout
 
 
 def arrange(nodes: Sequence[Json], previous: Layout) -> list[Json]:
-    """Return the nodes in their previous order, each egress IP at its previous private address.
+    """Return the nodes in their previous order and with their IDs, each egress IP at its previous private address.
 
-    `previous` comes from an instance, and is used only to sort Terraform's values.
+    `previous` comes from an instance, and is used only to sort and number Terraform's values.
     """
     known = {str(node.get("name")): node for node in previous}
     order = list(known)
     ordered = sorted(nodes, key=lambda node: order.index(node["name"]) if node["name"] in known else len(order))
+    ordered = _keep_ids(ordered, previous)
     ring = parts.ring_of(ordered)
     return [
         _keep_addresses(node, ring.homes_served_by(node["name"]), known.get(node["name"], {}).get("addresses"))
         for node in ordered
     ]
+
+
+def _keep_ids(nodes: Sequence[Json], previous: Layout) -> list[Json]:
+    """Add the node IDs. A new node avoids the ID of one that is being removed, which Pacemaker still has cached."""
+    owners = {number: name for name, found in _ids(previous).items() for number in parts.NODE_IDS if number == found}
+    present = {node["name"] for node in nodes}
+    kept = {name: number for number, name in owners.items() if name in present}
+    free = sorted({*parts.NODE_IDS} - {*kept.values()}, key=lambda number: (number in owners, number))
+    return [{**node, "node_id": kept.get(node["name"]) or free.pop(0)} for node in nodes]
+
+
+def _ids(layout: Layout) -> dict[str, object]:
+    return {str(node.get("name")): node.get("node_id") for node in layout}
 
 
 def _keep_addresses(node: Json, homes: Sequence[str], previous: object) -> Json:
@@ -44,10 +58,11 @@ def describe(nodes: Sequence[Json]) -> Layout:
     return [
         {
             "name": node["name"],
+            "node_id": node.get("node_id", position),  # the first version of the module numbered by position
             "allocation_id": node.get("allocation_id", ""),
             "addresses": dict(zip(ring.homes_served_by(node["name"]), node.get("private_ips", ()))),
         }
-        for node in nodes
+        for position, node in enumerate(nodes, 1)
     ]
 
 
@@ -73,9 +88,9 @@ def readdressed(old: Layout, new: Layout) -> list[str]:
 
 
 def needs_restart(old: Layout, new: Layout) -> bool:
-    """Return whether a remaining node gets another node ID or packet mark, which a running cluster cannot change."""
-    return any(
-        before.index(name) != after.index(name)
-        for before, after in ((names(old), names(new)), (homes(old), homes(new)))
-        for name in set(before) & set(after)
-    )
+    """Return whether a remaining node gets another ID, which a running cluster cannot change.
+
+    IDs are recorded once all instances have joined. So this happens only if the zones change again before that.
+    """
+    before, after = _ids(old), _ids(new)
+    return any(before[name] != after[name] for name in before.keys() & after.keys())

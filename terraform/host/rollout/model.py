@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 Json = dict[str, Any]
-# The nodes in the cluster's order. Each has a name. With an instance per zone, it also has its allocation_id, and its
-# private address for each egress IP that it can serve.
+# The nodes in the cluster's order. Each has a name and a node_id. With an instance per zone, it also has its
+# allocation_id, and its private address for each egress IP that it can serve.
 Layout = list[Json]
 Record = TypeVar("Record")
 

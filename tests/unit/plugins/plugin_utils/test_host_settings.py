@@ -53,6 +53,17 @@ FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "1
         ({"sync_peer": "10.0.1"}, ["router_sync_peer: 10.0.1 is no IPv4 address."]),
         ({"hosts": ["10.0.1.11"]}, ["router_hosts has 10.0.1.11, and not router_sync_peer (10.0.1.12)."]),
         ({"hosts": ["10.0.1.12", "10.0.1.11"]}, []),
+        ({"hosts": ["10.0.1.12", "10.0.1.11"], "node_ids": [32, 1]}, []),
+        *(
+            (
+                {"hosts": ["10.0.1.12", "10.0.1.11"], "node_ids": ids},
+                [
+                    f"router_node_ids has the node IDs {ids} for 2 nodes. Give each node a different ID from 1 to 32,"
+                    " or set none."
+                ],
+            )
+            for ids in ([2], [2, 2], [0, 1], [1, 33], [1, 2, 2])
+        ),
         (
             {"hosts": ["10.0.1.12", "10.0.1.13"]},
             ["router_hosts has 10.0.1.12, 10.0.1.13, and not router_sync_address (10.0.1.11)."],

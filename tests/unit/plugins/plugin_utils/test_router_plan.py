@@ -96,3 +96,14 @@ def test_clients_that_a_neighbour_serves_are_led_through_the_tunnel() -> None:
         for each in found["neighbours"]
         for service in each["services"]
     }
+
+
+def test_marks_and_tunnel_addresses_follow_the_node_ids() -> None:
+    document = look(in_a_ring).document()
+    nodes = [{**node, "node_id": node_id} for node, node_id in zip(document["nodes"], (4, 2, 7))]
+    variables = parts.variables({**document, "nodes": nodes}, "nat-a")
+    found = plan({**SHARED, **{name.removeprefix("router_"): value for name, value in variables.items()}})
+    assert [service["mark"] for service in variables["cluster_services"]] == [73, 71, 76]
+    assert (found["node_id"], found["tunnel"]["mac"]) == (4, "02:45:00:00:00:04")
+    assert [neighbour["gateway"] for neighbour in found["neighbours"]] == ["169.254.69.2", "169.254.69.7"]
+    assert (103, "169.254.70.2", "169.254.69.7") in found["detours"]
