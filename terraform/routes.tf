@@ -26,12 +26,18 @@ locals {
   position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation. To exchange only this table, apply with -replace and this route's address."
 }
 
+# Terraform updates this after it has deleted routes, and before it creates any. Otherwise, a key that is renamed without a
+# moved block would create the new route before the old one is gone, fail, and leave the table without a default route.
+resource "terraform_data" "route_keys" {
+  input = keys(local.keyed_routes)
+}
+
 resource "aws_route" "this" {
   for_each               = local.keyed_routes
   route_table_id         = each.value.route_table_id
   destination_cidr_block = "0.0.0.0/0"
   network_interface_id   = local.has_floating_eni ? aws_network_interface.nat[var.name].id : local.active_enis[each.value.service]
-  depends_on             = [aws_cloudformation_stack.instances_ready]
+  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_keys]
 }
 
 # route_table_ids with one subnet
@@ -40,7 +46,7 @@ resource "aws_route" "clients" {
   route_table_id         = local.listed_tables[count.index]
   destination_cidr_block = "0.0.0.0/0"
   network_interface_id   = aws_network_interface.nat[var.name].id
-  depends_on             = [aws_cloudformation_stack.instances_ready]
+  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_keys]
 
   lifecycle {
     ignore_changes = [route_table_id]
@@ -60,7 +66,7 @@ resource "aws_route" "clients_of_zone" {
   route_table_id         = local.listed_tables[count.index]
   destination_cidr_block = "0.0.0.0/0"
   network_interface_id   = local.active_enis["${var.name}-${local.letters[count.index % length(var.subnet_ids)]}"]
-  depends_on             = [aws_cloudformation_stack.instances_ready]
+  depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_keys]
 
   lifecycle {
     ignore_changes = [route_table_id]

@@ -9,6 +9,8 @@ from collections.abc import Iterator
 import pytest
 from deployment import Deployment, Expression, Network, deployment
 
+from lab.aws import Fault
+
 pytestmark = pytest.mark.usefixtures("installed")
 NETWORK = ("aws_route", "aws_network_interface", "aws_eip")
 
@@ -51,6 +53,15 @@ class TestZones:
         self.write(root, {**net.zones("abc"), "a": first})
         plan = root.plan(refresh=True)
         assert (plan.of(*NETWORK), plan.destructive()) == ({'aws_route.this["a/added"]': "create"}, set())
+
+    @pytest.mark.parametrize("key", ["renamed", "private"])
+    def test_a_new_key_without_a_moved_block_recreates_the_route_at_once(self, root, net, key) -> None:
+        self.write(root, {**net.zones("abc"), "a": net.zone(0, route_tables={key: net.tables[0]})})
+        mark, routes = root.aws.calls.mark(), root.routes()
+        root.aws.faults.add(Fault("latency", "DeleteRoute", count=1, seconds=2))
+        root.apply()
+        assert [call.action for call in root.aws.calls.mutating(mark)] == ["DeleteRoute", "CreateRoute"]
+        assert root.routes() == routes
 
     def test_a_new_topology_is_refused(self, root: Deployment, net: Network) -> None:
         self.write(root, net.zones("a"))
