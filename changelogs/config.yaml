@@ -17,8 +17,8 @@ prelude_section_name: release_summary
 prelude_section_title: Release Summary
 sanitize_changelog: true
 sections:
-  - [breaking_changes, Breaking Changes / Porting Guide]
-  - [major_changes, Major Changes]
+  - [breaking_changes, Upgrade Notes]
+  - [major_changes, Features]
   - [minor_changes, Minor Changes]
   - [deprecated_features, Deprecated Features]
   - [removed_features, Removed Features (previously deprecated)]

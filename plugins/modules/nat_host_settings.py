@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: nat_host_settings
-version_added: 0.3.0
+version_added: 0.4.0
 short_description: Get the role variables of a node that the playbook site did not create
 description:
   - With the variable C(evernat_owner), the node belongs to a Terraform cluster. The module reads the settings from

@@ -37,7 +37,7 @@ options:
       - An empty string selects the clusters of the role C(evernat.aws.provision).
       - By default, both are returned. Of clusters with the same name, that of the role comes first.
     type: str
-    version_added: 0.3.0
+    version_added: 0.4.0
   policies:
     description: Whether to return the policies of the hosts' role, too. This needs rights to read IAM.
     type: bool
@@ -128,7 +128,7 @@ pairs:
       returned: for a cluster of the Terraform module
       type: str
       sample: nat-20261201030405000000000001
-      version_added: 0.3.0
+      version_added: 0.4.0
     eni_id:
       description: The ID of the network interface that moves. V(null) if each host has one of its own.
       type: str

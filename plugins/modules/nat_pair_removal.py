@@ -80,7 +80,7 @@ notes:
   returned: if there is such a cluster
   type: list
   elements: str
-  version_added: 0.3.0
+  version_added: 0.4.0
 """
 
 # What it does is in plugins/action/nat_pair_removal.py.

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-VERSION = "0.3.0"  # the collection's, as galaxy.yml has it
+VERSION = "0.4.0"  # the collection's, as galaxy.yml has it
 
 OCF_SUCCESS = 0
 OCF_ERR_GENERIC = 1

@@ -1,0 +1,49 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""CHANGELOG.md matches changelogs/changelog.yaml, from which release/changelog generates it."""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+RELEASES = yaml.safe_load((ROOT / "changelogs" / "changelog.yaml").read_text())["releases"]
+FIX = "CHANGELOG.md is stale. Run release/changelog --update-existing --reload-plugins."
+
+
+def words(text: str) -> str:
+    """Return the text without markup and punctuation, which differ between the two formats."""
+    return " ".join(re.findall(r"[A-Za-z0-9]+", html.unescape(re.sub(r"</?(a|code|em|strong)\b[^>]*>", "", text))))
+
+
+def entries(release: dict[str, Any]) -> Iterator[str]:
+    """Yield the text of each paragraph and list item of a release."""
+    for section in release["changes"].values():
+        yield from section.split("\n\n") if isinstance(section, str) else section
+    for added in (
+        release.get("modules", []),
+        *release.get("plugins", {}).values(),
+        *release.get("objects", {}).values(),
+    ):
+        yield from (f"evernat.aws.{each['name']} {each['description']}" for each in added)
+
+
+def test_the_generated_changelog_has_exactly_the_entries_of_its_source() -> None:
+    _topics, *releases = re.split(r"^## v", (ROOT / "CHANGELOG.md").read_text(), flags=re.M)
+    generated = {}
+    for release in releases:
+        version, _, body = release.partition("\n")
+        blocks = re.split(r"^#.*|^\* |\n\n", body, flags=re.M)
+        generated[version.replace("\\", "")] = sorted(filter(None, map(words, blocks)))
+    assert generated == {version: sorted(map(words, entries(each))) for version, each in RELEASES.items()}, FIX
+
+
+def test_each_listed_module_exists() -> None:
+    names = [module["name"] for release in RELEASES.values() for module in release.get("modules", [])]
+    assert [name for name in names if not (ROOT / "plugins" / "modules" / f"{name}.py").exists()] == [], FIX
