@@ -252,7 +252,7 @@ class Lab:
             pair["provision_route_table_ids"] = [self.account.private_route_table_id]
         if self.settings.release != "trixie":
             pair["provision_system"] = SYSTEMS[self.settings.release]
-        if self.settings.private:  # as docs/networks.md has it for hosts without a public address
+        if self.settings.private:  # as docs/networking.md has it for hosts without a public address
             pair["provision_public_addresses"] = False
             pair["provision_admin_cidrs"] = [f"{OFFICE_ADDRESS}/32"]
         path = self.state / "pair.json"

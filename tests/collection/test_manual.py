@@ -5,18 +5,25 @@
 from __future__ import annotations
 
 import re
+import subprocess
 from pathlib import Path
 
 import manual
 import pytest
+import role_readme
 import yaml
-from test_specs import ROOT
+from test_specs import NAMES, ROOT
+
+from lab.released import RELEASES
 
 LIBRARY = ROOT / "roles" / "cluster" / "files" / "ocf" / "lib" / "evernat"
 PAGES = [
     *manual.DOCS.rglob("*.md"),
     ROOT / "README.md",
     ROOT / "CONTRIBUTING.md",
+    ROOT / "CHANGELOG.md",
+    ROOT / "SECURITY.md",
+    *ROOT.glob("tests/*/README.md"),
     ROOT / "terraform" / "README.md",
     *(ROOT / "roles").glob("*/README.md"),
     ROOT / "roles" / "cluster" / "files" / "README.md",
@@ -40,11 +47,52 @@ def test_each_link_leads_somewhere(page: Path) -> None:
         assert not anchor or anchor in anchors(target), link
 
 
+@pytest.mark.parametrize(
+    "where",
+    [("--", "roles", "plugins", "playbooks", "terraform"), (*RELEASES, "--", "roles/*/files/*")],
+    ids=["this version", "instances of earlier releases"],
+)
+def test_each_link_in_messages_and_alerts_resolves(where: tuple[str, ...]) -> None:
+    search = ["git", "grep", "-ohE", r"docs/[a-z/-]+\.md(#[a-z0-9-]+)?", *where, ":!*.md"]
+    for link in subprocess.run(search, cwd=ROOT, check=True, capture_output=True, text=True).stdout.split():
+        path, _, anchor = link.partition("#")
+        assert (ROOT / path).exists(), link
+        assert not anchor or anchor in anchors(ROOT / path), link
+
+
+def test_each_section_that_a_message_quotes_exists() -> None:
+    code = "".join(file.read_text() for folder in (LIBRARY, ROOT / "terraform/host") for file in folder.rglob("*.py"))
+    quoted = re.findall(r'"([\w ]+)" in (docs/\S+\.md)', code)
+    assert quoted
+    for title, path in quoted:
+        assert f"# {title}\n" in (ROOT / path).read_text()
+
+
+def test_the_user_pages_stay_short() -> None:
+    pages = [ROOT / "README.md", ROOT / "terraform/README.md", *manual.DOCS.glob("*.md")]
+    words = [len(page.read_text().split()) for page in pages]
+    assert words[0] <= 800
+    assert sum(words) <= 15_000
+
+
+def test_each_variable_that_is_named_exists() -> None:
+    known = {name for role in NAMES for name in role_readme.options(role)}
+    for page in manual.DOCS.glob("*.md"):
+        assert set(re.findall(rf"\b(?:{'|'.join(NAMES)})_\w+", page.read_text())) <= known, page.name
+
+
+def test_the_playbook_commands_are_in_the_order_that_their_test_needs() -> None:
+    """tests/controller/test_manual.py starts without a cluster, and ends by rebuilding an instance."""
+    found = [(place, line) for _page, place, line in manual.commands() if place.startswith("on-controller")]
+    site = "ansible-playbook evernat.aws.site -e @pair.yml"
+    assert (found[0], found[-1]) == (("on-controller", site), ("on-controller-alone", site))
+
+
 def test_each_copy_of_a_file_is_one() -> None:
     copies = [copy for page in manual.DOCS.glob("*.md") for copy in COPY.findall(page.read_text())]
     assert len(copies) >= 2
     for path, text in copies:
-        assert (ROOT / path).read_text().partition("---\n")[2].strip() == text.strip(), path
+        assert yaml.safe_load((ROOT / path).read_text()) == yaml.safe_load(text), path
 
 
 def test_each_command_has_a_place_where_it_is_run() -> None:
@@ -63,7 +111,7 @@ def test_the_end_of_site_is_as_the_manual_shows_it() -> None:
     plays = yaml.safe_load((ROOT / "playbooks" / "verify.yml").read_text())
     tasks = {task["name"]: task for play in plays for task in play.get("tasks", [])}
     message = tasks["Say how the pair stands"]["ansible.builtin.debug"]["msg"]
-    (shown,) = re.findall(r'"msg": "(.* is served by .*)"', (manual.DOCS / "install.md").read_text())
+    (shown,) = re.findall(r'"msg": "(.* is served by .*)"', (manual.DOCS / "ansible.md").read_text())
     fixed = [re.escape(part.strip()) for part in re.split(r"\{\{.*?\}\}", message)]
     assert re.fullmatch(".+".join(fixed), shown)
 
@@ -72,5 +120,5 @@ def test_each_trouble_has_a_section_for_who_is_on_call() -> None:
     keys = re.findall(r'^    "?([\w-]+)"?: \(', (LIBRARY / "command" / "troubles.py").read_text(), re.M)
     kinds = [key.lower().replace("_", "-") for key in keys]  # some are constants
     assert len(kinds) > 15
-    sections = re.findall(r"^### `([\w-]+)`$", (manual.DOCS / "on-call.md").read_text(), re.M)
+    sections = re.findall(r"^### `([\w-]+)`$", (manual.DOCS / "troubleshooting.md").read_text(), re.M)
     assert sorted(kinds) == sorted(sections)

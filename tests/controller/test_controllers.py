@@ -54,7 +54,7 @@ def blocks_of(section: str) -> list[list[str]]:
     return [block.strip().splitlines() for block in re.findall(r"^```\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)]
 
 
-SECTION = section_of((ROOT / "README.md").read_text(), "On AWS, with Ansible")
+SECTION = section_of((ROOT / "README.md").read_text(), "Deploy with Ansible")
 PREPARE, SITE = blocks_of(SECTION)
 COPY = PREPARE[-1]
 PLAY = [*SITE, *re.findall(r"^\| `(ansible-playbook [^`]+)` \|", SECTION, re.MULTILINE)]

@@ -136,7 +136,7 @@ def right(resources: Any, *actions: str) -> dict[str, Any]:
 
 
 def allow(lab: Lab, *rights: dict[str, Any]) -> None:
-    """What docs/networks.md says that the hosts' role needs."""
+    """What docs/networking.md says that the hosts' role needs."""
     document = {"Version": "2012-10-17", "Statement": [*rights]}
     lab.client("iam").put_role_policy(RoleName=ROLE, PolicyName="move", PolicyDocument=json.dumps(document))
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A host for each availability zone, with all that it needs, made as Terraform would: as docs/networks.md says it."""
+"""A host for each availability zone, with all that it needs, made as Terraform would: as docs/networking.md says."""
 
 from __future__ import annotations
 

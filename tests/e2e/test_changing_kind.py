@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a pair that serves in two zones to one with a shared interface, and back, by the steps of docs/operate.md.
+"""From a pair that serves in two zones to one with a shared interface, and back, by the steps of docs/migration.md.
 
 Both stand side by side for a while. The tests are steps in one VPC, in their order.
 """

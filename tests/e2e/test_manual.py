@@ -19,7 +19,8 @@ SHORTER = {"--runs 10": "--runs 1"}
 
 def test_the_commands_on_a_host(pair: PairUnderTest) -> None:
     typed = 0
-    for page, place, line in manual.commands():
+    # The commands for the active instance come last: they first check that the others left the cluster healthy.
+    for page, place, line in sorted(manual.commands(), key=lambda command: command[1] == "on-holder"):
         if place not in ("on-host", "on-holder"):
             continue
         for long, short in SHORTER.items():

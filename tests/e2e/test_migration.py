@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a VPC has before the pair, and after it: a NAT gateway, Terraform's objects, an Elastic IP of the user's own.
 
-The tests are steps in one VPC, in their order. From the second one on they are those of docs/operate.md.
+The tests are steps in one VPC, in their order. From the second one on they are those of docs/migration.md.
 """
 
 from __future__ import annotations

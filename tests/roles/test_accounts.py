@@ -53,7 +53,7 @@ def test_it_is_made_beside_load_balancers_of_an_image_that_is_deprecated(site: S
 
 
 def test_an_instance_without_the_pairs_profile_is_no_host_of_it(site: Site) -> None:
-    """Somebody may start and tag instances, and nothing else. A host is being replaced, as docs/operate.md says."""
+    """Somebody may start and tag instances, and nothing else. A host is being replaced, as docs/operations.md says."""
     (old,) = (host for host in site.hosts() if {"Key": "Name", "Value": "nat-a"} in host["Tags"])
     site.ec2.terminate_instances(InstanceIds=[old["InstanceId"]])
     tags = [{"Key": TAG, "Value": "nat"}, {"Key": "Name", "Value": "nat-a"}]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The migration from a NAT gateway, as docs/terraform.md gives it: a root module for each step.
+"""The migration from a NAT gateway, as docs/migration.md gives it: a root module for each step.
 
 Each documented block follows a comment `<!-- migration: NAME -->`. It is edited into the configuration as a reader
 would: a block with the line `# ...` sets arguments, and any other block replaces the one with the same header.
@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 from lab import ROOT
 
-PAGE = ROOT / "docs/terraform.md"
+PAGE = ROOT / "docs/migration.md"
 SOURCE = "./evernat/terraform"  # of the NAT module in the documented blocks, relative to the root module
 ELISION = "  # ...\n"
 

@@ -19,7 +19,7 @@ from tofu import copy_module, tofu
 from lab import ROOT
 from lab.aws import Aws
 
-TASKS, REFERENCE = ROOT / "docs/terraform.md", ROOT / "docs/terraform-reference.md"
+REFERENCE = ROOT / "docs/terraform-reference.md"
 CODE = "\n".join(file.read_text() for file in MODULE.glob("*.tf"))
 RESOURCES = {f"{kind}.{name}" for kind, name in re.findall(r'^resource "(\w+)" "(\w+)"', CODE, re.M)}
 VPC = """
@@ -72,7 +72,8 @@ def test_the_reference_lists_each_report_field_and_shared_object() -> None:
 
 
 def test_the_tasks_name_only_resources_and_outputs_that_exist() -> None:
-    named = set(re.findall(r"module\.nat\.(\w+(?:\.\w+)?)", TASKS.read_text()))
+    pages = "".join(page.read_text() for page in ROOT.glob("docs/*.md"))
+    named = set(re.findall(r"module\.nat\.(\w+(?:\.\w+)?)", pages))
     assert named
     assert named <= {*RESOURCES, *module_readme.blocks("output")}
 
@@ -81,8 +82,8 @@ def test_the_readme_links_each_section_that_an_error_names() -> None:
     titles = re.findall(r'\\"([^"]+)\\" in the module\'s documentation', CODE)
     assert titles
     for title in titles:
-        assert f"[{title}](../docs/terraform.md#" in README.read_text()
-        assert f"\n## {title}\n" in TASKS.read_text()
+        assert f"[{title}](../docs/migration.md#" in README.read_text()
+        assert f"\n## {title}\n" in migration.PAGE.read_text()
 
 
 @pytest.mark.usefixtures("installed")
@@ -95,7 +96,7 @@ def test_each_usage_block_of_the_readme_plans(tmp_path: Path) -> None:
     with Aws() as aws, tofu(tmp_path, "http://{}:{}".format(*aws.listen("127.0.0.1", 0)), aws.settings.region) as run:
         run("init", "-no-color")
         planned = run.planned()
-    # The README's figures: three Elastic IPs for one AZ, otherwise two per AZ.
+    # The figures of docs/planning.md: three Elastic IPs for one AZ, otherwise two per AZ.
     addresses = [
         sum(each.startswith(f"module.nat{number}.aws_eip.") for each in planned) for number in range(len(blocks))
     ]
