@@ -48,7 +48,7 @@ tests:
             exp_annotations:
               summary: "NAT pair away: host-lost"
               description: >-
-                away has NAT, but the next fault can interrupt it. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                away is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
       - alertname: EvernatWarning
         eval_time: 5m
         exp_alerts: []
@@ -88,7 +88,7 @@ tests:
             exp_annotations:
               summary: "NAT pair zones: host-lost"
               description: >-
-                zones has NAT, but the next fault can interrupt it. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                zones is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
 
   - name: in two zones both hosts serve, and that is no alert
     interval: 15s
@@ -186,7 +186,7 @@ tests:
             exp_annotations:
               summary: "NAT pair zones, clients of nat-b: by-hand"
               description: >-
-                zones has NAT, but the next fault can interrupt it. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                zones is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
 
   - name: the latest move counts, whichever host tells it
     interval: 15s

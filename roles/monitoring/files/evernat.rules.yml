@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Alerts for Prometheus, out of what the hosts of NAT pairs tell by its node exporter. `kind` is the word that `evernat status` uses too;
-# docs/on-call.md has for each what to do. With a host per zone, `home` is the home of the service that has the trouble.
+# docs/troubleshooting.md has the runbook. With a host per zone, `home` is the home of the service that has the trouble.
 groups:
   - name: evernat
     rules:
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "NAT pair {{ $labels.pair }}{{ with $labels.home }}, clients of {{ . }}{{ end }}: {{ $labels.kind }}"
           description: >-
-            {{ $labels.pair }} has NAT, but the next fault can interrupt it. `sudo evernat status` on its hosts shows what is wrong and what to do.
+            {{ $labels.pair }} is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
 
       - alert: EvernatMoved
         expr: time() - max by (pair, home) (evernat_last_move_timestamp_seconds) < 300

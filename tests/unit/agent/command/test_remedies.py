@@ -18,7 +18,7 @@ from command.survey import Survey
 from pacemaker.cluster import Step
 from watcher.judge import ELSEWHERE, UNHEARD
 
-ON_CALL = Path(__file__).parents[4] / "docs" / "on-call.md"
+RUNBOOK = Path(__file__).parents[4] / "docs" / "troubleshooting.md"
 PROGRAMS = (
     r"systemctl|crm_\w+|cibadmin|corosync-\w+|conntrackd?|evernat(?:-router)?|ansible-playbook|journalctl"
     r"|stonith_admin|aws|nft|terraform"
@@ -49,15 +49,15 @@ HARMLESS = (
 # Those that may not, each with what the page must say beside it.
 RISKY = {
     # It empties the replica, and that may be all that is left of the connections.
-    r"systemctl restart conntrackd": "both hosts are in the cluster",
+    r"systemctl restart conntrackd": "both instances are in the cluster",
     # The next changed setting restarts what the cluster has forgotten.
-    r"crm_resource --resource eni --cleanup": "neither host serves",
+    r"crm_resource --resource eni --cleanup": "neither instance is active",
     r"crm_resource --resource DEVICE --cleanup": "a fence device does not run",
     # These take it from whoever has it.
-    r"aws ec2 attach-network-interface .*": "neither host serves",
+    r"aws ec2 attach-network-interface .*": "neither instance is active",
     r"stonith_admin --confirm HOST": "stopped or terminated",
-    r"corosync-cmapctl -s quorum\.cancel_wait_for_all u8 1": "terminate its instance",
-    r"nft insert rule inet filter forward accept": "drop what the host forwards",
+    r"corosync-cmapctl -s quorum\.cancel_wait_for_all u8 1": "terminate the other instance",
+    r"nft insert rule inet filter forward accept": "drops forwarded packets",
 }
 
 
@@ -172,6 +172,7 @@ def test_each_fix_applies_to_the_tool_that_built_the_cluster(tool: str) -> None:
     for name, fix in {*all_fixes(tool), *((name, table[tool]) for name, table in tables.items())}:
         assert not re.search(FOREIGN[tool], fix), f"{name}: {fix}"
         assert tool != "terraform" or "INVENTORY" not in fix or "output inventory" in fix, f"{name}: {fix}"
+        assert tool != "site" or "ansible-playbook" not in fix or " -e @pair.yml" in fix, f"{name}: {fix}"
 
 
 @pytest.mark.parametrize("tool", managed.TOOLS)
@@ -209,7 +210,7 @@ def test_the_table_knows_what_harms(command: str) -> None:
 
 
 def test_the_page_says_beside_each_risky_command_when_it_is_none() -> None:
-    text = ON_CALL.read_text()
+    text = RUNBOOK.read_text()
     steps = re.split(r"^(?=#|\d+\. )", text, flags=re.M)
     commands = [(step, line) for step in steps for line in re.findall(r"^ *\$ (?:sudo )?(.+)$", step, re.M)]
     assert len(commands) > 20
@@ -221,7 +222,7 @@ def test_the_page_says_beside_each_risky_command_when_it_is_none() -> None:
 
 
 def test_the_page_leads_from_an_outage_to_each_reason() -> None:
-    section = ON_CALL.read_text().partition("### `unserved`")[2].partition("###")[0]
+    section = RUNBOOK.read_text().partition("### `unserved`")[2].partition("###")[0]
     assert {*re.findall(r"\]\(#([\w-]+)\)", section)} == {*unserved.OF_PAIR, *unserved.OF_HOST}
 
 

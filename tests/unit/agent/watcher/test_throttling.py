@@ -82,11 +82,11 @@ def test_the_trouble_names_the_limit_and_the_next_type() -> None:
     assert "provision_instance_type: c6a.large" in trouble.remedy
     assert 'evernat_throttled_packets_total{pair="nat",reason="bw_in"} 5\n' in list(metrics.lines([found]))
     found.instance_type = "c7gn.medium"
-    assert "docs/choose.md#instance-type" in troubles.find(found)[0].remedy
+    assert "docs/planning.md#instance-sizing" in troubles.find(found)[0].remedy
     found.limits = ["linklocal"]
     assert "larger types have the same limit" in troubles.find(found)[0].remedy
 
 
 def test_the_types_are_those_of_the_manual() -> None:
-    table = (DOCS / "choose.md").read_text().partition("## Instance type")[2].partition("\n- ")[0]
+    table = (DOCS / "planning.md").read_text().partition("## Instance sizing")[2].partition("\n- ")[0]
     assert tuple(re.findall(r"Gbit/s \| `([\w.]+)`", table)) == troubles.TYPES

@@ -9,6 +9,9 @@ from __future__ import annotations
 
 from managed import CONFIGURE, SITE, TERRAFORM
 
+SITE_DEPLOY = "run ansible-playbook evernat.aws.site -e @pair.yml"
+SITE_VERIFY = "run ansible-playbook evernat.aws.verify -e @pair.yml"
+SITE_UPGRADE = "run ansible-playbook evernat.aws.upgrade -e @pair.yml"
 RUN_CONFIGURE = "run ansible-playbook -i INVENTORY evernat.aws.configure"
 RUN_VERIFY = "run ansible-playbook -i INVENTORY evernat.aws.verify"
 RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
@@ -17,7 +20,7 @@ SWITCH_OVER = "run evernat move --from {host}"
 REVERT = "revert the change in AWS with the tool that created the resource"
 APPLY = "run terraform apply, which corrects the change in AWS"
 TOP = "evernat top --by connections shows which clients use it"
-SIZES = "docs/choose.md#instance-type"
+SIZES = "docs/planning.md#instance-sizing"
 
 # These replace the fixes in troubles.KINDS, which are those for `site`.
 OF_KIND = {
@@ -63,7 +66,7 @@ LARGER_TYPE = {
 UNTRACKED_FLOWS = "set untracked_flows = true, so that security groups do not track client connections; if it is set"
 # For nodes whose configuration is from an earlier release.
 RECONFIGURE = {
-    SITE: "run ansible-playbook evernat.aws.site",
+    SITE: SITE_DEPLOY,
     CONFIGURE: RUN_CONFIGURE,
     TERRAFORM: "run terraform apply",
 }
@@ -74,7 +77,7 @@ SET_VARIABLES = {
     TERRAFORM: "Set {} in the module's input settings, then run terraform apply.",
 }
 CHECK_AWS = {
-    SITE: "ansible-playbook evernat.aws.verify looks at the Elastic IP and the clients' routes",
+    SITE: "ansible-playbook evernat.aws.verify -e @pair.yml checks the Elastic IP and the clients' routes",
     CONFIGURE: "evernat status reports drift of the Elastic IP and the clients' routes",
     TERRAFORM: "terraform plan reports drift of the Elastic IP and the clients' routes",
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What is wrong with the pair, out of what was seen. Pure: a survey in, troubles out.
 
-Each kind of trouble has a name, which alerts and docs/on-call.md use too.
+Each kind of trouble has a name, which alerts and docs/troubleshooting.md use too.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ KINDS = {
         " journalctl -t '{agent}({resource})' shows what was tried",
     ),
     "not-forwarding": (CRITICAL, "run evernat trace on that host: it says who drops the clients' packets"),
-    "cut-off": (CRITICAL, "run ansible-playbook evernat.aws.site, which corrects the change in AWS"),
+    "cut-off": (CRITICAL, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
     "no-quorum": (
         CRITICAL,
         "run evernat status on the other host; if it does not serve, stop it in EC2's console, and this one takes over",
@@ -75,20 +75,20 @@ KINDS = {
         "let UDP {port} {ports} pass between the hosts, and run systemctl start conntrackd on both, which ends nothing",
     ),
     "crowded": (WARNING, "set a larger table (router_conntrack); evernat top --by connections shows whose they are"),
-    "throttled": (WARNING, "take a larger provision_instance_type: docs/choose.md#instance-type has which"),
-    "drift": (WARNING, "run ansible-playbook evernat.aws.site, which corrects the change in AWS"),
-    "ec2": (WARNING, "run ansible-playbook evernat.aws.verify: it names the missing right, or why EC2 does not answer"),
-    "rights": (WARNING, "run ansible-playbook evernat.aws.site; if the hosts' role is your own, add the right to it"),
+    "throttled": (WARNING, f"set a larger provision_instance_type: see {fixes.SIZES}"),
+    "drift": (WARNING, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
+    "ec2": (WARNING, f"{fixes.SITE_VERIFY}: it names the missing right, or why EC2 does not answer"),
+    "rights": (WARNING, f"{fixes.SITE_DEPLOY}; if the hosts' role is your own, add the right to it"),
     "clock": (WARNING, "let systemd-timesyncd or chrony ask 169.254.169.123; EC2 refuses calls if it is 5 min wrong"),
     "path": (WARNING, "check the subnet's route to the internet gateway, its network ACL and the Elastic IP"),
     "fencing": (
         WARNING,
-        "run ansible-playbook evernat.aws.verify, which checks whether the hosts may fence each other",
+        f"{fixes.SITE_VERIFY}, which checks whether the hosts may fence each other",
     ),
     ELSEWHERE: (WARNING, "run evernat status on that host"),
-    "updates": (WARNING, "run ansible-playbook evernat.aws.upgrade, which installs them with one planned move"),
-    "reboot": (WARNING, "run ansible-playbook evernat.aws.upgrade, which boots one host after the other"),
-    "fast-path": (WARNING, "run ansible-playbook evernat.aws.upgrade; after its next boot the host tries it again"),
+    "updates": (WARNING, f"{fixes.SITE_UPGRADE}, which installs them with one planned move"),
+    "reboot": (WARNING, f"{fixes.SITE_UPGRADE}, which boots one host after the other"),
+    "fast-path": (WARNING, f"{fixes.SITE_UPGRADE}; after its next boot the host tries it again"),
     "repairs": (WARNING, "find the tool that changes rules or switches here; the log has what it changed (repaired=)"),
     "change-failed": (
         WARNING,
@@ -111,7 +111,7 @@ LIMITS = {
     "conntrack": "tracked connections",
     "linklocal": "packets a second to AWS's name server, clock and metadata",
 }
-TYPES = ("t3.micro", "t3.small", "c6a.large", "c6in.large", "c5n.xlarge")  # of docs/choose.md, the smallest first
+TYPES = ("t3.micro", "t3.small", "c6a.large", "c6in.large", "c5n.xlarge")  # of docs/planning.md, the smallest first
 ARM_TYPES = ("t4g.micro", "t4g.small", "c7gn.medium")
 LARGER = {**dict(zip(TYPES, TYPES[1:])), **dict(zip(ARM_TYPES, ARM_TYPES[1:]))}
 ASKS_TOO_OFTEN = "find the program on that host that asks them so often: larger types have the same limit"
