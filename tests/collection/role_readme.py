@@ -30,10 +30,14 @@ def options(role: str) -> dict[str, dict[str, Any]]:
 
 
 def table(role: str) -> str:
-    """A line for each variable: its default, and the first sentence of its description."""
-    lines = ["| variable | default | what it is |", "|---|---|---|"]
+    """Return a row for each variable, and for each key of a variable that has keys."""
+    lines = ["| Variable | Type | Default | Description |", "|---|---|---|---|"]
+    defaults = yaml.safe_load((ROLES / role / "defaults" / "main.yml").read_text())
     for name, option in options(role).items():
-        lines.append(f"| `{name}` | {_default(option)} | {_first_sentence(option['description'])} |")
+        lines.append(_row(name, option, _default(option, defaults.get(name))))
+        parent = f"{name}[]" if option["type"] == "list" else name
+        for key, inner in option.get("options", {}).items():
+            lines.append(_row(f"{parent}.{key}", inner, _default(inner, inner.get("default"))))
     return "\n".join(lines)
 
 
@@ -50,21 +54,25 @@ def write(role: str) -> None:
     readme.write_text(f"{head}{BEGIN}\n\n{table(role)}\n\n{tail}")
 
 
-def _default(option: dict[str, Any]) -> str:
+def _default(option: dict[str, Any], actual: Any) -> str:
+    """Return the spec's default only if writing it equals leaving it unset, which is not so for router_fast_path."""
     if option.get("required"):
         return "*required*"
-    return f"`{json.dumps(option['default'])}`" if "default" in option else "*see there*"
+    documented = json.dumps(option.get("default"))
+    return f"`{documented}`" if "default" in option and documented == json.dumps(actual) else "*unset*"
 
 
-def _first_sentence(description: str | list[str]) -> str:
-    text = description if isinstance(description, str) else description[0]
-    found = re.match(r".+?\.(?=\s+[A-Z]|$)", text.strip())
-    return _markdown(found[0] if found else text)
+def _row(name: str, option: dict[str, Any], default: str) -> str:
+    description = option["description"]
+    text = _markdown(description if isinstance(description, str) else " ".join(description))
+    if "choices" in option:
+        text += f" Choices: {', '.join(f'`{choice}`' for choice in option['choices'])}."
+    return f"| `{name}` | {option['type']} | {default} | {text} |"
 
 
 def _markdown(text: str) -> str:
     """Ansible's marks, such as O(name) and C(code), as Markdown's."""
-    text = re.sub(r"\bO\([\w.]+#role:\w+:(\w+)\)", r"`\1`", text)
+    text = re.sub(r"\bO\([\w.]+#role:\w+:([\w=]+)\)", r"`\1`", text)
     return re.sub(r"\b[BCEIMOPV]\(([^()]+)\)", r"`\1`", text)
 
 

@@ -3,11 +3,11 @@
 ---
 argument_specs:
   main:
-    short_description: Make one cluster of two hosts, which keeps the interface on a healthy one
+    short_description: Join NAT instances into a highly available cluster
     description:
-      - Installs Corosync, Pacemaker and the agents C(ocf:evernat:eni) and C(ocf:evernat:watch), and makes one cluster of two hosts.
-        Then it writes Pacemaker's configuration, and waits until a host serves the interface.
-      - Run it on both hosts in one play. A second run changes nothing. A change of settings does not move the interface.
+      - Installs Corosync, Pacemaker and the agents C(ocf:evernat:eni) and C(ocf:evernat:watch), and joins two to eight instances into a cluster. Then
+        it writes Pacemaker's configuration, and waits until an instance is active.
+      - Run it on all instances in one play. A second run changes nothing. A change of settings does not move the NAT ENI.
     author:
       - evernat.aws contributors
     options:
@@ -19,12 +19,12 @@ argument_specs:
         type: list
         elements: dict
         required: true
-        description: The two hosts. With a host per zone there may be more, and each one stands in for the one before it.
+        description: The NAT instances, two in single-AZ and up to eight in multi-AZ. Each is the standby for the one before it.
         options:
           name:
             type: str
             required: true
-            description: Name of the host in the inventory and in the cluster.
+            description: Name of the instance in the inventory and in the cluster.
           address:
             type: str
             required: true
@@ -33,21 +33,21 @@ argument_specs:
             type: str
             default: ""
             description: >-
-              IPv4 address of the host for a second Corosync link. You attach and configure the network interface for it, and open UDP 5406
-              between the hosts. Set it for both hosts or for none.
+              IPv4 address of the instance for a second Corosync link. You attach and configure the network interface for it, and open UDP 5406 between
+              the instances. Set it for both instances or for none.
           instance_id:
             type: str
             default: ""
-            description: Id of the instance. Needed with O(evernat.aws.cluster#role:main:cluster_fencing=aws). The role provision sets it.
+            description: ID of the instance. Needed with O(evernat.aws.cluster#role:main:cluster_fencing=aws). The role provision sets it.
           zone:
             type: str
             default: ""
-            description: Its availability zone, which C(evernat status) names. The role provision sets it.
+            description: Its Availability Zone, which C(evernat status) names. The role provision sets it.
           interface_id:
             type: str
             description:
-              - Id of the host's interface for the clients. This option and the next ones are for the playbook C(configure) and a host per zone.
-              - The playbook works out O(cluster_services) and the other variables of the host from them.
+              - ID of the instance's interface for the clients. This option and the next ones are for the playbook C(configure) in multi-AZ.
+              - The playbook works out O(cluster_services) and the other variables of the instance from them.
           mac_address:
             type: str
             description: MAC address of that interface.
@@ -55,20 +55,20 @@ argument_specs:
             type: list
             elements: str
             description: >-
-              Private IPv4 addresses of that interface. It needs one for its own clients, and one for those of the host before it in the list.
+              Private IPv4 addresses of that interface. It needs one for its own clients, and one for those of the instance before it in the list.
           subnet_cidr:
             type: str
             description: CIDR of that interface's subnet.
           public_ip:
             type: str
-            description: Elastic IP of the host's own clients. A host without clients has none of this and the next options.
+            description: Elastic IP of the instance's own clients. An instance without clients has none of this and the next options.
           allocation_id:
             type: str
-            description: Allocation id of that Elastic IP.
+            description: Allocation ID of that Elastic IP.
           route_table_ids:
             type: list
             elements: str
-            description: Ids of these clients' route tables. Empty or omitted if the Elastic IP has no clients yet.
+            description: IDs of these clients' route tables. Empty or omitted if the Elastic IP has no clients yet.
           client_cidrs:
             type: list
             elements: str
@@ -80,33 +80,33 @@ argument_specs:
       cluster_eni_id:
         type: str
         required: true
-        description: Id of the interface.
+        description: ID of the NAT ENI.
       cluster_eni_mac:
         type: str
         required: true
-        description: MAC address of the interface.
+        description: MAC address of the NAT ENI.
       cluster_eni_ip:
         type: str
         required: true
-        description: Private IPv4 address of the interface.
+        description: Private IPv4 address of the NAT ENI.
       cluster_subnet_cidr:
         type: str
         required: true
-        description: CIDR of the interface's subnet.
+        description: CIDR of the NAT ENI's subnet.
       cluster_services:
         type: list
         elements: dict
         default: []
         description:
-          - The services of a pair with a host per zone, in place of one interface that moves. The role provision sets them.
+          - The egress IPs of a multi-AZ cluster, each with its routes. The role provision sets them.
         options:
           name:
             type: str
             required: true
-            description: The host in whose zone its clients are.
+            description: The instance in whose zone its clients are.
           home:
             type: str
-            description: The host that serves it where both could. By default, the one after which it is called.
+            description: The preferred instance. By default, the one in C(name).
           public_ip:
             type: str
             required: true
@@ -114,12 +114,12 @@ argument_specs:
           allocation_id:
             type: str
             required: true
-            description: Allocation id of the Elastic IP.
+            description: Allocation ID of the Elastic IP.
           route_table_ids:
             type: list
             elements: str
             required: true
-            description: Ids of its clients' route tables. May be empty.
+            description: IDs of its clients' route tables. May be empty.
           mark:
             type: int
             required: true
@@ -132,13 +132,13 @@ argument_specs:
             type: dict
             required: true
             description: >-
-              For each host C(interface_id), C(mac_address), C(private_ip), C(peer_ip) and C(subnet) of its interface for the clients.
+              For each instance C(interface_id), C(mac_address), C(private_ip), C(peer_ip) and C(subnet) of its interface for the clients.
       cluster_hosts_replaced:
         type: bool
         default: false
         description:
-          - Whether each host is in an Auto Scaling group of its own, which starts a new instance if the host is lost. The playbook C(site) sets it.
-          - A host that a person stops then tells its group that it is to stay.
+          - Whether each instance is in an Auto Scaling group of its own, which replaces it if it fails. The playbook C(site) sets it.
+          - An instance that you stop then enters the group's Standby state, and is not replaced.
       cluster_managed_by:
         type: str
         choices: [site, configure, terraform]
@@ -151,28 +151,28 @@ argument_specs:
         type: int
         default: 300
         description:
-          - Seconds for which a host that has come back must be able to serve, until the service of its own clients returns to it by a planned move.
-            V(0) means that only the playbook C(evernat.aws.switchover) brings it back.
-          - Only for a pair with a host per zone.
+          - Seconds that a recovered instance must be healthy before its traffic fails back. V(0) means that only the playbook C(evernat.aws.switchover)
+            brings it back.
+          - Only for multi-AZ.
       cluster_authkey:
         type: str
         no_log: true
         default: ""
         description:
           - Corosync's key, exactly 256 printable ASCII characters. Keep it in a vault.
-          - When empty, the hosts use the key that one of them has. If none has one, a key is created.
+          - When empty, the instances use the key that one of them has. If none has one, a key is created.
       cluster_token:
         type: int
         default: 1000
         description:
-          - Milliseconds without a sign of a host, after which Corosync suspects a failure.
-          - Together with O(cluster_consensus) it is the detection time. A host that pauses for longer may lose the interface.
-          - C(docs/settings.md) of the collection says when to change it, and why.
+          - Milliseconds without a heartbeat from an instance, after which Corosync suspects a failure.
+          - Together with O(cluster_consensus) it is the detection time. An instance that pauses for longer may lose the NAT ENI.
+          - See C(docs/configuration.md) before you change it.
       cluster_consensus:
         type: int
         default: 500
         description: >-
-          Milliseconds after O(cluster_token) until Corosync declares a silent host lost. V(0) means Corosync's own default, 1.2 times the token.
+          Milliseconds after O(cluster_token) until Corosync declares a silent instance lost. V(0) means Corosync's own default, 1.2 times the token.
       cluster_knet_ping:
         type: dict
         default: {interval: 200, timeout: 1000, pong_count: 2}
@@ -193,13 +193,13 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether a host that boots alone waits for the other one, if EC2 says that this one has the interface and runs.
-          - If nobody has the interface, or a host that is off, the host serves alone after some seconds. With fencing, it always waits.
-          - With a host per zone, no host waits.
+          - Whether an instance that boots alone waits for the other one, if EC2 reports that the other is running and has the NAT ENI.
+          - If the ENI is detached or on a stopped instance, the lone instance becomes active within seconds. With fencing, it always waits.
+          - In multi-AZ, no instance waits.
       cluster_device_index:
         type: int
         default: 1
-        description: Device index at which the interface is attached. If it is in use, the next free one is taken.
+        description: Device index at which the NAT ENI is attached. If it is in use, the next free one is taken.
       cluster_endpoint:
         type: str
         default: ""
@@ -211,83 +211,84 @@ argument_specs:
       cluster_holddown:
         type: int
         default: 10
-        description: Seconds for which a host does not end a new attachment to the other host.
+        description: Seconds for which an instance does not end a new attachment to the other instance.
       cluster_route_table:
         type: int
         default: 100
-        description: Number of the interface's routing table, as in the role router.
+        description: Number of the NAT ENI's routing table, as in the role router.
       cluster_rule_priority:
         type: int
         default: 100
-        description: Priority of the interface's routing rules, as in the role router.
+        description: Priority of the NAT ENI's routing rules, as in the role router.
       cluster_start_timeout:
         type: int
         default: 180
-        description: Seconds that a host may take until it serves the interface.
+        description: Seconds that an instance may take until it is active.
       cluster_stop_timeout:
         type: int
         default: 60
-        description: Seconds that a host may take to give up the interface.
+        description: Seconds that an instance may take to give up the NAT ENI.
       cluster_monitor_interval:
         type: int
         default: 5
-        description: Seconds between two checks of the interface. They read the host's own kernel, and call no API.
+        description: Seconds between two checks of the NAT ENI. They read the instance's own kernel, and call no API.
       cluster_data_path:
         type: str
         default: /usr/local/sbin/evernat-router
         description: >-
-          Command that checks and restores the host's rules and kernel switches. The default is installed by the role router. C(check) lists what is
+          Command that checks and restores the instance's rules and sysctl settings. The default is installed by the role router. C(check) lists what is
           missing and exits with 1, C(apply) restores it. When empty, only IP forwarding and a SNAT rule are checked.
       cluster_repair:
         type: bool
         default: true
         description:
-          - Whether a host restores rules, kernel switches, addresses and routes that something has removed. It does so within one
-            O(cluster_monitor_interval), and the interface does not move.
-          - With V(false) each of these is a failure, and the interface is restarted or moved.
+          - Whether an instance restores rules, sysctl settings, addresses and routes that something has removed. It does so within one
+            O(cluster_monitor_interval), and the NAT ENI does not move.
+          - With V(false) each of these is a failure, and the NAT ENI is restarted or moved.
       cluster_check_interval:
         type: int
         default: 300
         description:
-          - Seconds between two checks of what only the EC2 API can show. V(0) turns them off.
-          - The active host checks the source/dest check, C(DeleteOnTermination), the Elastic IP, the security groups, the targets of the routes,
-            and to which instance the interface is attached. Each check takes two API calls, and comes up to a fifth later, so that pairs do not
-            call at the same time.
-          - Differences are logged, and C(crm_mon) shows them as the reason of a degraded monitor. They never move the interface.
+          - Base interval of the drift checks, in seconds. The standby checks at this interval, and an active instance five times as often (every 60 to
+            72 seconds by default). V(0) turns the checks off.
+          - The active instance checks the source/dest check, C(DeleteOnTermination), the Elastic IP, the security groups, the targets of the routes,
+            and to which instance the NAT ENI is attached. Each check takes four or five API calls, and is delayed by up to a fifth, so that clusters do
+            not call at the same time.
+          - Differences are logged, and C(crm_mon) shows them as the reason of a degraded monitor. They never move the NAT ENI.
       cluster_repair_drift:
         type: list
         elements: str
         choices: [source_dest_check, delete_on_termination, elastic_ip, route]
         default: []
         description:
-          - What the hosts may correct in AWS, if the checks of O(cluster_check_interval) find it changed.
-          - V(elastic_ip) puts the Elastic IP back only if the interface has none and the address is not in use elsewhere.
-            V(route) overwrites a default route that leads elsewhere.
-          - The hosts' IAM role needs rights for it. The role provision gives them if it sees this variable, as it does with C(-e).
+          - What the instances may correct in AWS, if the checks of O(cluster_check_interval) find it changed.
+          - V(elastic_ip) puts the Elastic IP back only if the NAT ENI has none and the address is not in use elsewhere. V(route) overwrites a default
+            route that leads elsewhere.
+          - The instances' IAM role needs permissions for it. The role provision grants them if it sees this variable, as it does with C(-e).
       cluster_eip_allocation_id:
         type: str
         default: ""
-        description: Allocation id of the interface's Elastic IP, which the hosts check. The role provision sets it.
+        description: Allocation ID of the NAT ENI's Elastic IP, which the instances check. The role provision sets it.
       cluster_security_group_ids:
         type: list
         elements: str
         default: []
-        description: Ids of the interface's security groups, which the hosts check. The role provision sets them.
+        description: IDs of the NAT ENI's security groups, which the instances check. The role provision sets them.
       cluster_route_table_ids:
         type: list
         elements: str
         default: []
         description: >-
-          Ids of the route tables whose 0.0.0.0/0 leads to the interface. The hosts check these routes. The role provision sets the ids.
+          IDs of the route tables whose 0.0.0.0/0 leads to the NAT ENI. The instances check these routes. The role provision sets the IDs.
       cluster_path_targets:
         type: list
         elements: str
         default: []
         description:
-          - Servers on the internet, as NAME:PORT, by which the hosts test their internet connection. When empty, they do not test it.
-          - Both hosts open a TCP connection to each server every 2 seconds. The active host uses the interface's address, the standby its primary
+          - Servers on the internet, as NAME:PORT, by which the instances test their internet connection. When empty, they do not test it.
+          - Both instances open a TCP connection to each server every 2 seconds. The active instance uses the NAT ENI's address, the standby its primary
             network interface.
-          - An active host that has lost all servers for 10 seconds gives the interface up once, if the standby reaches one of them. If both hosts
+          - An active instance that has lost all servers for 10 seconds gives the NAT ENI up once, if the standby reaches one of them. If both instances
             have lost them, or the state of the standby is unknown, nothing moves.
           - Name at least two servers that do not fail together and that allow so many connections. Do not name the EC2 API if the VPC has an
             endpoint for it, because that answers without the internet.
@@ -295,12 +296,12 @@ argument_specs:
         type: int
         default: 600
         description: >-
-          For this many seconds after taking the interface, a host keeps it even if no server of O(cluster_path_targets) answers.
+          For this many seconds after taking the NAT ENI, an instance keeps it even if no server of O(cluster_path_targets) answers.
       cluster_stickiness:
         type: int
         default: 1000
         description: >-
-          Pacemaker's score for leaving the interface where it is. It must be above 0. Otherwise the interface would go back when a host returns.
+          Pacemaker's score for leaving the NAT ENI where it is. It must be above 0. Otherwise the NAT ENI would go back when an instance returns.
       cluster_replication:
         type: bool
         description:
@@ -309,8 +310,8 @@ argument_specs:
         type: int
         default: 3
         description:
-          - After this many failed monitors of the interface, a host may not have it until O(cluster_failure_timeout) is over. V(0) means no limit.
-          - A failed start excludes no host. The next start follows at once, on the other host if that one could take the interface.
+          - After this many failed monitors of the NAT ENI, an instance may not have it until O(cluster_failure_timeout) is over. V(0) means no limit.
+          - A failed start excludes no instance. The next start follows at once, on the other instance if that one could take the NAT ENI.
       cluster_failure_timeout:
         type: int
         default: 60
@@ -319,34 +320,33 @@ argument_specs:
         type: int
         default: 240
         description: >-
-          Seconds that the role waits until the hosts have formed a cluster, and then until a host serves the interface. It waits a quarter of this
-          time for the replica to be complete.
+          Seconds that the role waits until the instances have formed a cluster, and then until an instance is active. It waits a quarter of this time
+          for the replica to be complete.
       cluster_fencing:
         type: str
         choices: [none, aws]
         default: none
         description:
-          - With V(aws), EC2 stops a lost host before the other one takes the interface. C(docs/how-it-works.md) of the collection says what
-            this gives, and what it costs.
-          - The hosts' IAM role needs more rights. The role provision gives them if it sees this variable, as it does with C(-e).
-          - Debian's C(fence_aws) must resolve the name of the EC2 API, so the hosts' name servers must not depend on this NAT.
-          - While another availability zone of the region is disrupted, C(fence_aws) may fail to fence a host, because EC2 may not answer its
+          - With V(aws), EC2 stops a failed instance before the other one takes the NAT ENI. See C(docs/architecture.md) for the drawbacks.
+          - The instances' IAM role needs more permissions. The role provision grants them if it sees this variable, as it does with C(-e).
+          - Debian's C(fence_aws) must resolve the name of the EC2 API, so the instances' name servers must not depend on this NAT.
+          - While another Availability Zone of the region is disrupted, C(fence_aws) may fail to fence an instance, because EC2 may not answer its
             filtered query.
       cluster_fencing_delay:
         type: int
         default: 5
         description:
-          - Seconds by which one host fences earlier than the other, so that never both are stopped. A failover from a lost host waits for two or
-            three times as long.
+          - Seconds by which one instance fences earlier than the other, so that never both are stopped. A failover from a failed instance waits for two
+            or three times as long.
       cluster_fencing_timeout:
         type: int
         default: 300
         description: >-
-          Seconds that EC2 may take to stop a host. After that it is asked again. Until the host is stopped, nobody takes the interface.
+          Seconds that EC2 may take to stop an instance. After that it is asked again. Until the instance is stopped, nobody takes the NAT ENI.
   check_settings:
     short_description: Check the settings of a cluster
     description:
-      - Checks what can be checked without a host. The playbook C(evernat.aws.site) does so before it creates anything.
+      - Checks what can be checked without an instance. The playbook C(evernat.aws.site) does so before it creates anything.
       - It takes the variables of C(main).
     options: {}
   input:
@@ -356,16 +356,17 @@ argument_specs:
   verify:
     short_description: Verify a running cluster
     description:
-      - Changes nothing. It fails for each trouble that C(evernat status) shows on this host.
-      - It also asks EC2, as a dry run, whether this host may attach and detach the interface, and whether it may read what the hosts check in AWS.
-      - It verifies that the internet sees the Elastic IP, and compares the loaded rules, routes and kernel switches with their files.
+      - Changes nothing. It fails for each problem that C(evernat status) shows on this instance.
+      - It also asks EC2, as a dry run, whether this instance may attach and detach the NAT ENI, and whether it may read what the instances check in
+        AWS.
+      - It verifies that the internet sees the Elastic IP, and compares the loaded rules, routes and sysctl settings with their files.
       - It takes the variables of C(main).
     options:
       cluster_egress_url:
         type: str
         default: ""
         description:
-          - URL that answers with the caller's address. The active host asks it from the interface's address.
+          - URL that answers with the caller's address. The active instance asks it from the NAT ENI's address.
           - The playbooks take it from C(verify_egress_url), which is V(https://checkip.amazonaws.com) unless you set it.
           - When empty, the address that the internet sees is not verified.
       cluster_egress_ip:
@@ -373,60 +374,61 @@ argument_specs:
         default: ""
         description: The Elastic IP that the internet should see. Needed with O(cluster_egress_url). C(evernat status) shows it.
   switchover:
-    short_description: Move the interface to the standby
+    short_description: Move the NAT ENI to the standby
     description:
-      - Makes a planned move. If the standby fails to take the interface, the former active host may take it back. Run it again to move back.
-      - Refuses, before anything is changed, if the standby could not take the interface.
-      - The playbook C(evernat.aws.switchover) verifies the whole pair before and afterwards. This entry point refuses if a host did not pass.
+      - Makes a switchover. If the standby fails to take the NAT ENI, the former active instance may take it back. Run it again to move back.
+      - Refuses, before anything is changed, if the standby could not take the NAT ENI.
+      - The playbook C(evernat.aws.switchover) verifies the whole cluster before and afterwards. This entry point refuses if an instance did not pass.
       - It takes the variables of C(main).
     options:
       cluster_switchover_from:
         type: str
         default: ""
         description:
-          - A host that is to serve nobody. All that it serves goes to the other one.
-          - The playbook takes it from C(switchover_from). When it and O(cluster_switchover_service) are empty, the interface goes to the other
-            host, and each service goes home.
+          - An instance to drain.
+          - The playbook takes it from C(switchover_from). When it and O(cluster_switchover_service) are empty, the NAT ENI goes to the other instance,
+            and each egress IP fails back.
       cluster_switchover_service:
         type: str
         default: ""
-        description: One service to be moved to the other host, by the name of its home. The playbook takes it from C(switchover_service).
+        description: One egress IP to switch over, by the name of its preferred instance. The playbook takes it from C(switchover_service).
   group_by_service:
-    short_description: Group the hosts that have something to upgrade
+    short_description: Group the instances that have something to upgrade
     description:
-      - Puts each host that has something to upgrade into the group C(evernat_standbys) or, if it is the active host, C(evernat_holders).
-      - If all hosts serve, no two that stand in for each other are in one group. An odd number of hosts needs a third group, C(evernat_remaining).
-      - Refuses if a host is missing, or if the standby could not take the interface.
+      - Puts each instance that has something to upgrade into the group C(evernat_standbys) or, if it is the active instance, C(evernat_holders).
+      - If all instances are active, no two that are standbys for each other are in one group. An odd number of instances needs a third group,
+        C(evernat_remaining).
+      - Refuses if an instance is missing, or if the standby could not take the NAT ENI.
       - It takes the variables of C(main).
     options:
       cluster_boot:
         type: str
         choices: [needed, always, never]
         default: needed
-        description: When to reboot a host after its upgrade. V(needed) means for a new kernel, or if Debian requires it.
+        description: When to reboot an instance after its upgrade. V(needed) means for a new kernel, or if Debian requires it.
   look_for_upgrades:
     short_description: Look for packages to upgrade
     description:
-      - Changes nothing. It finds out whether a host has packages to upgrade, or needs a reboot.
+      - Changes nothing. It finds out whether an instance has packages to upgrade, or needs a reboot.
       - It takes the variables of C(main).
     options: {}
   sort:
-    short_description: Group all hosts into standby and active host
+    short_description: Group all instances into standby and active instance
     description:
-      - Puts the standby into the group C(evernat_standbys), and the active host into C(evernat_holders).
-      - Fails if a host is missing, or if none serves.
+      - Puts the standby into the group C(evernat_standbys), and the active instance into C(evernat_holders).
+      - Fails if an instance is missing, or if none is active.
       - It takes the variables of C(main).
     options: {}
   upgrade:
     short_description: Upgrade Debian on the standby
     description:
-      - Upgrades the packages, reboots the host if O(group_by_service:cluster_boot) requires it, and waits until it could take the interface again.
-      - Refuses on the active host.
-      - The playbook C(evernat.aws.upgrade) runs it on one host after the other, with a planned move in between. It does not change agents and
+      - Upgrades the packages, reboots the instance if O(group_by_service:cluster_boot) requires it, and waits until it could take the NAT ENI again.
+      - Refuses on the active instance.
+      - The playbook C(evernat.aws.upgrade) runs it on one instance after the other, with a switchover in between. It does not change agents and
         settings. C(evernat.aws.site) does.
       - It takes the variables of C(main).
     options:
       cluster_boot_timeout:
         type: int
         default: 600
-        description: Seconds that a host may take to reboot.
+        description: Seconds that an instance may take to reboot.

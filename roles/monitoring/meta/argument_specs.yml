@@ -3,9 +3,9 @@
 ---
 argument_specs:
   main:
-    short_description: Metrics and events of a NAT pair
+    short_description: Metrics and events of a NAT cluster
     description:
-      - Gives Prometheus the metrics of a pair, and sends its events to a webhook or an SNS topic. By default it sets up none of these, and it
+      - Gives Prometheus the metrics of a cluster, and sends its events to a webhook or an SNS topic. By default it sets up none of these, and it
         removes what you no longer set.
       - The command C(evernat status) and the events in the journal belong to the role C(evernat.aws.cluster), and do not need this role.
     author:
@@ -17,21 +17,21 @@ argument_specs:
         choices: [node, hacluster]
         default: []
         description:
-          - Debian's exporters to install. V(node) listens on port 9100, and adds the pair's metrics (C(evernat_...)) to those of the host.
+          - Debian's exporters to install. V(node) listens on port 9100, and adds the cluster's metrics (C(evernat_...)) to those of the instance.
             V(hacluster) listens on port 9664, and has the metrics of Pacemaker and Corosync.
           - Their ports are open to O(evernat.aws.provision#role:main:provision_monitoring_cidrs).
           - An exporter that you no longer name stays installed.
       monitoring_interval:
         type: int
         default: 15
-        description: Seconds between two updates of the pair's metrics. Each takes about a tenth of a second of CPU time.
+        description: Seconds between two updates of the cluster's metrics. Each takes about a tenth of a second of CPU time.
       monitoring_webhook:
         type: str
         no_log: true
         default: ""
         description:
           - URL to which each event is sent as a POST of JSON, with the fields C(pair), C(at) (seconds since the epoch), C(event), C(host) and C(text).
-          - If the URL does not answer, the host keeps up to 1000 events, and sends them when it answers again. An event may come twice.
+          - If the URL does not answer, the instance keeps up to 1000 events, and sends them when it answers again. An event may come twice.
       monitoring_webhook_token:
         type: str
         no_log: true
@@ -42,24 +42,24 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          ARN of an SNS topic to which each event is sent. O(evernat.aws.provision#role:main:provision_topic_arn) allows the hosts to publish to it.
+          ARN of an SNS topic to which each event is sent. O(evernat.aws.provision#role:main:provision_topic_arn) allows the instances to publish to it.
       monitoring_cloudwatch_namespace:
         type: str
         default: ""
         description:
-          - Namespace of CloudWatch to which the hosts send once a minute what a NAT gateway tells of itself, such as C(BytesOutToDestination). The
-            metrics have the names that they have in C(AWS/NATGateway), and the dimension C(NatGatewayId). Empty for none.
-          - O(evernat.aws.provision#role:main:provision_cloudwatch_namespace) allows the hosts to send them.
-          - C(IdleTimeoutCount) is not there. What a host counts for all that it serves, each of its services tells, such as C(ErrorPortAllocation).
+          - Namespace of CloudWatch to which the instances send a NAT gateway's metrics once a minute, such as C(BytesOutToDestination). The metrics
+            have the names that they have in C(AWS/NATGateway), and the dimension C(NatGatewayId). Empty for none.
+          - O(evernat.aws.provision#role:main:provision_cloudwatch_namespace) allows the instances to send them.
+          - C(IdleTimeoutCount) is not available. Per-instance counters, such as C(ErrorPortAllocation), are reported for each of its egress IPs.
       monitoring_cloudwatch_gateways:
         type: dict
         default: {}
         description: >-
-          Values of the dimension C(NatGatewayId), by the name of the pair, or of a service's home host. By default, these names. With the id of
-          your former NAT gateway, its alarms need another namespace only.
+          Values of the dimension C(NatGatewayId), by the name of the cluster, or of an egress IP's preferred instance. By default, these names. With
+          the ID of your former NAT gateway, its alarms need another namespace only.
       monitoring_pair:
         type: str
-        description: Name of the pair in the events. By default, O(evernat.aws.cluster#role:main:cluster_name).
+        description: Name of the cluster in the events. By default, O(evernat.aws.cluster#role:main:cluster_name).
       monitoring_region:
         type: str
-        description: AWS region of CloudWatch, and of the topic if its ARN names none.
+        description: AWS region of CloudWatch, and of the topic if its ARN has none. By default, O(evernat.aws.cluster#role:main:cluster_region).

@@ -3,14 +3,13 @@
 ---
 argument_specs:
   main:
-    short_description: Make the AWS objects of a NAT pair
+    short_description: Create the AWS resources of a NAT cluster
     description:
-      - Makes an IAM role with its policy and instance profile, two security groups, two instances, and one network interface with a private IP
-        and an Elastic IP. Then it puts the clients' default routes on this interface.
-      - Works in a VPC that exists (O(provision_vpc_id), O(provision_subnet_id), O(provision_route_table_ids)), or makes one
-        (O(provision_network)).
-      - All objects have the tag C(evernat:pair) with the pair's name. Later runs find them by this tag.
-      - It looks at AWS once, and names all that is wrong before it changes anything. Then it prints each step. A second run changes nothing.
+      - Creates an IAM role with its policy and instance profile, two security groups, the instances, and the ENIs and Elastic IPs for client traffic.
+        Then it sets the clients' default routes.
+      - Works in a VPC that exists (O(provision_vpc_id), O(provision_subnet_id), O(provision_route_table_ids)), or creates one (O(provision_network)).
+      - All resources have the tag C(evernat:pair) with the cluster's name. Later runs find them by this tag.
+      - It reads the account once, and reports all problems before it changes anything. Then it prints each step. A second run changes nothing.
       - In check mode it prints the steps that it would take.
     author:
       - evernat.aws contributors
@@ -18,8 +17,8 @@ argument_specs:
       provision_name:
         type: str
         description:
-          - Name of the pair. It begins the name of every object, and is the value of the tag C(evernat:pair).
-          - Needed, unless the pair is a host of the inventory group C(evernat_pairs). Then the default is that host's name.
+          - Name of the cluster. It begins the name of every resource, and is the value of the tag C(evernat:pair).
+          - Needed, unless the cluster is a member of the inventory group C(evernat_pairs). Then the default is its inventory name.
           - Lower-case letters, digits and dashes, 20 at most.
       provision_region:
         type: str
@@ -28,7 +27,7 @@ argument_specs:
       provision_vpc_id:
         type: str
         default: ""
-        description: Id of an existing VPC. By default, that of the subnet.
+        description: ID of an existing VPC. By default, that of the subnet.
       provision_vpc_tags:
         type: dict
         default: {}
@@ -36,7 +35,7 @@ argument_specs:
       provision_subnet_id:
         type: str
         default: ""
-        description: Id of an existing public subnet. The interface is put into it, and each host without a subnet of its own.
+        description: ID of an existing public subnet. The NAT ENI is put into it, and each instance without a subnet of its own.
       provision_subnet_tags:
         type: dict
         default: {}
@@ -45,7 +44,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Ids of the clients' route tables. Their 0.0.0.0/0 is put on the interface. Other routes stay as they are.
+        description: IDs of the clients' route tables. Their 0.0.0.0/0 is pointed to the NAT ENI. Other routes stay as they are.
       provision_route_table_tags:
         type: dict
         default: {}
@@ -54,40 +53,41 @@ argument_specs:
         type: dict
         default: {}
         description: >-
-          A VPC to make for the pair, instead of O(provision_vpc_id), O(provision_subnet_id) and O(provision_route_table_ids). All four keys are needed.
+          A VPC to create for the cluster, instead of O(provision_vpc_id), O(provision_subnet_id) and O(provision_route_table_ids). All four keys are
+          needed.
         options:
           zone:
             type: str
-            description: Availability zone of all its subnets.
+            description: Availability Zone of all its subnets.
           cidr:
             type: str
             description: CIDR of the VPC.
           public_cidr:
             type: str
-            description: CIDR of the public subnet, which holds the hosts and the interface.
+            description: CIDR of the public subnet, which holds the instances and the NAT ENI.
           private_cidrs:
             type: list
             elements: str
-            description: CIDRs of the private subnets. Their default route leads to the interface.
+            description: CIDRs of the private subnets. Their default route leads to the NAT ENI.
       provision_eni_ip:
         type: str
         description: >-
-          Private IPv4 address of the interface, free in the public subnet. By default, EC2 chooses one. Not for hosts with
+          Private IPv4 address of the NAT ENI, free in the public subnet. By default, EC2 chooses one. Not for instances with
           O(provision_hosts[].route_table_ids).
       provision_eni_ip_count:
         type: int
         default: 1
         description:
-          - Number of the interface's private addresses, each with an Elastic IP. They are O(provision_eni_ip) and the addresses that follow it.
+          - Number of the NAT ENI's private addresses, each with an Elastic IP. They are O(provision_eni_ip) and the addresses that follow it.
           - Each address has room for 64512 connections to the same port of one server. Each client keeps the same address.
       provision_elastic_ips:
         type: list
         elements: str
         default: []
         description:
-          - Your own Elastic IPs, as addresses or allocation ids, in the order of the interface's private addresses. The other private addresses get
-            new ones.
-          - They stay yours. The teardown takes them off the interface, but does not release them.
+          - Your own Elastic IPs, as addresses or allocation IDs, in the order of the NAT ENI's private addresses. The other private addresses get new
+            ones.
+          - They stay yours. The teardown takes them off the NAT ENI, but does not release them.
       provision_client_cidrs:
         type: list
         elements: str
@@ -99,18 +99,18 @@ argument_specs:
         elements: str
         default: []
         description:
-          - CIDRs from which the hosts accept ssh. They must include the controller's public address.
-          - When empty, the playbook C(evernat.aws.site) lets in the controller that runs it, and nobody else.
-          - Needed with O(provision_public_addresses=false), and where ssh goes through a bastion.
+          - CIDRs from which the instances accept SSH. They must include the control node's public address.
+          - When empty, the playbook C(evernat.aws.site) lets in the control node that runs it, and nobody else.
+          - Needed with O(provision_public_addresses=false), and where SSH goes through a bastion.
       provision_ssh_port:
         type: int
-        description: TCP port of ssh on the hosts. By default C(ansible_port), or 22. Set it if O(provision_image_id) has another one.
+        description: TCP port of SSH on the instances. By default C(ansible_port), or 22. Set it if O(provision_image_id) has another one.
       provision_open_ports:
         type: list
         elements: dict
         default: []
         description:
-          - Further ports that the hosts' security group opens, for example for a monitoring agent.
+          - Further ports that the instances' security group opens, for example for a monitoring agent.
           - Don't add such rules to the group yourself, because the next run removes rules that no variable names.
         options:
           port:
@@ -126,15 +126,16 @@ argument_specs:
             type: list
             elements: str
             required: true
-            description: CIDRs, and ids of security groups, from which the hosts accept it.
+            description: CIDRs, and IDs of security groups, from which the instances accept it.
       provision_untracked_flows:
         type: bool
         default: true
         description:
-          - Whether the interface's security group admits TCP and UDP from everywhere, so that AWS does not track these connections.
-          - AWS keeps the state of tracked connections with the attachment. So they may die when the interface moves, although the hosts replicate them.
+          - Whether the NAT ENI's security group admits TCP and UDP from everywhere, so that AWS does not track these connections.
+          - AWS keeps the state of tracked connections with the attachment. So they may die when the NAT ENI moves, although the instances replicate
+            them.
           - AWS always tracks connections through a transit gateway, a Gateway or Network Load Balancer, a Network Firewall or PrivateLink.
-          - The hosts' own rules then drop unsolicited packets, which takes some of their CPU time.
+          - With V(true), the firewall drops unsolicited packets, which takes some of their CPU time.
           - With V(false), the group admits only the clients. Choose it if connections are not replicated.
           - AWS forgets tracked TCP connections that are idle, after 350 seconds on the newest instance types and after five days on others.
       provision_rules_per_group:
@@ -148,34 +149,34 @@ argument_specs:
         elements: dict
         default: [{name: a}, {name: b}]
         description:
-          - The hosts. There are two if they share one interface.
-          - With O(provision_hosts[].route_table_ids) there may be eight. Each host stands in for the one before it in the list, and the first host for
-            the last one. New hosts come last.
+          - The instances. There are two in single-AZ.
+          - With O(provision_hosts[].route_table_ids) there may be eight. Each instance is the standby for the one before it in the list, and the first
+            instance for the last one. New instances come last.
         options:
           name:
             type: str
             required: true
-            description: Last part of the host's name. With V(a), the pair V(nat) has a host V(nat-a).
+            description: Last part of the instance's name. With V(a), the cluster V(nat) has an instance V(nat-a).
           subnet_id:
             type: str
             description: >-
-              Id of a public subnet for this host. By default O(provision_subnet_id). Hosts without O(provision_hosts[].route_table_ids) must be in the
-              interface's availability zone.
+              ID of a public subnet for this instance. By default O(provision_subnet_id). Instances without O(provision_hosts[].route_table_ids) must be
+              in the NAT ENI's Availability Zone.
           route_table_ids:
             type: list
             elements: str
             description:
-              - Ids of the route tables of this host's own clients, if all hosts serve. The hosts may be in several availability zones.
-              - The host serves these clients with an Elastic IP. If it is lost, its stand-in takes over clients, Elastic IP and connections.
-              - A host without route tables is a standby. Then leave out O(provision_eni_ip), O(provision_subnet_id) and
+              - IDs of the route tables of this instance's own clients, if all instances are active. The instances may be in several Availability Zones.
+              - The instance serves these clients with an Elastic IP. If it is lost, its standby takes over clients, Elastic IP and connections.
+              - An instance without route tables is a standby. Then leave out O(provision_eni_ip), O(provision_subnet_id) and
                 O(provision_route_table_ids).
           state:
             type: str
             choices: [present, absent]
             default: present
             description:
-              - V(absent) ends the host's instance. The next two hosts serve its clients, with the same Elastic IP.
-              - Only with a host per zone, and only for the last hosts of the list. One host leaves in a run.
+              - V(absent) terminates the instance. The next two instances serve its clients, with the same Elastic IP.
+              - Only in multi-AZ, and only for the last instances of the list. One instance leaves in a run.
           client_cidrs:
             type: list
             elements: str
@@ -184,23 +185,23 @@ argument_specs:
             type: str
             default: ""
             description: >-
-              IPv4 address of this host for a second Corosync link. You attach and configure the network interface for it, and open UDP 5406
-              between the hosts. Add the address when the hosts exist, and run the playbook again.
+              IPv4 address of this instance for a second Corosync link. You attach and configure the network interface for it, and open UDP 5406 between
+              the instances. Add the address when the instances exist, and run the playbook again.
       provision_instance_type:
         type: str
         default: t3.small
-        description: Instance type of both hosts. It must allow at least two network interfaces.
+        description: EC2 instance type. It must allow at least two network interfaces.
       provision_system:
         type: str
         choices: [debian-13, debian-12, ubuntu-24.04, ubuntu-22.04]
         default: debian-13
         description:
-          - System of new hosts. They get its maker's newest image for the architecture of O(provision_instance_type).
+          - System of new instances. They get its maker's newest image for the architecture of O(provision_instance_type).
           - Debian is tested. Ubuntu has the same packages, but is untested.
       provision_image_id:
         type: str
         default: ""
-        description: AMI of new hosts. When empty, the newest one of O(provision_image_owner) whose name matches O(provision_image_name).
+        description: AMI of new instances. When empty, the newest one of O(provision_image_owner) whose name matches O(provision_image_name).
       provision_image_owner:
         type: str
         description: >-
@@ -212,60 +213,62 @@ argument_specs:
       provision_encrypt_volumes:
         type: bool
         default: true
-        description: Whether the volumes of new hosts are encrypted, with the account's default key for EBS.
+        description: Whether the volumes of new instances are encrypted, with the account's default key for EBS.
       provision_public_addresses:
         type: bool
         default: true
         description:
-          - Whether each new host gets a public address of its own, for ssh and for the EC2 API.
-          - With a host per zone it is an Elastic IP, which a host keeps when it is stopped and started.
-          - With V(false), the controller must reach the hosts' private addresses.
-          - The hosts cannot use their own NAT. So with V(false) they need another way to the EC2 API, for example an interface endpoint of the VPC.
+          - Whether each new instance gets a public address of its own, for SSH and for the EC2 API.
+          - In multi-AZ or with O(provision_replace_hosts), it is an Elastic IP, which an instance keeps when it is stopped and started.
+          - With V(false), the control node must reach the instances' private addresses.
+          - The instances cannot use their own NAT. So with V(false) they need another way to the EC2 API, for example an interface endpoint of the VPC.
             It needs private DNS, or you name it in O(evernat.aws.cluster#role:main:cluster_endpoint).
           - They also need a mirror or a proxy for their packages.
       provision_use_key:
         type: bool
         default: true
         description:
-          - Whether new hosts get an EC2 key pair.
+          - Whether new instances get an EC2 key pair.
           - With V(false), you provide another way to log in, for example Session Manager. Set it up in the image or by O(provision_user_data), and in
-            Ansible's connection variables of the group C(evernat_hosts). There, C(evernat_instance_id) is the instance id of each host.
+            Ansible's connection variables of the group C(evernat_hosts). There, C(evernat_instance_id) is the ID of each instance.
       provision_key_name:
         type: str
         default: ""
-        description: Name of the EC2 key pair for ssh. When empty, the pair's name.
+        description: Name of the EC2 key pair for SSH. When empty, the cluster's name.
       provision_public_key:
         type: str
         default: ""
         description: >-
-          Public key for ssh. If you set it, the key pair is made from it, and removed with the pair. Without it, and without O(provision_key_name), the
-          controller's own public key is taken: that of Ansible's private key file, C(~/.ssh/id_ed25519.pub) or C(~/.ssh/id_rsa.pub).
+          Public key for SSH. If you set it, the key pair is created from it, and removed with the cluster. Without it, and without
+          O(provision_key_name), the control node's own public key is taken: that of Ansible's private key file, C(~/.ssh/id_ed25519.pub) or
+          C(~/.ssh/id_rsa.pub).
       provision_ssh_user:
         type: str
-        description: User for ssh on the hosts. By default, that of the images of O(provision_system), V(admin) or V(ubuntu).
+        description: User for SSH on the instances. By default, that of the images of O(provision_system), V(admin) or V(ubuntu).
       provision_user_data:
         type: str
         no_log: true
         default: ""
-        description: User data for cloud-init, which applies it at the first boot of a new host.
+        description: User data for cloud-init, which applies it at the first boot of a new instance.
       provision_managed_policies:
         type: list
         elements: str
         default: []
         description: >-
-          ARNs of further managed policies for the hosts' IAM role, such as C(arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore) for Session Manager.
+          ARNs of further managed policies for the instances' IAM role, such as C(arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore) for Session
+          Manager.
       provision_permissions_boundary:
         type: str
         default: ""
-        description: ARN of the permissions boundary of the hosts' IAM role. Set it if your organisation demands one for new roles.
+        description: ARN of the permissions boundary of the instances' IAM role. Set it if your organisation demands one for new roles.
       provision_role_path:
         type: str
         default: ""
-        description: Path of the hosts' IAM role and instance profile, such as V(/network/). It cannot be changed later.
+        description: Path of the instances' IAM role and instance profile, such as V(/network/). It cannot be changed later.
       provision_tags:
         type: dict
         default: {}
-        description: More tags for everything that is made.
+        description: More tags for everything that is created.
       provision_timeout:
         type: int
         default: 300
@@ -280,87 +283,88 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether C(main) puts the clients' default routes on the interface.
-          - The playbook C(evernat.aws.site) does not read it. It puts the routes last, so that none leads to an interface that no host serves yet.
+          - Whether C(main) puts the clients' default routes on the NAT ENI.
+          - The playbook C(evernat.aws.site) does not read it. It puts the routes last, so that none leads to an interface without an active instance.
       provision_drift_check:
         type: bool
         description:
-          - Whether the hosts' IAM role may read route tables. The hosts need this to check the clients' routes.
+          - Whether the instances' IAM role may read route tables. The instances need this to check the clients' routes.
           - The default is V(true), unless O(evernat.aws.cluster#role:main:cluster_check_interval) is 0.
       provision_repair_drift:
         type: list
         elements: str
         choices: [source_dest_check, delete_on_termination, elastic_ip, route]
         description:
-          - What the hosts' IAM role may correct in AWS, only on this interface, its Elastic IP and the clients' route tables.
+          - What the instances' IAM role may correct in AWS, only on this interface, its Elastic IP and the clients' route tables.
           - The default is the value of O(evernat.aws.cluster#role:main:cluster_repair_drift).
       provision_fencing:
         type: str
         choices: [none, aws]
         description:
-          - Whether the hosts' IAM role may fence. With V(aws), it may stop these two instances, and no others, and read the state of instances.
+          - Whether the instances' IAM role may fence. With V(aws), it may stop these two instances, and no others, and read the state of instances.
           - The default is the value of O(evernat.aws.cluster#role:main:cluster_fencing).
       provision_replace_hosts:
         type: bool
         default: true
         description:
-          - Whether AWS starts a lost host anew, by itself. The next host has the lost one's disk as the last run left it, and its addresses.
-          - For each host, this needs an Elastic IP (if it has a public address), an image with its snapshot, a launch template and an Auto Scaling group.
-          - With V(false), a run takes them away again, and the hosts go on running. Fencing by AWS switches it off, too.
+          - Whether Auto Scaling replaces a failed instance. The replacement has the old one's disk as the last run left it, and its addresses.
+          - For each instance, this needs an Elastic IP (if it has a public address), an image with its snapshot, a launch template and an Auto Scaling
+            group.
+          - With V(false), a run takes them away again, and the instances go on running. Fencing by AWS switches it off, too.
       provision_other_instance_types:
         type: list
         elements: str
         default: []
         description:
-          - Instance types that AWS takes for a lost host's successor, in this order, if O(provision_instance_type) is sold out.
+          - Instance types that Auto Scaling tries for a replacement, in this order, if O(provision_instance_type) has insufficient capacity.
           - By default, the next larger type of the same family. To allow no other one, name O(provision_instance_type) here.
       provision_spot:
         type: bool
         default: false
         description:
-          - Whether every second host is a spot instance. AWS may take it back with two minutes' notice. The host then gives up what it serves by a planned
-            move, and AWS starts another one.
-          - The first host is none, because AWS may take all spot instances of a zone back at once.
-          - A host that runs becomes a spot instance when it is replaced next. It needs O(provision_replace_hosts).
+          - Whether every second instance is a Spot Instance. On an interruption notice, it hands its traffic over and is replaced.
+          - The first instance is always On-Demand, because AWS may interrupt all Spot Instances of an AZ at once.
+          - An instance that runs becomes a Spot Instance when it is replaced next. It needs O(provision_replace_hosts).
       provision_monitoring_cidrs:
         type: list
         elements: str
         default: []
-        description: CIDRs from which Prometheus may reach the hosts' exporters, on ports 9100 and 9664.
+        description: CIDRs from which Prometheus may reach the instances' exporters, on ports 9100 and 9664.
       provision_topic_arn:
         type: str
         description:
-          - SNS topic to which the hosts' IAM role may publish. The default is the value of
+          - SNS topic to which the instances' IAM role may publish. The default is the value of
             O(evernat.aws.monitoring#role:main:monitoring_topic_arn).
       provision_cloudwatch_namespace:
         type: str
         description:
-          - Namespace of CloudWatch to which the hosts' IAM role may send metrics. The default is the value of
+          - Namespace of CloudWatch to which the instances' IAM role may send metrics. The default is the value of
             O(evernat.aws.monitoring#role:main:monitoring_cloudwatch_namespace).
   hosts:
-    short_description: Find the hosts of a NAT pair for the next plays
+    short_description: Find the instances of a NAT cluster for the next plays
     description:
-      - Puts them into the inventory group C(evernat_hosts), with all that the roles router and cluster need. It changes nothing, and judges nothing.
+      - Puts them into the inventory group C(evernat_hosts), with all that the roles router and cluster need. It changes nothing, and verifies nothing.
       - It takes the variables of C(main).
     options: {}
   routes:
-    short_description: Put the clients' default routes on the interface
+    short_description: Put the clients' default routes on the NAT ENI
     description:
       - Run it after C(main), in the same run of Ansible, if O(main:provision_put_routes) was V(false) there.
       - It takes the variables of C(main).
     options: {}
   teardown:
-    short_description: Remove the AWS objects of a NAT pair
+    short_description: Remove the AWS resources of a NAT cluster
     description:
-      - Removes what C(main) made and what a trial has left, and nothing else, also if that run was interrupted. If nothing is left, it changes nothing.
-      - It looks first. If something would end the removal half-way, it changes nothing and names it.
-      - A VPC, subnets and route tables that existed before stay. Only routes for 0.0.0.0/0 that lead to the pair's interface are deleted.
+      - Removes what C(main) created and what a trial has left, and nothing else, also if that run was interrupted. If nothing is left, it changes
+        nothing.
+      - If something would block the removal, it reports that and changes nothing.
+      - A VPC, subnets and route tables that existed before stay. Only routes for 0.0.0.0/0 that lead to the cluster's interface are deleted.
       - It takes the variables of C(main).
     options: {}
   verify:
-    short_description: Verify the AWS objects of a NAT pair
+    short_description: Verify the AWS resources of a NAT cluster
     description:
-      - Changes nothing. It checks the hosts, the interface's attachment, the routes, the source/dest checks and the Elastic IPs, and names each
-        trouble.
+      - Changes nothing. It checks the instances, the NAT ENI's attachment, the routes, the source/dest checks and the Elastic IPs, and names each
+        problem.
       - It takes the variables of C(main).
     options: {}

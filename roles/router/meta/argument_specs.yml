@@ -3,29 +3,29 @@
 ---
 argument_specs:
   main:
-    short_description: Set up a host to forward the clients' packets
+    short_description: Set up an instance to forward the clients' packets
     description:
-      - Installs kernel switches, firewall rules and policy routing as files, and checks them before it uses them. The unit
-        C(evernat-router.service) loads them at boot, before the network is up.
+      - Installs sysctl settings, firewall rules and policy routing as files, and checks them before it uses them. The unit C(evernat-router.service)
+        loads them at boot, before the network is up.
       - The rules are in iptables chains whose names begin with C(evernat-), or in the nftables table C(ip evernat). Other rules stay. The role's rules
-        protect the interface's address, and leave the host's own addresses open. Only clients' packets are forwarded.
-      - Makes systemd-networkd, NetworkManager, cloud-init and amazon-ec2-net-utils leave the interface alone, because the cluster configures it.
+        protect the NAT ENI's address, and leave the instance's own addresses open. Only clients' packets are forwarded.
+      - Makes systemd-networkd, NetworkManager, cloud-init and amazon-ec2-net-utils leave the NAT ENI alone, because the cluster configures it.
     author:
       - evernat.aws contributors
     options:
       router_eni_ip:
         type: str
         required: true
-        description: Private IPv4 address of the interface. Clients' packets leave with it as their source.
+        description: Private IPv4 address of the NAT ENI. Clients' packets leave with it as their source.
       router_eni_last_ip:
         type: str
         description:
-          - Last private address of the interface, if it has several in a row. By default, O(router_eni_ip) is the only one.
+          - Last private address of the NAT ENI, if it has several in a row. By default, O(router_eni_ip) is the only one.
           - The clients' packets leave with any of these addresses as their source. Each client keeps the same one.
       router_eni_mac:
         type: str
         required: true
-        description: MAC address of the interface. It stays the same when the interface moves.
+        description: MAC address of the NAT ENI. It stays the same when the NAT ENI moves.
       router_client_cidrs:
         type: list
         elements: str
@@ -36,7 +36,7 @@ argument_specs:
         elements: dict
         default: []
         description:
-          - The Elastic IPs that this host may have, with a host per zone. The role provision sets them.
+          - The Elastic IPs that this instance may have, in multi-AZ. The role provision sets them.
           - The rules are nftables' then, whatever O(router_firewall) says.
         options:
           public_ip:
@@ -46,7 +46,7 @@ argument_specs:
           address:
             type: str
             required: true
-            description: This host's private address for it.
+            description: This instance's private address for it.
           mark:
             type: int
             required: true
@@ -58,12 +58,12 @@ argument_specs:
             description: CIDRs of its clients. Empty if it has none yet.
           peer:
             type: str
-            description: Private IPv4 address of the other host that may serve them. By default, O(router_sync_peer).
+            description: Private IPv4 address of the other instance that may serve them. By default, O(router_sync_peer).
           link:
             type: int
             description: >-
-              Which conntrackd of this host replicates its connections: V(1) for C(conntrackd.service), or V(2) for C(conntrackd-2.service).
-              The default is V(1).
+              Which conntrackd of this instance replicates its connections: V(1) for C(conntrackd.service), or V(2) for C(conntrackd-2.service). The
+              default is V(1).
           port_offset:
             type: int
             description: What is added to O(router_sync_port) for its connections. The default is V(0).
@@ -72,8 +72,8 @@ argument_specs:
         elements: str
         default: []
         description: >-
-          Private IPv4 addresses of all hosts' primary network interfaces, in one order on all hosts. Needed with more than two hosts. The role
-          provision sets them.
+          Private IPv4 addresses of all instances' primary network interfaces, in one order on all instances. Needed with more than two instances. The
+          role provision sets them.
       router_firewall:
         type: str
         choices: [iptables, nftables]
@@ -85,59 +85,60 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether the packets of known TCP and UDP connections skip the host's rules (nftables' flowtable).
-          - A packet then costs the kernel a tenth of the work, with a host per zone a fifth.
-          - The hosts watch it. If packets come and none leave, they do without it, and C(evernat status) says so.
-          - By default, a host does without it while chains of yours have rules for forwarded packets, so that they see all of these.
-          - If you set V(true), it holds beside such rules, too. A new rule then stops no known connection until that has been idle for 30 seconds.
+          - Whether the packets of established TCP and UDP connections skip the instance's rules (nftables' flowtable).
+          - A packet then costs the kernel a tenth of the work, in multi-AZ a fifth.
+          - If packets arrive and none leave, the instance turns the fast path off, and C(evernat status) reports it.
+          - If the variable is unset, the fast path is automatic. It is on, except while your own chains have rules for forwarded packets.
+          - An explicit V(true) differs from leaving it unset, because established connections then bypass your rules. A new rule does not block a
+            connection until it has been idle for 30 seconds.
           - It has no effect where the kernel has no flowtables.
       router_table:
         type: int
         default: 100
-        description: Number of the interface's routing table. O(evernat.aws.cluster#role:main:cluster_route_table) must have the same value.
+        description: Number of the NAT ENI's routing table. O(evernat.aws.cluster#role:main:cluster_route_table) must have the same value.
       router_rule_priority:
         type: int
         default: 100
-        description: Priority of the interface's first routing rule. The second one has the next number.
+        description: Priority of the NAT ENI's first routing rule. The second one has the next number.
       router_mark:
         type: int
         default: 0x45
-        description: Mark of the packets that are forwarded through the interface, from 1 to 255. The other bits of the mark stay as they are.
+        description: Mark of the packets that are forwarded through the NAT ENI, from 1 to 255. The other bits of the mark stay as they are.
       router_conntrack:
         type: dict
         default: {}
         description:
-          - Values of C(net.netfilter) to set, for example C(nf_conntrack_max). If a host cannot set one of them, it goes on without it.
-          - By default, C(nf_conntrack_max) and C(nf_conntrack_buckets) follow the host's memory. They are the greatest power of two that is at most
-            192 for each MiB, between 65536 and 1048576. A host with 2 GiB tracks 262144 connections.
+          - Values of C(net.netfilter) to set, for example C(nf_conntrack_max). If an instance cannot set one of them, it goes on without it.
+          - By default, C(nf_conntrack_max) and C(nf_conntrack_buckets) follow the instance's memory. They are the greatest power of two that is at most
+            192 for each MiB, between 65536 and 1048576. An instance with 2 GiB tracks 262144 connections.
           - A full table takes about a tenth of the memory. During a failover it takes up to a fifth, if both caches of conntrackd are full as well.
-          - By default, C(nf_conntrack_tcp_timeout_time_wait) is 120, and 55 while a host tracks 16000 connections or more. So after a failover,
+          - By default, C(nf_conntrack_tcp_timeout_time_wait) is 120, and 55 while an instance tracks 16000 connections or more. So after a failover,
             connections that were closed before it do not keep too many ports.
-          - By default, C(nf_conntrack_tcp_be_liberal) is 1. So a connection survives although this host did not see its last packets.
+          - By default, C(nf_conntrack_tcp_be_liberal) is 1. So a connection survives although this instance did not see its last packets.
           - By default, C(nf_conntrack_acct) is 1. So C(evernat top) can show what each connection carries.
       router_replication:
         type: bool
         default: true
         description:
           - Whether conntrackd replicates the clients' connections to the standby, so that they survive a failover.
-          - V(false) stops a conntrackd that this role has set up before. Set it for both hosts. On a running pair, a change restarts the
-            interface on its host, which takes as long as a planned move.
+          - V(false) stops a conntrackd that this role has set up before. Set it for both instances. On a running cluster, a change restarts the NAT ENI
+            on its instance, which takes as long as a switchover.
       router_sync_address:
         type: str
         default: ""
-        description: Private IPv4 address of this host's primary network interface. Needed with O(router_replication). The role provision sets it.
+        description: Private IPv4 address of this instance's primary network interface. Needed with O(router_replication). The role provision sets it.
       router_sync_peer:
         type: str
         default: ""
         description: >-
-          Private IPv4 address of the other host's primary network interface. Needed with O(router_replication). The role provision sets it.
+          Private IPv4 address of the other instance's primary network interface. Needed with O(router_replication). The role provision sets it.
       router_sync_port:
         type: int
         default: 3780
-        description: UDP port of the replication. Its traffic is neither encrypted nor authenticated, so only the other host can reach it.
+        description: UDP port of the replication. Its traffic is neither encrypted nor authenticated, so only the other instance can reach it.
   verify:
-    short_description: Verify the data path of a host
+    short_description: Verify the data path of an instance
     description:
-      - Changes nothing. It fails if the loaded rules, routes or kernel switches differ from the files that C(main) wrote.
+      - Changes nothing. It fails if the loaded rules, routes or sysctl settings differ from the files that C(main) wrote.
       - It takes the variables of C(main).
     options: {}
