@@ -78,6 +78,8 @@ releases:
       breaking_changes:
       - Terraform - During the upgrade, ``evernat status`` may warn about ``ec2:CreateRoute``
         for a few minutes.
+      - Terraform - Existing instances get the tag ``evernat:owner`` only when replaced.
+        Until then, the IAM policies of Ansible clusters do not exclude them.
       - Terraform - In multi-AZ clusters, all subnets of the route tables get NAT,
         including those that ``client_cidrs`` omits.
       - Terraform - The module requires AWS provider 5.24 or later, and IAM permissions
@@ -118,6 +120,7 @@ releases:
         which exclude resources tagged ``evernat:owner``.'
     fragments:
     - 0.4.0.yml
+    - owner.yml
     modules:
     - description: Get the role variables of a node that the playbook site did not
         create
