@@ -46,7 +46,6 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
     others = {name: address for name, address in addresses.items() if name != host}
     services = _services(pair["nodes"]) if has_zones(pair) else []
     own = _own_of(host, services) if services else _shared_interface(pair)
-    node_ids = [node["node_id"] for node in nodes if node.get("node_id")]
     return {
         "evernat_instance_id": next(node.get("instance_id", "") for node in nodes if node["name"] == host),
         "evernat_public_ip": own["public_ip"],
@@ -56,7 +55,7 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
         "router_eni_mac": own["mac_address"],
         "router_services": [_for_router(each, host, others) for each in services if host in each["hosts"]],
         "router_hosts": [*addresses.values()],
-        **({"router_node_ids": node_ids} if services and node_ids else {}),
+        "router_node_ids": [node["node_id"] for node in nodes if services and node.get("node_id")],
         "router_sync_address": addresses[host],
         "router_sync_peer": next(iter(others.values())),
         "cluster_name": pair.get("name", ""),

@@ -40,6 +40,15 @@ def test_the_watcher_answers_before_a_host_is_declared_lost() -> None:
     assert patience(token=100, consensus=50) == "0"
 
 
+def test_node_ids_default_to_the_positions() -> None:
+    ring = settings(in_a_ring)
+    assert plan(ring, "nat-a")["node_ids"] == [1, 2, 3]
+    nodes = [{**node, "node_id": node_id} for node, node_id in zip(ring["nodes"], (4, 2, 7))]
+    found = plan({**ring, "nodes": nodes}, "nat-a")
+    assert found["node_ids"] == [4, 2, 7]
+    assert found["second_addresses"] == ["169.254.70.4", "169.254.70.2", "169.254.70.7"]
+
+
 def test_a_setting_without_a_use_is_not_told() -> None:
     of_watcher = plan(settings(path_targets=[]), "nat-a")["kept"][0]["watcher_parameters"]
     assert (of_watcher["path_targets"], of_watcher["path_holddown"]) == ("", "")

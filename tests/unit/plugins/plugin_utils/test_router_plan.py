@@ -69,7 +69,7 @@ def test_a_way_round_a_host_leads_over_the_third_one(host: str) -> None:
     assert own.keys() == direct.keys()
     assert {*own.values()} == {*direct.values()}
     assert all(own[to] != direct[to] for to in own)
-    assert found["routing_rules"][-1] == (100, f"from 169.254.70.{found['place']}", 103)
+    assert found["routing_rules"][-1] == (100, f"from 169.254.70.{found['node_id']}", 103)
 
 
 def test_no_two_hosts_have_the_same_end_of_the_tunnel() -> None:
