@@ -6,7 +6,7 @@
 
 locals {
   collection_files = [
-    for name in flatten([for pattern in ["meta/*", "playbooks/*.yml", "plugins/**", "roles/**", "terraform/host/**/*.py"] : tolist(fileset(local.collection, pattern))]) :
+    for name in flatten([for pattern in ["agent/**/*.py", "meta/*", "playbooks/*.yml", "plugins/**", "roles/**", "terraform/host/**/*.py"] : tolist(fileset(local.collection, pattern))]) :
     name if length(regexall("__pycache__", name)) == 0
   ]
 }

@@ -33,7 +33,7 @@ locals {
   user_data_files = {
     cloud_init = trimspace(var.cloud_init)
     bootstrap  = file("${path.module}/host/bucket.py")
-    signature  = file("${local.collection}/roles/cluster/files/ocf/lib/evernat/aws/signature.py")
+    signature  = file("${local.collection}/agent/evernat/aws/signature.py")
   }
   user_data = { for name in keys(local.hosts) : name => templatefile(local.user_data_template, merge(local.user_data_files, {
     launch     = jsonencode(local.launch)

@@ -104,14 +104,14 @@ check() {
 
 gate_lint() {
   need_packages shellcheck
-  local scripts agent=roles/cluster/files/ocf/lib/evernat
+  local scripts agent=agent/evernat
   check reuse say_licences
   check ruff "$VENV/bin/ruff" check --no-cache --output-format concise .
   check mypy "$VENV/bin/mypy" --cache-dir "$VENV/mypy/controller" plugins/module_utils lab release
-  # On a host the library's folder is where imports begin, and module_utils is in it.
-  check mypy-agent env "MYPYPATH=plugins:$agent" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/hosts" "$agent"
+  # On a node, _evernat_core is a top-level package beside evernat.
+  check mypy-agent env "MYPYPATH=plugins/module_utils:agent" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/hosts" "$agent"
   # On an instance of the Terraform module, signature.py is beside bucket.py.
-  check mypy-terraform env "MYPYPATH=terraform/host:$agent/aws" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/terraform" terraform/host
+  check mypy-terraform env "MYPYPATH=terraform/host:$agent/aws:agent:plugins/module_utils" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/terraform" terraform/host
   scripts=$(git ls-files ':!*.j2' | while IFS= read -r file; do
     if [ -f "$file" ] && head -n 1 "$file" | grep -Eq '^#!.*(bash|/sh)( |$)'; then echo "$file"; fi
   done)

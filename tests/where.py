@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Where a shipped file is tested. `tests/run FILE` runs these tests.
 
-Most have a test file of their own: tests/unit/agent/eip/test_migrate.py is that of the library's eip/migrate.py, and
-tests/unit/plugins/module_utils/test_eni_plan.py that of plugins/module_utils/_eni_plan.py. ELSEWHERE has the others.
+Most have a test file of their own: tests/unit/agent/eip/test_migrate.py is that of the library's resources/eip/migrate.py, and
+tests/unit/plugins/module_utils/test_eni_plan.py that of plugins/module_utils/_evernat_core/eni_plan.py. ELSEWHERE has the others.
 Files such as test_migrate_TOPIC.py belong to it, and so does what ALSO names.
 """
 
@@ -24,7 +24,7 @@ CALLED = ("addresses", "ec2", "firewalls", "host", "look", "network", "pair_trou
 CALLERS = [
     *(f"plugins/action/nat_{name}.py" for name in ("pair", "pair_removal", "pair_verify", "replacement")),
     *(f"plugins/module_utils/_{name}.py" for name in CALLED),
-    "plugins/plugin_utils/_aws.py",
+    "plugins/plugin_utils/_aws_action.py",
     "plugins/plugin_utils/_pair/",
 ]
 ROLES = ("cluster", "monitoring", "provision", "router", "trial")
@@ -57,9 +57,9 @@ ELSEWHERE = {
     "plugins/filter/trial_report.py": "tests/unit/plugins/plugin_utils/test_trial_report.py",
     "plugins/filter/trial_runs.py": "tests/unit/plugins/plugin_utils/test_trial_runs.py",
     "plugins/module_utils/": "tests/unit/plugins",
-    "plugins/module_utils/_addresses.py": ACTIONS_IF,
-    "plugins/module_utils/_drift.py": "tests/unit/agent/watcher/test_slow_check.py",
-    "plugins/module_utils/_look.py": ACTIONS_IF,
+    "plugins/module_utils/_aws/private_ips.py": ACTIONS_IF,
+    "plugins/module_utils/_evernat_core/drift.py": "tests/unit/agent/watcher/test_slow_check.py",
+    "plugins/module_utils/_aws/discovery.py": ACTIONS_IF,
     "plugins/module_utils/_traffic/": "tests/lab/test_traffic.py",
     "plugins/modules/": "tests/roles",
     "plugins/modules/eni_move.py": "tests/unit/plugins/module_utils/test_moving.py",
@@ -70,20 +70,20 @@ ELSEWHERE = {
     "plugins/modules/trial_questions.py": "tests/unit/plugins/modules/test_trial_modules.py",
     "plugins/modules/trial_traffic.py": "tests/unit/plugins/modules/test_trial_modules.py",
     "plugins/plugin_utils/": "tests/unit/plugins/plugin_utils",
-    "plugins/plugin_utils/_host.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
+    "plugins/plugin_utils/_host_health.py": "tests/unit/plugins/plugin_utils/test_host_answers.py",
     "plugins/plugin_utils/_pair/": "tests/unit/plugins/plugin_utils/test_pair.py",
-    "plugins/plugin_utils/_pair/account.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/addresses.py": ACTIONS_IF,
-    "plugins/plugin_utils/_pair/further_policies.py": "tests/unit/plugins/plugin_utils/test_accounts.py",
-    "plugins/plugin_utils/_pair/interface_plan.py": ACTIONS_IF,
-    "plugins/plugin_utils/_pair/interfaces.py": ACTIONS_IF,
-    "plugins/plugin_utils/_pair/keys.py": ACTIONS_IF,
-    "plugins/plugin_utils/_pair/plans.py": ACTIONS_IF,
-    "plugins/plugin_utils/_pair/preflight.py": "tests/unit/plugins/plugin_utils/test_plan.py",
-    "plugins/plugin_utils/_pair/removable.py": "tests/unit/plugins/plugin_utils/test_removal.py",
-    "plugins/plugin_utils/_pair/role.py": ACTIONS_IF,
-    "plugins/plugin_utils/_pair/routes.py": "tests/unit/plugins/plugin_utils/test_removal.py",
-    "plugins/plugin_utils/_pair/zones.py": "tests/roles/test_local_zone.py",
+    "plugins/plugin_utils/_pair/resources/account.py": "tests/unit/plugins/plugin_utils/test_plan.py",
+    "plugins/plugin_utils/_pair/resources/elastic_ips.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/resources/managed_policies.py": "tests/unit/plugins/plugin_utils/test_accounts.py",
+    "plugins/plugin_utils/_pair/plan/shared_eni.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/resources/enis.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/resources/key_pair.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/plan/factory.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/checks/preflight.py": "tests/unit/plugins/plugin_utils/test_plan.py",
+    "plugins/plugin_utils/_pair/resources/teardown_scope.py": "tests/unit/plugins/plugin_utils/test_removal.py",
+    "plugins/plugin_utils/_pair/resources/iam_role.py": ACTIONS_IF,
+    "plugins/plugin_utils/_pair/resources/routes.py": "tests/unit/plugins/plugin_utils/test_removal.py",
+    "plugins/plugin_utils/_pair/model/zones.py": "tests/roles/test_local_zone.py",
     "roles/": "tests/expected/test_expected.py",
     "roles/cluster/files/install.py": "tests/unit/agent/test_install.py",
     "roles/cluster/files/planned_move.py": "tests/unit/agent/test_planned_move.py",
@@ -102,29 +102,29 @@ ELSEWHERE = {
     f"{LIBRARY}__main__.py": "tests/unit/agent/test_main.py",
     f"{LIBRARY}aws/": "tests/unit/agent/aws/test_ec2.py",
     f"{LIBRARY}command/": "tests/unit/agent/command",
-    f"{LIBRARY}command/measure_eip.py": "tests/unit/agent/command/test_measure.py",
-    f"{LIBRARY}command/outdated.py": "tests/unit/agent/command/test_updates.py",
-    f"{LIBRARY}command/trace.py": "tests/unit/agent/watcher/test_forwarding.py",
+    f"{LIBRARY}cli/measure/eip.py": "tests/unit/agent/command/test_measure.py",
+    f"{LIBRARY}health/needs_restart.py": "tests/unit/agent/command/test_updates.py",
+    f"{LIBRARY}cli/trace.py": "tests/unit/agent/watcher/test_forwarding.py",
     f"{LIBRARY}eip/": "tests/unit/agent/eip",
-    f"{LIBRARY}eip/rehearsal.py": "tests/unit/agent/test_takeover_with_old_answers.py",
-    f"{LIBRARY}eip/witness.py": "tests/unit/agent/test_takeover_with_old_answers.py",
+    f"{LIBRARY}resources/eip/dry_run.py": "tests/unit/agent/test_takeover_with_old_answers.py",
+    f"{LIBRARY}watcher/partition/eip_witness.py": "tests/unit/agent/test_takeover_with_old_answers.py",
     f"{LIBRARY}eni/": "tests/unit/agent/eni/test_agent.py",
-    f"{LIBRARY}eni/witness.py": "tests/unit/agent/watcher/test_unheard.py",
+    f"{LIBRARY}watcher/partition/eni_witness.py": "tests/unit/agent/watcher/test_unheard.py",
     f"{LIBRARY}events/": "tests/unit/agent/events",
     f"{LIBRARY}instance/": "tests/unit/agent/instance/test_boot_and_end.py",
     f"{LIBRARY}kernel/": "tests/unit/agent/kernel/test_host.py",
-    f"{LIBRARY}kernel/allowances.py": "tests/unit/agent/watcher/test_throttling.py",
-    f"{LIBRARY}kernel/as_client.py": "tests/unit/agent/watcher/test_forwarding.py",
-    f"{LIBRARY}kernel/clients.py": "tests/unit/agent/kernel/test_connections_asked.py",
-    f"{LIBRARY}kernel/connections.py": "tests/unit/agent/command/test_top.py",
-    f"{LIBRARY}kernel/obstacles.py": "tests/unit/agent/watcher/test_forwarding.py",
+    f"{LIBRARY}kernel/ena_counters.py": "tests/unit/agent/watcher/test_throttling.py",
+    f"{LIBRARY}kernel/syn_probe.py": "tests/unit/agent/watcher/test_forwarding.py",
+    f"{LIBRARY}kernel/conntrack_sample.py": "tests/unit/agent/kernel/test_connections_asked.py",
+    f"{LIBRARY}kernel/conntrack.py": "tests/unit/agent/command/test_top.py",
+    f"{LIBRARY}kernel/foreign_rules.py": "tests/unit/agent/watcher/test_forwarding.py",
     f"{LIBRARY}memory/": "tests/unit/agent/memory/test_files_in_run.py",
     f"{LIBRARY}pacemaker/": "tests/unit/agent/pacemaker",
     f"{LIBRARY}replication/": "tests/unit/agent/replication/test_replica.py",
     f"{LIBRARY}service/": "tests/unit/agent/eni/test_agent.py",
-    f"{LIBRARY}service/tools.py": "tests/unit/agent/eni/test_agent_actions.py",
+    f"{LIBRARY}resources/dependencies.py": "tests/unit/agent/eni/test_agent_actions.py",
     f"{LIBRARY}watcher/": "tests/unit/agent/watcher/test_agent.py",
-    f"{LIBRARY}watcher/home.py": "tests/unit/agent/watcher/test_claims.py",
+    f"{LIBRARY}watcher/failback.py": "tests/unit/agent/watcher/test_claims.py",
 }
 # Tests that see files or folders at work with others. The quicker ones come first.
 ALSO = {
@@ -134,37 +134,46 @@ ALSO = {
     ],
     "tests/expected/test_expected.py::test_what_commands_print": [f"{LIBRARY}command/", f"{LIBRARY}ocf.py"],
     "tests/expected/test_expected.py::test_what_the_dashboard_asks_for": ["roles/monitoring/files/grafana.json"],
-    "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/interfaces.py"],
-    "tests/unit/plugins/plugin_utils/test_host_answers.py": ["plugins/module_utils/_questions.py"],
-    "tests/unit/plugins/modules/test_nat_addresses.py": ["plugins/module_utils/_addresses.py"],
-    "tests/unit/plugins/modules/test_nat_pair_info.py": ["plugins/module_utils/_look.py"],
-    "tests/unit/plugins/module_utils/test_pair_troubles.py": ["plugins/module_utils/_drift.py"],
+    "tests/unit/plugins/plugin_utils/test_removal.py": ["plugins/plugin_utils/_pair/resources/enis.py"],
+    "tests/unit/plugins/plugin_utils/test_host_answers.py": ["plugins/module_utils/_impl/host_verify.py"],
+    "tests/unit/plugins/modules/test_nat_addresses.py": ["plugins/module_utils/_aws/private_ips.py"],
+    "tests/unit/plugins/modules/test_nat_pair_info.py": ["plugins/module_utils/_aws/discovery.py"],
+    "tests/unit/plugins/module_utils/test_pair_troubles.py": ["plugins/module_utils/_evernat_core/drift.py"],
     "tests/unit/plugins/module_utils/test_trial_picture.py": ["plugins/module_utils/_traffic/"],
     "tests/unit/plugins/module_utils/test_trial_traffic.py": ["plugins/module_utils/_traffic/"],
-    "tests/unit/plugins/module_utils/test_ec2.py": ["plugins/module_utils/_call.py"],
-    "tests/unit/plugins/module_utils/test_eni_plan.py": ["plugins/module_utils/_call.py"],
+    "tests/unit/plugins/module_utils/test_ec2.py": ["plugins/module_utils/_evernat_core/api.py"],
+    "tests/unit/plugins/module_utils/test_eni_plan.py": ["plugins/module_utils/_evernat_core/api.py"],
     "tests/unit/agent/aws/test_ec2.py": [f"{LIBRARY}aws/{name}.py" for name in ("answers", "http_server", "metadata")],
     "tests/unit/agent/command": [
         *(f"{LIBRARY}command/{name}.py" for name in ("status", "survey", "troubles", "unserved")),
         f"{LIBRARY}pacemaker/cluster.py",
     ],
-    "tests/unit/plugins/plugin_utils/test_network.py": ["plugins/module_utils/_firewalls.py"],
-    "tests/unit/agent/eip/test_elastic_ip.py": [f"{LIBRARY}eip/client.py", f"{LIBRARY}kernel/host.py"],
+    "tests/unit/plugins/plugin_utils/test_network.py": ["plugins/module_utils/_evernat_core/firewalls.py"],
+    "tests/unit/agent/eip/test_elastic_ip.py": [f"{LIBRARY}resources/eip/client.py", f"{LIBRARY}kernel/netconfig.py"],
     "tests/unit/agent/kernel/test_real_kernel.py": [f"{LIBRARY}kernel/"],
     "tests/unit/agent/memory/test_files_in_run.py": [f"{LIBRARY}memory/"],
     "tests/unit/agent/replication/test_replica.py": [f"{LIBRARY}replication/conntrackd.py"],
-    "tests/unit/agent/service/test_repair.py": [f"{LIBRARY}kernel/data_path.py", f"{LIBRARY}service/monitor.py"],
+    "tests/unit/agent/service/test_repair.py": [f"{LIBRARY}kernel/data_path.py", f"{LIBRARY}resources/monitor.py"],
     "tests/unit/agent/eni/test_agent.py": [f"{LIBRARY}eni/", f"{LIBRARY}service/"],
-    "tests/unit/agent/eni/test_agent_actions.py": [f"{LIBRARY}eni/watched.py"],
-    "tests/unit/agent/eip/test_agent.py": [f"{LIBRARY}eip/rehearsal.py", f"{LIBRARY}eip/witness.py"],
-    "tests/unit/agent/command/test_status.py": [f"{LIBRARY}memory/moves.py", f"{LIBRARY}pacemaker/daemons.py"],
-    "tests/unit/agent/instance/test_restarts.py": [f"{LIBRARY}memory/restarts.py"],
+    "tests/unit/agent/eni/test_agent_actions.py": [f"{LIBRARY}watcher/modes/eni.py"],
+    "tests/unit/agent/eip/test_agent.py": [
+        f"{LIBRARY}resources/eip/dry_run.py",
+        f"{LIBRARY}watcher/partition/eip_witness.py",
+    ],
+    "tests/unit/agent/command/test_status.py": [f"{LIBRARY}state/moves.py", f"{LIBRARY}pacemaker/daemons.py"],
+    "tests/unit/agent/instance/test_restarts.py": [f"{LIBRARY}state/restarts.py"],
     "tests/unit/agent/test_ocf.py": [f"{LIBRARY}log.py", f"{LIBRARY}parsers.py"],
-    "tests/unit/agent/test_takeover_with_old_answers.py": [f"{LIBRARY}eip/watched.py"],
+    "tests/unit/agent/test_takeover_with_old_answers.py": [f"{LIBRARY}watcher/modes/eip.py"],
     "tests/unit/agent/watcher/test_agent.py": [f"{LIBRARY}pacemaker/commands.py", f"{LIBRARY}watcher/loop.py"],
-    "tests/unit/agent/watcher/test_internet.py": [f"{LIBRARY}watcher/background.py"],
-    "tests/unit/agent/watcher/test_slow_check.py": [f"{LIBRARY}watcher/account.py", f"{LIBRARY}eni/watched.py"],
-    "tests/unit/agent/watcher/test_surroundings.py": [f"{LIBRARY}watcher/before.py", f"{LIBRARY}watcher/talkers.py"],
+    "tests/unit/agent/watcher/test_internet.py": [f"{LIBRARY}util/background.py"],
+    "tests/unit/agent/watcher/test_slow_check.py": [
+        f"{LIBRARY}watcher/checks/drift_scan.py",
+        f"{LIBRARY}watcher/modes/eni.py",
+    ],
+    "tests/unit/agent/watcher/test_surroundings.py": [
+        f"{LIBRARY}watcher/checks/subnet_baseline.py",
+        f"{LIBRARY}watcher/checks/silent_clients.py",
+    ],
     "tests/collection/test_specs.py": [f"roles/{role}/{part}/" for role in ROLES for part in ("defaults", "meta")],
     "tests/unit/plugins/action/test_role_settings.py": [
         *(f"roles/{role}/defaults/" for role in ROLES),
@@ -189,7 +198,7 @@ ALSO = {
     "tests/unit/plugins": [f"plugins/{kind}/" for kind in ("action", "filter", "module_utils", "plugin_utils")],
     "tests/lab/test_modules.py": [
         *(f"plugins/module_utils/_{name}.py" for name in ("addresses", "ec2", "look", "moving", "pairs")),
-        "plugins/module_utils/_sourcedest.py",
+        "plugins/module_utils/_impl/sourcedest.py",
         *(f"plugins/modules/{name}.py" for name in ("eni_move", "nat_addresses", "nat_pair_info", "nat_sourcedest")),
     ],
     "tests/lab/test_pair_removal.py": ["plugins/action/nat_pair_removal.py"],
@@ -207,7 +216,7 @@ ALSO = {
 
 
 def own_test(file: str) -> str:
-    """Without what marks a name as private: _pair/groups.py of plugin_utils has test_groups.py."""
+    """Without what marks a name as private: _pair/resources/security_groups.py of plugin_utils has test_groups.py."""
     *folders, name = file.replace(LIBRARY, "agent/").split("/")
     return "/".join(["tests/unit", *(each for each in folders if each[0] != "_"), f"test_{name.lstrip('_')}"])
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
-from ansible_collections.evernat.aws.plugins.plugin_utils import _host
+from ansible_collections.evernat.aws.plugins.plugin_utils import _host_health
 
 
 class ActionModule(RoleSettings):
@@ -25,14 +25,16 @@ class ActionModule(RoleSettings):
         known = {**variables, "__cluster_wanted": wanted}
         templar = self._templar.copy_with_new_env(available_variables=known)
         questions = templar.template(known[self._task.args["questions"]])
-        agents = {each["instance"]: _host.rehearsal(each, questions["ocf"]) for each in questions.get("agents", ())}
+        agents = {
+            each["instance"]: _host_health.rehearsal(each, questions["ocf"]) for each in questions.get("agents", ())
+        }
         asked = {**questions, "agents": None, "commands": {**questions["commands"], **agents}}
         told = self._execute_module(module_args={"questions": asked}, task_vars=task_vars)
         if "answers" not in told:
             return {**result, **told}
         here = variables["inventory_hostname"]
         others = [host for host in variables["ansible_play_hosts"] if host != here]
-        verdict = _host.judge(questions, told["answers"], others)
+        verdict = _host_health.judge(questions, told["answers"], others)
         if verdict.findings:
             closing = questions.get("closing", "")
             findings = "\n".join(f"{here}: {finding} {closing}".rstrip() for finding in verdict.findings)
@@ -42,5 +44,5 @@ class ActionModule(RoleSettings):
         fine = [f"{here}: {text}" for text in verdict.fine]
         names, known = [node["name"] for node in wanted.get("nodes", ())], variables["hostvars"]
         is_told = said and names and all(name in known for name in names)
-        stands = {"summary": _host.summary(json.loads(said), [known[name] for name in names])} if is_told else {}
+        stands = {"summary": _host_health.summary(json.loads(said), [known[name] for name in names])} if is_told else {}
         return {**result, "changed": False, "stdout": said, "fine": fine, **stands}

@@ -19,18 +19,19 @@ from ansible.module_utils.urls import open_url
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import Judged, failure
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
-from ansible_collections.evernat.aws.plugins.module_utils._look import look
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Plan, Refused, carry_out, texts
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names
-from ansible_collections.evernat.aws.plugins.plugin_utils._aws import LOOK_SECONDS, AwsAction
+from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import look
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, carry_out, texts
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import LOOK_SECONDS, AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import within
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description, preflight, terraform
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.account import Account, Controller
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import Pair, place
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import PairPlan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plans import plan as plan_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import preflight, terraform
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as checks_variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, place
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import plan as plan_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
 
 EGRESS_SECONDS = 5.0
 AGENT_SECONDS = 5.0  # it may ask its user first
@@ -73,17 +74,17 @@ class ActionModule(RoleSettings, AwsAction):
         """Raise Refused if the description is wrong: with all that is wrong, also by what AWS tells of the rest."""
         wanted, only_routes = judged.settings, options["routes"] == "only"
         knows_admins = options["asks"] or only_routes  # then the hosts are there, and were configured from here
-        told = [*description.problems(wanted, knows_admins), *description.shared(self._pairs(variables))]
-        problems = [*judged.problems, *_names.beyond(judged.problems, told)]
+        told = [*checks_variables.problems(wanted, knows_admins), *checks_variables.shared(self._pairs(variables))]
+        problems = [*judged.problems, *_typos.beyond(judged.problems, told)]
         if not options["is_served"] and not self._task.check_mode:
             problems.append(unserved(wanted, variables))
         elif problems and not only_routes and wanted["region"] is not None:
-            known = description.judgeable(wanted, _names.doubted(problems))
+            known = checks_variables.judgeable(wanted, _typos.doubted(problems))
             try:
                 refused, _warned = self._judge(self._account(known, options, looks=1))
             except Refused as refusal:
                 refused = [str(refusal)]
-            problems += _names.beyond(problems, refused)
+            problems += _typos.beyond(problems, refused)
         if problems:
             raise Refused("\n".join(problems))
 

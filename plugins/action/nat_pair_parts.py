@@ -11,8 +11,8 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import Judged, failure
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names, _regions
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils import _regions, _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
 
 
 class ActionModule(RoleSettings):
@@ -29,7 +29,7 @@ class ActionModule(RoleSettings):
         settings = existing.cleaned(judged.settings)
         region = _regions.problem("cluster_region", settings.get("region", ""), _regions.listed(), _regions.answers)
         told = [region, *existing.problems(settings, host, inventory)]
-        problems = [*judged.problems, *_names.beyond(judged.problems, told)]
+        problems = [*judged.problems, *_typos.beyond(judged.problems, told)]
         if problems:
             return Judged({}, problems, judged.warnings)
         parts = existing.variables(settings, host)

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._aws import AwsAction
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removal import run
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import run
 
 OPTIONS = {
     "name": {"required": True},

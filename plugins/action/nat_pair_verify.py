@@ -10,12 +10,12 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import failure
-from ansible_collections.evernat.aws.plugins.module_utils._look import NoPair, pair
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names
-from ansible_collections.evernat.aws.plugins.plugin_utils._aws import AwsAction
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
+from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import NoPair, pair
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as checks_variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
 
 OPTIONS = {
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
@@ -30,7 +30,7 @@ class ActionModule(RoleSettings, AwsAction):
         judged = self.pair_settings(variables)
         wanted, problems = judged.settings, judged.problems
         result["warnings"] = judged.warnings
-        problems += _names.beyond(problems, description.contradictions(wanted) if wanted else [])
+        problems += _typos.beyond(problems, checks_variables.contradictions(wanted) if wanted else [])
         if problems:
             return {**result, **failure(problems)}
         try:

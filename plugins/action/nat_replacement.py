@@ -12,9 +12,9 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import failure
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._aws import AwsAction
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import lost_hosts
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
 
 SECONDS = 1800.0
 IMAGE = "make an image"
@@ -36,7 +36,7 @@ class ActionModule(RoleSettings, AwsAction):
         say = functools.partial(self._say, wanted["name"])
         try:
             done = self.ask(
-                wanted["region"], lambda apis: lost_hosts.run(wanted, revisions, apis, is_check, say), SECONDS
+                wanted["region"], lambda apis: replacement.run(wanted, revisions, apis, is_check, say), SECONDS
             )
         except Refused as refused:
             return {**result, **failure([str(refused)])}

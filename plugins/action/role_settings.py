@@ -13,8 +13,9 @@ from typing import Any, NamedTuple
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names, _regions
-from ansible_collections.evernat.aws.plugins.plugin_utils._host_settings import (
+from ansible_collections.evernat.aws.plugins.plugin_utils import _regions, _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as checks_variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import (
     judge_cluster,
     judge_monitoring,
     judge_router,
@@ -22,8 +23,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._host_settings import 
     judge_without_host,
     warn_of_monitoring,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings import read_all, remains
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_types import read_all, remains
 
 try:
     from ansible.template import trust_as_template
@@ -106,11 +106,11 @@ class ActionModule(ActionBase):
             return Judged({}, [OF_TERRAFORM], [])
         roles = {each: _options(each) for each in (role, *others)}
         known = {name: option for options in roles.values() for name, option in options.items()}
-        known.update({name: {} for name in (*_names.PLAYBOOKS, *_names.GROUPS)} if others else {})
-        slips, warnings = _names.judge_names(variables, known, _settled(variables, role, others))
+        known.update({name: {} for name in (*_typos.PLAYBOOKS, *_typos.GROUPS)} if others else {})
+        slips, warnings = _typos.judge_names(variables, known, _settled(variables, role, others))
         meant = {**variables, **{name: variables[slip] for slip, name in slips.items()}}
         meant.update(_blank(meant, roles))
-        problems = [_names.said_of(slip, name) for slip, name in slips.items()]
+        problems = [_typos.said_of(slip, name) for slip, name in slips.items()]
         whole = role if is_inside else ""  # the one whose variables are all there
         found: dict[str, dict[str, Any]] = {}
         for each, options in roles.items():
@@ -124,11 +124,11 @@ class ActionModule(ActionBase):
                 return Judged({}, [*problems, _forgotten(meant, roles[whole])], warnings)
         if others:
             pair = found.get("provision", {}).get("name", "")
-            problems += _names.judge_groups(variables, variables.get("groups", {}), pair)
+            problems += _typos.judge_groups(variables, variables.get("groups", {}), pair)
         for each, options in roles.items():
             told = _judge(each, options, found[each], meant, is_whole=each == whole)
-            problems += _names.beyond(problems, told)
-        problems += _names.beyond(problems, judge_together(found))
+            problems += _typos.beyond(problems, told)
+        problems += _typos.beyond(problems, judge_together(found))
         warnings += warn_of_monitoring(found.get("monitoring", {}))
         return Judged(found[role], list(dict.fromkeys(problems)), warnings)
 
@@ -144,13 +144,13 @@ class ActionModule(ActionBase):
             options = _options(role)
             read = self._read(variables, options)
             found[role] = _shortened({**_defaults(options), **read.settings})
-            problems += _names.beyond(read.unclear, judge(found[role], variables["inventory_hostname"], {}))
-        return [*problems, *_names.beyond(problems, judge_together(found))]
+            problems += _typos.beyond(read.unclear, judge(found[role], variables["inventory_hostname"], {}))
+        return [*problems, *_typos.beyond(problems, judge_together(found))]
 
     def claims(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """What a pair has for itself alone, by the variables of its host of the inventory."""
         options = {name: option for name, option in _options("provision").items() if name in CLAIMED}
-        return description.cleaned(_shortened(self._read(variables, options).settings))
+        return checks_variables.cleaned(_shortened(self._read(variables, options).settings))
 
     def _read(self, variables: Mapping[str, Any], options: Mapping[str, Any]) -> Read:
         """Twice, because the default of one may be made of another one, which has to be read before."""
@@ -191,7 +191,7 @@ def _judge(
 ) -> list[str]:
     """found: the role's variables that are there. With is_whole, these are all that it needs."""
     if role == "provision":
-        return [*(description.identity(found) if is_whole else []), *description.values(found)]
+        return [*(checks_variables.identity(found) if is_whole else []), *checks_variables.values(found)]
     if role not in HOST_JUDGES:
         return []
     settings = {**_shortened(_defaults(options)), **found}
@@ -202,7 +202,7 @@ def _judge(
 
 def _as_aws_writes(pair: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
     """The variables of the role provision, and what is wrong with the region. Then it's the one that is meant."""
-    cleaned = description.cleaned(pair)
+    cleaned = checks_variables.cleaned(pair)
     region, problem = _regions.judge(cleaned.get("region", ""))
     return ({**cleaned, "region": region}, [problem]) if problem else (cleaned, [])
 
@@ -220,7 +220,11 @@ def _forgotten(variables: Mapping[str, Any], options: Iterable[str]) -> str:
     bare = nested if isinstance(nested, Mapping) else variables
     meant = [name for name in options if name.partition("_")[2] in bare]
     is_pair = {"provision_subnet_id", "provision_route_table_ids", "provision_hosts"} & {*meant}
-    return f"Each variable's name begins with provision_: write {', '.join(meant)}." if is_pair else description.NOTHING
+    return (
+        f"Each variable's name begins with provision_: write {', '.join(meant)}."
+        if is_pair
+        else checks_variables.NOTHING
+    )
 
 
 def _defaults(options: Mapping[str, Any]) -> dict[str, Any]:
@@ -253,7 +257,7 @@ def _settled(variables: Mapping[str, Any], role: str, others: Sequence[str]) -> 
     defaults: dict[str, Any] = {}
     for each in (role, *others):
         defaults.update(_defaults_of(each))
-    handed = {name for name in _names.HANDED if name.startswith("router_") or "cluster" in others}
+    handed = {name for name in _typos.HANDED if name.startswith("router_") or "cluster" in others}
     return handed | {name for name in variables if name not in defaults or variables[name] != defaults[name]}
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._routes import Raw, table_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import Raw, table_of
 
 DOCUMENTATION = r"""
 name: cidrs_behind

@@ -9,7 +9,7 @@ import ipaddress
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._routes import Raw, table_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import Raw, table_of
 
 Network = ipaddress.IPv4Network
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._routes import Raw, default_route, target
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import Raw, default_route, target
 
 DOCUMENTATION = r"""
 name: default_route_problem

@@ -7,7 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 
-from ansible_collections.evernat.aws.plugins.module_utils._routes import Raw, keeps_off_the_internet, table_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    Raw,
+    keeps_off_the_internet,
+    table_of,
+)
 
 DOCUMENTATION = r"""
 name: public_subnet_problem

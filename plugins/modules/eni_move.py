@@ -211,9 +211,9 @@ code:
   sample: LostRace
 """
 
-from ansible_collections.evernat.aws.plugins.module_utils._call import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, Failure, connect_by, make_module
-from ansible_collections.evernat.aws.plugins.module_utils._moving import run
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure, connect_by, make_module
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
+from ansible_collections.evernat.aws.plugins.module_utils._impl.eni_move import run
 
 
 def main() -> None:

@@ -56,9 +56,9 @@ private_ips:
   sample: [10.0.1.4, 10.0.1.5]
 """
 
-from ansible_collections.evernat.aws.plugins.module_utils._addresses import complete
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import make_module, services
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import complete
 
 
 def main() -> None:

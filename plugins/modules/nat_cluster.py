@@ -70,7 +70,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.evernat.aws.plugins.module_utils._questions import read
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import read
 
 PAUSE = 0.5  # seconds between two looks
 SAME = 0

@@ -115,9 +115,9 @@ instance_ids:
   elements: str
 """
 
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._host import start
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import make_module, services
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import start
 
 
 def main() -> None:

@@ -37,7 +37,7 @@ import os
 from xml.etree.ElementTree import ParseError
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.evernat.aws.plugins.module_utils._host_revision import files, revision
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision
 
 PACKAGES = ["dpkg-query", "--show", "--showformat", "${db:Status-Status} ${binary:Package} ${Version}\\n"]
 

@@ -46,7 +46,7 @@ summary:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.evernat.aws.plugins.module_utils._questions import ask
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import ask
 
 
 def main() -> None:

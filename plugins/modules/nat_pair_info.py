@@ -215,8 +215,8 @@ objects:
       elements: dict
 """
 
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Failure, make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._look import pairs, place
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Failure, make_module, services
+from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import pairs, place
 
 
 def main() -> None:

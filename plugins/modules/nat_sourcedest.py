@@ -94,8 +94,8 @@ interfaces:
       sample: false
 """
 
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Failure, make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._sourcedest import run
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Failure, make_module, services
+from ansible_collections.evernat.aws.plugins.module_utils._impl.sourcedest import run
 
 
 def main() -> None:

@@ -88,9 +88,9 @@ ages:
 """
 
 from ansible_collections.amazon.aws.plugins.module_utils.modules import AnsibleAWSModule
-from ansible_collections.evernat.aws.plugins.module_utils._call import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, connect_by
-from ansible_collections.evernat.aws.plugins.module_utils._trial_questions import run
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, connect_by
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_questions import run
 
 
 def main() -> None:

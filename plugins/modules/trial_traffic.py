@@ -101,8 +101,8 @@ from urllib.error import URLError
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.urls import open_url
-from ansible_collections.evernat.aws.plugins.module_utils._call import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._trial_traffic import run
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import run
 
 READ_SECONDS = 10
 

@@ -11,8 +11,8 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]  # of the collection
-AGENTS = ROOT / "roles/cluster/files/ocf/lib/evernat"
-sys.path += [str(AGENTS / "aws"), str(AGENTS), str(ROOT / "plugins")]  # signature.py, and the agents' library
+# For signature.py and the packages evernat, _evernat_core and plugin_utils.
+sys.path += [str(ROOT / each) for each in ("agent/evernat/aws", "agent", "plugins/module_utils", "plugins")]
 
 if __name__ == "__main__":
     from rollout import loop

@@ -113,7 +113,7 @@ def test_what_an_earlier_release_has_started_keeps_its_library(tmp_path: Path) -
     assert site() == 0
 
     # The next release: now nobody uses the first one any more.
-    library = work / "collections/ansible_collections/evernat/aws/roles/cluster/files/ocf/lib/evernat/ocf.py"
+    library = work / "collections/ansible_collections/evernat/aws/agent/evernat/pacemaker/ocf.py"
     library.write_text(library.read_text() + "# of the next release\n")
     said = held_up(agents, site)
     assert [text for text in said if not is_whole(text)] == []

@@ -42,7 +42,7 @@ def test_a_path_runs_that_test_alone() -> None:
 
 
 def test_a_shipped_files_path_runs_its_tests() -> None:
-    ended = run("tests/run", "plugins/module_utils/_routes.py", TESTS_MINUTES="0")
+    ended = run("tests/run", "plugins/module_utils/_evernat_core/routes.py", TESTS_MINUTES="0")
     assert "LEFT OUT, as 0 minutes were over:\n  suite files\n" in ended.stdout
     assert run("tests/run", "docs/cli.md").stderr.startswith("error: docs/cli.md has no test file")
 

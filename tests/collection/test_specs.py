@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 import role_readme
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 
 ROOT = Path(__file__).resolve().parents[2]
 ROLES = ROOT / "roles"
@@ -143,7 +143,7 @@ def test_no_fact_hides_a_task_s_own_variable() -> None:
 
 # Tied to something outside of the hosts, or of playbooks other than site.
 UNCHANGED = {
-    *_names.HANDED,
+    *_typos.HANDED,
     "cluster_home_after",
     "cluster_managed_by",
     "cluster_switchover_from",

@@ -24,7 +24,7 @@ from lab.operator import BUNDLE, install_tarballs
 from release.tarball import FILES, MANIFEST, ROOT, build, normalised
 
 MOMENT = 1_700_000_000
-SHIPPED = {"changelogs", "docs", "meta", "playbooks", "plugins", "roles", "LICENSES"}
+SHIPPED = {"agent", "changelogs", "docs", "meta", "playbooks", "plugins", "roles", "LICENSES"}
 SHIPPED |= {"CHANGELOG.md", "CONTRIBUTING.md", "COPYING", "README.md", "REUSE.toml", "SECURITY.md"}
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import jinja2
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from jinja2 import nodes
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -56,7 +56,7 @@ def names(text: str, use: str) -> set[str]:
 
 
 def test_each_variable_that_is_read_is_set_somewhere() -> None:
-    known, texts = set(_names.PLAYBOOKS), [(path, path.read_text()) for path in TEMPLATES]
+    known, texts = set(_typos.PLAYBOOKS), [(path, path.read_text()) for path in TEMPLATES]
     for path in FILES:
         for key, value in entries(yaml.safe_load(path.read_text())):
             known.add(value if key in ("register", "loop_var", "index_var") else key)

@@ -30,7 +30,7 @@ def test_what_is_said_to_be_tested_elsewhere_is_there() -> None:
 
 
 def test_a_file_has_its_own_test_first_and_then_the_others() -> None:
-    assert where.tests_of(f"{where.LIBRARY}command/move.py") == [
+    assert where.tests_of(f"{where.LIBRARY}cli/move.py") == [
         "tests/unit/agent/command/test_move.py",
         "tests/unit/agent/command/test_move_connections.py",
         "tests/expected/test_expected.py::test_what_commands_print",

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Step
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "plugin_utils"))
 

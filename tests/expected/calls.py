@@ -26,10 +26,10 @@ import pytest
 import yaml
 from ansible.playbook.task import Task
 from ansible.template import Templar
-from ansible_collections.evernat.aws.plugins.module_utils import _ec2, _steps
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, MonotonicClock
+from ansible_collections.evernat.aws.plugins.module_utils._aws import client, executor
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import lost_hosts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
 from flows import as_yaml
 
 from lab.aws import Aws, access
@@ -59,7 +59,7 @@ class Account:
         self.ec2, self.iam, self.scaling = (
             access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam", "autoscaling")
         )
-        self._apis = _ec2.services(self, 3600.0)
+        self._apis = client.services(self, 3600.0)
         self._lines: list[str] = []
         self._known: set[str] = set()  # reads and results that the text has already
         self._patience: set[str] = set()  # of steps: what only a slow or busy AWS would show
@@ -73,9 +73,9 @@ class Account:
         return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
 
     def _watch(self, patch: pytest.MonkeyPatch) -> None:
-        self._once, take = _ec2.Api.once, _steps._take
+        self._once, take = client.Api.once, executor._take
 
-        def noted(api: _ec2.Api, operation: str, timeout: float, **parameters: Any) -> Any:
+        def noted(api: client.Api, operation: str, timeout: float, **parameters: Any) -> Any:
             try:
                 answer = self._answer(api, operation, timeout, parameters)
             except ApiError as error:
@@ -84,14 +84,14 @@ class Account:
             self._note(operation, parameters, "")
             return answer
 
-        def taken(step: _steps.Step, api: _ec2.Api) -> Any:
+        def taken(step: executor.Step, api: client.Api) -> Any:
             self._patience.add(_patience(step))
             return take(step, api)
 
-        patch.setattr(_ec2.Api, "once", noted)
-        patch.setattr(_steps, "_take", taken)
+        patch.setattr(client.Api, "once", noted)
+        patch.setattr(executor, "_take", taken)
         patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: self._pause(seconds))
-        for module in (_ec2, _steps, lost_hosts):
+        for module in (client, executor, replacement):
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
         patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: "" if "silent" in url else CONTROLLER)
@@ -106,7 +106,7 @@ class Account:
         assert self._pauses < MOST_PAUSES, f"an action waits in vain, after: {self._lines[-3:]}"
         time.sleep(min(seconds, PAUSE))
 
-    def _answer(self, api: _ec2.Api, operation: str, timeout: float, parameters: Mapping[str, Any]) -> Any:
+    def _answer(self, api: client.Api, operation: str, timeout: float, parameters: Mapping[str, Any]) -> Any:
         return self._once(api, operation, timeout, **parameters)
 
     def begin(self) -> None:
@@ -192,7 +192,7 @@ class Account:
         return CHOSEN.sub(number, text)
 
 
-def _patience(step: _steps.Step) -> str:
+def _patience(step: executor.Step) -> str:
     """What a step tolerates and waits for. Empty where it makes one plain call."""
     told = [f"{name} {', '.join(getattr(step, name))}" for name in ("tolerates", "awaits") if getattr(step, name)]
     if step.unless:

@@ -18,15 +18,15 @@ sys.path.append(conftest.__file__.rpartition("/")[0])
 
 from recorded import seen, seen_in_zones
 
-import ocf
-from command import move, status, survey, troubles
-from command.survey import Survey
-from eip.agent import AGENT as EIP
-from eni.agent import AGENT as ENI
-from pacemaker import fencing
-from pacemaker.cluster import Step
-from replication.conntrackd import Statistics
-from watcher.agent import AGENT as WATCH
+from evernat.cli import move, status
+from evernat.health import snapshot, troubles
+from evernat.health.snapshot import Survey
+from evernat.pacemaker import fence_agent, ocf
+from evernat.pacemaker.cluster import Step
+from evernat.replication.conntrackd import Statistics
+from evernat.resources.eip.agent import AGENT as EIP
+from evernat.resources.eni.agent import AGENT as ENI
+from evernat.watcher.agent import AGENT as WATCH
 
 NOW = 1797730000.0
 PHASES = {"describe": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5, "configure": 0.04}
@@ -52,7 +52,7 @@ def _all() -> Iterator[tuple[str, str]]:
         "a host whose Pacemaker is silent": [_silent(seen("nat-b"))],
     }.items():
         for command in ("status", "status --json", *(["metrics"] if "active" in name or "zones" in name else [])):
-            with mock.patch.object(survey, "take", return_value=surveys):
+            with mock.patch.object(snapshot, "take", return_value=surveys):
                 code, text = _typed(command)
             yield f"evernat {command}, on {name}: exit code {code}", text
     yield "evernat help", _typed("help")[1]
@@ -60,7 +60,7 @@ def _all() -> Iterator[tuple[str, str]]:
     yield "all troubles", "\n".join(f"{kind} ({level}): {remedy}" for kind, (level, remedy) in troubles.KINDS.items())
     for agent in (ENI, EIP, WATCH):
         yield f"ocf:evernat:{agent.name} meta-data", agent.meta_data()
-    yield f"{fencing.NAME} metadata", fencing.METADATA
+    yield f"{fence_agent.NAME} metadata", fence_agent.METADATA
 
 
 def _typed(command: str) -> tuple[int, str]:

@@ -29,7 +29,7 @@ from ansible.template import Templar, trust_as_template
 init_plugin_loader()  # before anybody imports the collection
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing  # noqa: E402
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing  # noqa: E402
 from inventories import PAIR, ROOT  # noqa: E402
 from settings_of_a_user import LOADER, inside, loaded, module  # noqa: E402
 from world import FACTS  # noqa: E402

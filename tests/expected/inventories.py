@@ -7,7 +7,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
 
 ROOT = Path(__file__).resolve().parents[2]
 HOSTS = ["nat-a", "nat-b"]

@@ -18,8 +18,8 @@ from typing import Any
 from unittest import mock
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.evernat.aws.plugins.module_utils import _ec2
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Step
+from ansible_collections.evernat.aws.plugins.module_utils._aws import client
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import ENI, FakeBoto
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from answers import Answers
@@ -211,7 +211,7 @@ def _asked(case: Case, here: Path) -> list[Any]:
     connected = {name: stand_ins[name] for name in ("connect_by", "MonotonicClock")}
     with (
         mock.patch.multiple(module, **known),
-        mock.patch.multiple(_ec2, **connected),
+        mock.patch.multiple(client, **connected),
         mock.patch("os.sync", side_effect=lambda: asked.append("sync")),
         contextlib.suppress(Ended),
     ):

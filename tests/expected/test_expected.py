@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.evernat.aws.plugins.action.role_settings import _options
-from ansible_collections.evernat.aws.plugins.plugin_utils._names import HANDED
+from ansible_collections.evernat.aws.plugins.plugin_utils._typos import HANDED
 from commands import printed
 from comparison import HERE, compare, files
 from flows import as_text, playing

@@ -31,9 +31,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
-from ansible_collections.evernat.aws.plugins.module_utils import _ec2
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
-from ansible_collections.evernat.aws.plugins.module_utils._pairs import as_list, instances_in, name_of, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws import client
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, instances_in, name_of, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from calls import ACTIONS, CHOSEN, READS, Account, in_one_line
 from pairs import OF_SITE, REVISION
@@ -152,7 +152,7 @@ class WhatIf(Account):
 
     # --- what AWS answers
 
-    def _answer(self, api: _ec2.Api, operation: str, timeout: float, parameters: Raw) -> Any:
+    def _answer(self, api: client.Api, operation: str, timeout: float, parameters: Raw) -> Any:
         question, ask = _question(operation, parameters), super()._answer
         if not self._is_frozen:
             answer = ask(api, operation, timeout, parameters)

@@ -14,9 +14,9 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._steps import walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import Pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from answers import MADE, Answers
 from inventories import (
     DESCRIBED,

@@ -17,15 +17,15 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.testing import patch_module_args
-from ansible_collections.evernat.aws.plugins.module_utils import _eni_move
-from ansible_collections.evernat.aws.plugins.module_utils._call import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import eni_move as core_eni_move
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
 from conformance import Account, account, refused, until
 
 from lab.aws import OPERATOR_ACCESS_KEY, OPERATOR_SECRET_KEY, Fault, access
 
 # The folder that holds ansible_collections, as tests/conftest.py made it.
-COLLECTIONS = Path(_eni_move.__file__).parents[5]
+COLLECTIONS = Path(core_eni_move.__file__).parents[5]
 Task = dict[str, Any]  # its first item is a module with its options
 WAIT_TIMEOUT = 120  # only a failing test waits this long; on a busy machine, a move has taken over 20 s
 
@@ -217,18 +217,18 @@ def test_of_two_controllers_that_race_one_wins(aws: Account) -> None:
     racers = [(second, aws.client("ec2")), (third, aws.client("ec2")), (first, aws.client("ec2"))]
     for number in range(20):
         current = holder(aws, eni)
-        endings: dict[str, _eni_move.Outcome | _eni_move.MoveError] = {}
+        endings: dict[str, core_eni_move.Outcome | core_eni_move.MoveError] = {}
         gate = threading.Barrier(2)
 
         def take(instance: str, boto: Any, gate: Any = gate, endings: dict[str, Any] = endings) -> None:
             deadline = clock.now() + WAIT_TIMEOUT
-            wanted = _eni_move.Wanted(eni, instance)
+            wanted = core_eni_move.Wanted(eni, instance)
             ec2 = Ec2(lambda cap: boto, clock, deadline)
             seen = ec2.interface(eni)
             gate.wait(WAIT_TIMEOUT)
             try:
-                endings[instance] = _eni_move.move(ec2, clock, wanted, deadline, seen=seen)
-            except _eni_move.MoveError as error:
+                endings[instance] = core_eni_move.move(ec2, clock, wanted, deadline, seen=seen)
+            except core_eni_move.MoveError as error:
                 endings[instance] = error
 
         threads = [threading.Thread(target=take, args=racer) for racer in racers if racer[0] != current]
@@ -236,10 +236,10 @@ def test_of_two_controllers_that_race_one_wins(aws: Account) -> None:
             thread.start()
         for thread in threads:
             thread.join(2 * WAIT_TIMEOUT)
-        winners = [instance for instance, ending in endings.items() if isinstance(ending, _eni_move.Outcome)]
+        winners = [instance for instance, ending in endings.items() if isinstance(ending, core_eni_move.Outcome)]
         assert len(winners) == 1, f"round {number}: {endings}"
         assert holder(aws, eni) == winners[0]
-        (loser,) = [ending for ending in endings.values() if isinstance(ending, _eni_move.MoveError)]
+        (loser,) = [ending for ending in endings.values() if isinstance(ending, core_eni_move.MoveError)]
         assert loser.code == "LostRace"
         assert winners[0] in loser.reason
 

@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._call import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Api, Ec2, Failure, Iam
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import removal
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import teardown
 from conformance import Account, account
 
 from lab.aws import Fault
@@ -123,7 +123,7 @@ def remove(aws: Account, check_mode: bool = False, wait_timeout: float = 60, **m
         service: kind(lambda cap, service=service: aws.client(service), clock, clock.now() + wait_timeout)
         for kind, service in ((Ec2, "ec2"), (Iam, "iam"), (Api, "autoscaling"))
     }
-    return removal.run(params, apis, check_mode)
+    return teardown.run(params, apis, check_mode)
 
 
 def writes(aws: Account, mark: int) -> list[str]:

@@ -22,7 +22,7 @@ def test_the_alerts_come_and_go_when_they_should() -> None:
 
 @pytest.mark.parametrize("name", ["evernat.rules.yml", "grafana.json"])
 def test_only_metrics_that_hosts_write_are_asked_for(name: str) -> None:
-    text = (ROOT / "roles/cluster/files/ocf/lib/evernat/command/metrics.py").read_text()
+    text = (ROOT / "agent/evernat/health/metrics.py").read_text()
     written = {f"evernat_{each}" for each in re.findall(r'"([a-z_]+)",?\s*(?:GAUGE|COUNTER)', text)}
     asked = set(re.findall(r"\bevernat_[a-z_]+(?=[{\[])", (ROOT / "roles/monitoring/files" / name).read_text()))
     assert asked

@@ -11,7 +11,7 @@ from contextlib import ExitStack, contextmanager
 
 from pair_under_test import PairUnderTest
 from signed_repository import signed_repository
-from tofu import copy_module, tofu
+from tofu import MODULE_DIRECTORIES, copy_module, tofu
 
 from lab import released
 from lab.cluster import wait_for
@@ -113,7 +113,7 @@ class Cluster(PairUnderTest):
     def use_module(self, commit=None):
         """Put a released version of the module in place, or by default this checkout's."""
         root = self.tofu.folder.parent
-        for part in ("meta", "playbooks", "plugins", "roles", "terraform"):
+        for part in MODULE_DIRECTORIES:
             shutil.rmtree(root / part, ignore_errors=True)
         released.unpack(commit, root) if commit else copy_module(root)
         self.tofu("init", "-no-color")

@@ -12,7 +12,7 @@ import tofu
 from lab import ROOT
 
 # The first two as on a host; the last one has the pair under test.
-for folder in ("terraform/host", "roles/cluster/files/ocf/lib/evernat/aws", "tests/e2e"):
+for folder in ("terraform/host", "agent/evernat/aws", "tests/e2e"):
     sys.path.append(str(ROOT / folder))
 
 

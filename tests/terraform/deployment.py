@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tofu import Tofu, tofu
+from tofu import MODULE_DIRECTORIES, Tofu, tofu
 
 from lab import ROOT, released
 from lab.aws import Aws, AwsSettings, InterfaceRecord
@@ -109,7 +109,7 @@ class Deployment:
     def use_module(self, commit: str | None = None) -> None:
         """Put a released version of the module in place, or by default this checkout's."""
         root = self.tofu.folder.parent
-        for part in ("meta", "playbooks", "plugins", "roles", "terraform"):
+        for part in MODULE_DIRECTORIES:
             shutil.rmtree(root / part, ignore_errors=True)
         released.unpack(commit, root) if commit else _copy_module(root)
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import groups, policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, security_groups
 from deployment import SECONDARY_CIDR, VPC_CIDR, Deployment, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
@@ -92,11 +92,13 @@ def test_security_groups_have_the_rules_of_site(root: Deployment, label: str, mo
     case, state = CASES[label], root.state(label)
     hosts, nat = (state[f"aws_security_group.{name}"]["id"] for name in ("hosts", "nat"))
     # `site` always opens the default port.
-    monkeypatch.setattr(groups, "SYNC_PORT", int(case.settings.get("router_sync_port", groups.SYNC_PORT)))
+    monkeypatch.setattr(
+        security_groups, "SYNC_PORT", int(case.settings.get("router_sync_port", security_groups.SYNC_PORT))
+    )
     wanted = wanted_by_site(case)
     expected = {
-        hosts: [*groups.of_hosts(wanted, ADMINS), *([groups.TUNNEL] if len(case.zones) > 1 else [])],
-        nat: groups.of_interface(wanted, hosts, [VPC_CIDR, SECONDARY_CIDR], []),
+        hosts: [*security_groups.of_hosts(wanted, ADMINS), *([security_groups.TUNNEL] if len(case.zones) > 1 else [])],
+        nat: security_groups.of_interface(wanted, hosts, [VPC_CIDR, SECONDARY_CIDR], []),
     }
     for group_id, rules in expected.items():
         found = {
@@ -129,8 +131,8 @@ def permissions(document: dict[str, Any]) -> set[tuple[str, str]]:
 @pytest.mark.parametrize("label", CASES)
 def test_policy_allows_the_actions_of_site(root: Deployment, label: str) -> None:
     case = CASES[label]
-    objects = policy.Objects(["eni-1"], ["eipalloc-1"], ["rtb-1"], ["nat-a"]).named("arn:aws:ec2:eu-west-1:1:")
-    create = policy.to_move_services if len(case.zones) > 1 else policy.to_move_interface
+    objects = iam_policy.Objects(["eni-1"], ["eipalloc-1"], ["rtb-1"], ["nat-a"]).named("arn:aws:ec2:eu-west-1:1:")
+    create = iam_policy.to_move_services if len(case.zones) > 1 else iam_policy.to_move_interface
     of_site = permissions(create(wanted_by_site(case), objects))
     of_module = permissions(json.loads(root.state(label)["aws_iam_role_policy.hosts"]["policy"]))
     assert of_module - HARMLESS == (of_site - ONLY_SITE - HARMLESS) | ONLY_MODULE

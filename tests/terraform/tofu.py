@@ -25,6 +25,7 @@ from lab.hosts.image import cache_root, locked
 
 PACKAGES = ("opentofu=1.11", "terraform-provider-aws=6.46")
 TFLINT, CHECKOV = "tflint=0.62", "checkov==3.4.5"
+MODULE_DIRECTORIES = ("agent", "meta", "playbooks", "plugins", "roles", "terraform")
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
 INSTALL_SECONDS, COMMAND_SECONDS = 600.0, 3000.0
 # Else the provider writes a trace of each call, also to nobody: `validate` took three times as long.
@@ -144,7 +145,7 @@ def tofu(folder: Path, endpoint: str, region: str, prefix: tuple[str, ...] = ())
 def copy_module(folder: Path) -> None:
     """The module, with what it reads of the collection, as a checkout has them."""
     ignored = shutil.ignore_patterns("__pycache__", ".terraform*", "*.tfstate*")
-    for part in ("meta", "playbooks", "plugins", "roles", "terraform"):
+    for part in MODULE_DIRECTORIES:
         shutil.copytree(ROOT / part, folder / part, ignore=ignored)
 
 

@@ -67,7 +67,7 @@ for name in files:
         put(library / name, files[name], 0o644)
 if writes:
     # Otherwise the first takeover would do it: no monitor loads the modules that move the interface.
-    if not any(library.glob("service/__pycache__/start.*")):
+    if not any(library.glob("evernat/resources/__pycache__/start.*")):
         compileall.compile_dir(library, quiet=1)
     for agent in ("eip", "eni"):  # Pacemaker asks for the meta-data before each start
         if not (library / f"{agent}.xml").exists():

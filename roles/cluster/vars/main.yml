@@ -63,36 +63,27 @@ __cluster_left_out: []  # of the nodelist, while Corosync is to forget them
 # What a running Corosync is to forget before it is told of others.
 __cluster_old_addresses: "{{ __cluster_replaced + __cluster_old_second_addresses }}"
 __cluster_ocf: /usr/lib/ocf
-__cluster_library_rooms: [aws, command, eip, eni, events, instance, kernel, memory, pacemaker, replication, service, watcher]
-# What moves the interface is the collection's own, as the module eni_move runs on it: there is no second copy to keep.
-__cluster_library_files: >-
-  {{ query('ansible.builtin.fileglob', *([''] + __cluster_library_rooms)
-           | map('regex_replace', '^', role_path ~ '/files/ocf/lib/evernat/') | map('regex_replace', '$', '/*.py')) | sort
-     + ['_call', '_routes', '_firewalls', '_drift', '_eni_plan', '_eni_move']
-       | map('regex_replace', '^', role_path ~ '/../../plugins/module_utils/') | map('regex_replace', '$', '.py') | list }}
 __cluster_programs:
   - {src: ocf/resource.d/evernat/eip, dest: "{{ __cluster_ocf }}/resource.d/evernat/eip"}
   - {src: ocf/resource.d/evernat/eni, dest: "{{ __cluster_ocf }}/resource.d/evernat/eni"}
   - {src: ocf/resource.d/evernat/watch, dest: "{{ __cluster_ocf }}/resource.d/evernat/watch"}
   - {src: sbin/fence_evernat_gone, dest: "{{ __cluster_fence_agent }}"}
   - {src: bin/evernat, dest: "{{ __cluster_command }}"}
-# All that the agents are, by their paths on the host: absolute, or below the library's folder.
+# The agents' files by their paths on the node: absolute, or relative to the library. The lookup also keeps ansible-core 2.18 from templating them.
 __cluster_packed: >-
-  {{ dict((__cluster_library_files | map('regex_replace', '^.*/(ocf/lib/evernat|plugins(?=/module_utils))/', '') | list
-           + __cluster_programs | map(attribute='dest') | list)
-          | zip(query('ansible.builtin.file', *(__cluster_library_files
-                      + __cluster_programs | map(attribute='src') | map('regex_replace', '^', role_path ~ '/files/') | list), rstrip=false)))
-     | to_json }}
+  {{ dict(__cluster_programs | map(attribute='dest')
+          | zip(query('ansible.builtin.file', *(__cluster_programs | map(attribute='src') | map('regex_replace', '^', role_path ~ '/files/')), rstrip=false)))
+     | evernat.aws.agent_files | to_json }}
 __cluster_library: "{{ __cluster_ocf }}/lib/evernat-{{ __cluster_packed | hash('sha256') | truncate(12, true, '') }}"
 # EC2 decides who has an Elastic IP, and a host asks it for claims before it takes one. A fencing host must know that it is not the one cut off.
 __cluster_needs_no_quorum: "{{ __cluster_is_ring or (__cluster_wanted.services | default([]) | length > 0 and __cluster_wanted.fencing != 'aws') }}"
-# Whether a host that boots alone asks EC2 if it may serve (instance/alone.py). With fencing, it would stop the other one first.
+# Whether a host that boots alone asks EC2 if it may serve (lifecycle/lone_start.py). With fencing, it would stop the other one first.
 __cluster_may_serve_alone: "{{ not __cluster_needs_no_quorum and __cluster_wanted.fencing != 'aws' and __cluster_wanted.wait_for_all | bool }}"
-# Whether an interface for the clients may be missing when this host boots (instance/attach.py). One that the hosts share comes and goes with the service.
+# Whether an interface for the clients may be missing when this host boots (lifecycle/attach.py). One that the hosts share comes and goes with the service.
 __cluster_attaches: "{{ __cluster_wanted.hosts_replaced | bool and __cluster_wanted.services | default([]) | length > 0 }}"
 __cluster_attach_unit: /etc/systemd/system/evernat-attach.service
 __cluster_group_unit: /etc/systemd/system/evernat-group.service
-# Whether a host that shuts down can hand over what it serves without a gap (instance/handover.py). One interface for all is at one host only.
+# Whether a host that shuts down can hand over what it serves without a gap (lifecycle/handover.py). One interface for all is at one host only.
 __cluster_hands_over: "{{ __cluster_wanted.services | default([]) | length > 0 }}"
 __cluster_handover_unit: /etc/systemd/system/evernat-handover.service
 __cluster_properties:

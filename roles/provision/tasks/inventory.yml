@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What each host is told of its pair (plugins/plugin_utils/_pair/parts.py). These are defaults for whoever set none of his own with -e.
+# What each host is told of its pair (plugins/plugin_utils/_pair/model/host_vars.py). These are defaults for whoever set none of his own with -e.
 # Ansible does this once for all pairs of the play, so it goes through their hosts.
 - name: Add the hosts to the inventory of the next plays
   ansible.builtin.add_host: "{{ item.variables | combine(__provision_entry) }}"

@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 from ipaddress import IPv4Network
 from typing import NamedTuple
 
-from module_utils import _routes
+from _evernat_core import routes
 from rollout.model import Json
 
 
@@ -33,13 +33,13 @@ class Vpc(NamedTuple):
             subnet["CidrBlock"]
             for subnet in self.subnets
             if subnet.get("CidrBlock")
-            and _routes.table_of(subnet["SubnetId"], self.tables).get("RouteTableId") in table_ids
+            and routes.table_of(subnet["SubnetId"], self.tables).get("RouteTableId") in table_ids
         ]
         return sorted(found, key=IPv4Network)
 
     def default_targets(self) -> dict[str, str]:
         """Return the target of each table's default route, even if it is a blackhole."""
-        return {table["RouteTableId"]: str(_routes.led_to(table.get("Routes") or ())) for table in self.tables}
+        return {table["RouteTableId"]: str(routes.led_to(table.get("Routes") or ())) for table in self.tables}
 
 
 def interface_ids(variables: Json) -> set[str]:

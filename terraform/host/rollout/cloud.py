@@ -11,11 +11,11 @@ from typing import Any
 from urllib.parse import urlsplit
 from xml.etree.ElementTree import Element
 
-from aws import connection
-from aws.described import described
-from aws.metadata import Metadata
-from eip import association
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
+from evernat.aws import session
+from evernat.aws.boto_format import described
+from evernat.aws.imds import Metadata
+from evernat.resources.eip import association
 from rollout.clients import Vpc
 from rollout.model import Json, Wait
 
@@ -27,9 +27,9 @@ class Cloud:
     def __init__(self, region: str, instance_id: str) -> None:
         metadata = Metadata()
         self._instance_id = instance_id
-        self._ec2 = connection.to_ec2(region, metadata=metadata)
-        self._scaling = connection.to_service("autoscaling", region, metadata)
-        self._stacks = connection.to_service("cloudformation", region, metadata)
+        self._ec2 = session.to_ec2(region, metadata=metadata)
+        self._scaling = session.to_service("autoscaling", region, metadata)
+        self._stacks = session.to_service("cloudformation", region, metadata)
 
     def vpc(self, vpc_id: str) -> Vpc:
         return Vpc(

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from plugin_utils._pair import parts
+from plugin_utils._pair.model import host_vars
 from rollout.model import Json, Layout
 
 
@@ -23,7 +23,7 @@ def arrange(nodes: Sequence[Json], previous: Layout) -> list[Json]:
     order = list(known)
     ordered = sorted(nodes, key=lambda node: order.index(node["name"]) if node["name"] in known else len(order))
     ordered = _keep_ids(ordered, previous)
-    ring = parts.ring_of(ordered)
+    ring = host_vars.ring_of(ordered)
     return [
         _keep_addresses(node, ring.homes_served_by(node["name"]), known.get(node["name"], {}).get("addresses"))
         for node in ordered
@@ -32,10 +32,12 @@ def arrange(nodes: Sequence[Json], previous: Layout) -> list[Json]:
 
 def _keep_ids(nodes: Sequence[Json], previous: Layout) -> list[Json]:
     """Add the node IDs. A new node avoids the ID of one that is being removed, which Pacemaker still has cached."""
-    owners = {number: name for name, found in _ids(previous).items() for number in parts.NODE_IDS if number == found}
+    owners = {
+        number: name for name, found in _ids(previous).items() for number in host_vars.NODE_IDS if number == found
+    }
     present = {node["name"] for node in nodes}
     kept = {name: number for number, name in owners.items() if name in present}
-    free = sorted({*parts.NODE_IDS} - {*kept.values()}, key=lambda number: (number in owners, number))
+    free = sorted({*host_vars.NODE_IDS} - {*kept.values()}, key=lambda number: (number in owners, number))
     return [{**node, "node_id": kept.get(node["name"]) or free.pop(0)} for node in nodes]
 
 
@@ -54,7 +56,7 @@ def _keep_addresses(node: Json, homes: Sequence[str], previous: object) -> Json:
 
 def describe(nodes: Sequence[Json]) -> Layout:
     """Return what all instances must change together."""
-    ring = parts.ring_of(nodes)
+    ring = host_vars.ring_of(nodes)
     return [
         {
             "name": node["name"],

@@ -10,7 +10,7 @@ import time
 
 from bucket import Bucket
 
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
 from rollout import clients, decisions, launch, layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError

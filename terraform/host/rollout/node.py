@@ -15,7 +15,7 @@ from urllib.error import HTTPError
 
 from bucket import metadata, unpack
 
-from replication import notes
+from evernat.replication import markers
 from rollout import clients, launch
 from rollout.commands import CommandError, output_of, run
 from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
@@ -136,9 +136,9 @@ class Node:
 
     def attach_interface(self, target: Target) -> None:
         """Attach this instance's own ENI for client traffic. Auto Scaling launches it with the primary ENI only."""
-        from deadline import Deadline
-        from instance import attach
-        from log import Log
+        from evernat.lifecycle import attach
+        from evernat.util.deadline import Deadline
+        from evernat.util.log import Log
 
         own = next(node for node in target.variables["cluster_nodes"] if node["name"] == self._host)
         present = {file.read_text().strip() for file in Path("/sys/class/net").glob("*/address")}
@@ -161,7 +161,7 @@ class Node:
             return True
         own: Json = next((node["addresses"] for node in nodes if node["name"] == self._host), {})
         services = [node["allocation_id"] for node in nodes if node["name"] in own]
-        return all(notes.read_state(service) for service in services or [""])
+        return all(markers.read_state(service) for service in services or [""])
 
     def blocked_traffic(self) -> list[str]:
         """Open a connection as a client would, and return what blocks it."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 import contextlib
 import time
 
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
 from rollout import layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError

@@ -17,7 +17,7 @@ from injectors.registry import injector
 from lab.lab import LabError
 from lab.operator import PlaybookRun
 
-LIBRARY = "roles/cluster/files/ocf/lib/evernat/ocf.py"  # has the version of the agents
+LIBRARY = "agent/evernat/pacemaker/ocf.py"  # has the version of the agents
 ON_HOST = "/usr/lib/ocf/lib/evernat-current/ocf.py"
 VERSION = re.compile(r'^VERSION = "(.*?)"', re.MULTILINE)
 REACHED_SECONDS = 900.0  # as long as a playbook may take: minutes, on a busy machine

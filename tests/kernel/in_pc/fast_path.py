@@ -46,21 +46,23 @@ def talk(seconds):
 
 def configure(mac, address, gateway, mark, public_ip):
     """What the agent does to the host's link as a service comes."""
-    from kernel import host
+    from evernat.kernel import netconfig
 
-    host.configure(host.OwnLink(mac, address, ("10.0.1.0", 24), gateway, 100, 100, mark=int(mark), nat_ip=public_ip))
+    netconfig.configure(
+        netconfig.OwnLink(mac, address, ("10.0.1.0", 24), gateway, 100, 100, mark=int(mark), nat_ip=public_ip)
+    )
 
 
 def move(word, mark):
     """`share`: a planned move begins, for the data path; `keep`: it is over."""
-    from eip import packets
+    from evernat.resources.eip import mirror
 
-    getattr(packets, word)(int(mark))
+    getattr(mirror, word)(int(mark))
 
 
 def watch(seconds):
     """The watcher's part, as its daemon runs it."""
-    from watcher.fast_path import FastPath
+    from evernat.watcher.checks.fast_path import FastPath
 
     def tell_router(word):
         subprocess.run(["sh", "/etc/evernat/evernat-router", "fast-path", word], stdout=subprocess.DEVNULL, check=False)

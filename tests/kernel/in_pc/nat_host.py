@@ -17,17 +17,17 @@ from types import SimpleNamespace
 
 sys.path.insert(0, os.path.realpath("/usr/lib/ocf/lib/evernat-current"))
 
-import service.start
-from deadline import Deadline
-from eni.agent import AGENT as ENI
-from eni.interface import Interface
-from module_utils._call import MonotonicClock
-from ocf import Call, Failure
-from replication import notes
-from replication.commit import Commit
-from replication.conntrackd import run_in_background
-from watcher import daemon, heartbeat
-from watcher.agent import AGENT as WATCH
+from _evernat_core.api import MonotonicClock
+from evernat.pacemaker.ocf import Call, Failure
+from evernat.replication import markers
+from evernat.replication.commit import Commit
+from evernat.replication.conntrackd import run_in_background
+from evernat.resources import start as resources_start
+from evernat.resources.eni.agent import AGENT as ENI
+from evernat.resources.eni.mover import Interface
+from evernat.util.deadline import Deadline
+from evernat.watcher import daemon, heartbeat
+from evernat.watcher.agent import AGENT as WATCH
 
 SECONDS = 60.0
 
@@ -67,7 +67,7 @@ def start():
         has_lost_a_host=lambda _seconds: True,
     )
     try:
-        os._exit(service.start.start(call_of(ENI), tools, Plugged))
+        os._exit(resources_start.start(call_of(ENI), tools, Plugged))
     except Failure as failure:
         log("error", reason=failure.reason)
     finally:
@@ -81,7 +81,7 @@ def restart():
 
 
 def replica():
-    if not notes.read_state():
+    if not markers.read_state():
         return []
     return subprocess.run(["conntrackd", "-e"], capture_output=True, text=True).stdout.splitlines()
 

@@ -14,12 +14,12 @@ from typing import Any
 import hypothesis
 import pytest
 
-LIBRARY = Path(__file__).resolve().parents[3] / "roles" / "cluster" / "files" / "ocf" / "lib" / "evernat"
+LIBRARY = Path(__file__).resolve().parents[3] / "agent"
 sys.path[:0] = [str(LIBRARY), str(Path(__file__).parent)]  # ansible-test adds no folder of tests
-UTILS = "ansible_collections.evernat.aws.plugins.module_utils"
+CORE = "ansible_collections.evernat.aws.plugins.module_utils._evernat_core"
 # One copy of each, whoever imports it.
-for _name in ("", *(f".{each}" for each in ("_call", "_routes", "_firewalls", "_drift", "_eni_plan", "_eni_move"))):
-    sys.modules[f"module_utils{_name}"] = importlib.import_module(f"{UTILS}{_name}")
+for _name in ("", ".api", ".routes", ".firewalls", ".drift", ".eni_plan", ".eni_move"):
+    sys.modules[f"_evernat_core{_name}"] = importlib.import_module(f"{CORE}{_name}")
 
 # A busy machine takes its time, and a folder of the test's serves all of its examples.
 hypothesis.settings.register_profile("agents", deadline=None, suppress_health_check=list(hypothesis.HealthCheck))
@@ -59,23 +59,22 @@ def _keep_signals() -> Iterator[None]:
 @pytest.fixture(autouse=True)
 def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """What the agents remember goes into the test's folder, and no metadata service answers."""
-    import lock
-    import managed
-    from aws import metadata
-    from command import survey, terraform
-    from kernel import data_path
-    from memory import api_errors, folder, moves, throttled
+    from evernat.aws import imds
+    from evernat.health import snapshot
+    from evernat.kernel import data_path
+    from evernat.state import api_errors, directory, managed, moves, terraform, throttling
+    from evernat.util import lock
 
-    monkeypatch.setattr(metadata, "METADATA_URL", "http://127.0.0.1:9")
+    monkeypatch.setattr(imds, "METADATA_URL", "http://127.0.0.1:9")
     monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
     monkeypatch.setattr(managed, "FILE", str(tmp_path / "managed_by"))
     monkeypatch.setattr(terraform, "FILE", str(tmp_path / "terraform.json"))
-    monkeypatch.setattr(survey, "SYNC_PORTS", str(tmp_path / "sync_ports"))
+    monkeypatch.setattr(snapshot, "SYNC_PORTS", str(tmp_path / "sync_ports"))
     monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
-    monkeypatch.setattr(folder, "PATH", str(tmp_path))
+    monkeypatch.setattr(directory, "PATH", str(tmp_path))
     monkeypatch.setattr(moves, "FILE", f"{tmp_path}/moves")
     monkeypatch.setattr(api_errors, "FILE", f"{tmp_path}/errors")
-    monkeypatch.setattr(throttled, "FILE", f"{tmp_path}/throttled")
+    monkeypatch.setattr(throttling, "FILE", f"{tmp_path}/throttled")
 
 
 @pytest.fixture
@@ -98,6 +97,6 @@ def but(settings: Any, **changes: Any) -> Any:
 @pytest.fixture
 def settings(environ: dict[str, str]) -> Any:
     """Of the agent eni."""
-    from eni.agent import AGENT
+    from evernat.resources.eni.agent import AGENT
 
     return AGENT.settings_of(environ)

@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-from module_utils._call import DENIED, ApiError
+from _evernat_core.api import DENIED, ApiError
 
 EIP, TABLE = "eipalloc-0123456789abcdef0", "rtb-0aaaaaaaaaaaaaaaa"
 A, B = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from command import survey
-from command.survey import Survey
-from pacemaker import cluster
+from evernat.health import snapshot
+from evernat.health.snapshot import Survey
+from evernat.pacemaker import cluster
 
 RECORDED = Path(__file__).parent / "pacemaker"
 MONITOR, CIB = ((RECORDED / f"{name}.xml").read_text() for name in ("crm_mon", "cib"))
@@ -21,7 +21,7 @@ def seen(here: str = "nat-a", monitor: str = MONITOR, cib: str = CIB) -> Survey:
     found.cluster = cluster.parse(monitor, cib)
     found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}
     found.pair, found.name = found.cluster.name, here
-    found.settings = survey._settings(found.cluster.parameters)
+    found.settings = snapshot._settings(found.cluster.parameters)
     found.here = here == "nat-a"
     found.barred, found.barred_why = (0, "it is here") if found.here else (1, "it answers elsewhere")
     found.connections, found.connections_max = 120, 65536
@@ -37,7 +37,7 @@ def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = 
         found.cluster = cluster.parse(monitor, cib, service, here)
         found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}
         found.pair, found.name = found.cluster.name, here
-        found.settings = survey._settings(found.cluster.parameters, service)
+        found.settings = snapshot._settings(found.cluster.parameters, service)
         found.elastic_ip = found.cluster.parameters["public_ip"]
         found.here = here == service.name
         found.barred, found.barred_why = (0, "it is here") if found.here else (1, "it answers elsewhere")

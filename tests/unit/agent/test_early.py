@@ -7,7 +7,7 @@ from __future__ import annotations
 import threading
 from unittest.mock import Mock
 
-from early import HOLDS, Early
+from evernat.util.prefetch import HOLDS, Early
 
 
 def test_the_early_answer_is_waited_for_and_used_once() -> None:

@@ -21,7 +21,11 @@ class Release:
 
     def __init__(self, root: Path, number: int) -> None:
         self.program = root / "resource.d/evernat/eni"
-        files = {"__main__.py": f"print('<agent {number}/>')", "service/start.py": "", str(self.program): f"#{number}"}
+        files = {
+            "__main__.py": f"print('<agent {number}/>')",
+            "resources/start.py": "",
+            str(self.program): f"#{number}",
+        }
         self.packed = json.dumps(files)
         self.folder = root / "lib" / f"evernat-{hashlib.sha256(self.packed.encode()).hexdigest()[:12]}"
 
@@ -49,7 +53,7 @@ def test_a_look_changes_nothing_and_a_second_write_neither(tmp_path: Path) -> No
     assert list(release.folder.glob("service/__pycache__/start.*"))
     assert [path.stat().st_mode & 0o777 for path in (release.folder / "__main__.py", release.program)] == [0o644, 0o755]
     release.program.chmod(0o644)
-    (release.folder / "service/start.py").write_text("# by hand")
+    (release.folder / "resources/start.py").write_text("# by hand")
     assert (release.run("write"), release.run("look")) == (["start.py", "eni"], [])
 
 

@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from log import Log
+from evernat.util.log import Log
 
 
 @pytest.mark.parametrize("is_terminal", [False, True])

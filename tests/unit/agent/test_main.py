@@ -47,9 +47,9 @@ def test_each_agent_gets_its_action(monkeypatch: pytest.MonkeyPatch, name: str, 
 def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("pacemaker.fencing.main", lambda arguments, options: (arguments, options))
-    monkeypatch.setattr("events.alert.tell", lambda environ: environ["CRM_alert_kind"])
-    monkeypatch.setattr("command.status.main", lambda arguments: "usage")
+    monkeypatch.setattr("evernat.pacemaker.fence_agent.main", lambda arguments, options: (arguments, options))
+    monkeypatch.setattr("evernat.events.alert.tell", lambda environ: environ["CRM_alert_kind"])
+    monkeypatch.setattr("evernat.cli.status.main", lambda arguments: "usage")
     assert (started(monkeypatch, "gone", *MORE), started(monkeypatch)) == ((MORE, sys.stdin), "usage")
     monkeypatch.setenv("CRM_alert_kind", "node")
     assert (started(monkeypatch), started(monkeypatch, "status")) == ("node", "usage")
@@ -63,7 +63,7 @@ def test_what_is_printed_into_a_file_is_there_as_it_ends(
     with file.open("w") as out, monkeypatch.context() as patch:
         patch.setattr(sys, stream, out)
         patch.setattr(sys, "argv", ["evernat", "status"])
-        patch.setattr("command.status.main", lambda arguments: out.write("told") and 7)
+        patch.setattr("evernat.cli.status.main", lambda arguments: out.write("told") and 7)
         patch.setattr(os, "_exit", lambda code: ends.append((code, file.read_text())))
         runpy.run_path(str(LIBRARY / "__main__.py"), run_name="__main__")
     assert ends == [(7, "told")]

@@ -21,19 +21,19 @@ from ansible_collections.evernat.aws.tests.unit.agent.eip.test_elastic_ip import
     Bench,
 )
 
-import managed
-from aws import connection
-from command import trace
-from eip import rehearsal
-from eip.agent import AGENT
-from eip.association import Association
-from eip.client import Client
-from instance import group
-from kernel.data_path import DataPath
-from module_utils import _drift as drift
-from module_utils._call import ApiError
-from watcher import account
-from watcher.agent import AGENT as WATCH
+from _evernat_core import drift
+from _evernat_core.api import ApiError
+from evernat.aws import session
+from evernat.cli import trace
+from evernat.kernel.data_path import DataPath
+from evernat.lifecycle import autoscaling
+from evernat.resources.eip import dry_run
+from evernat.resources.eip.agent import AGENT
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client
+from evernat.state import managed
+from evernat.watcher.agent import AGENT as WATCH
+from evernat.watcher.checks import drift_scan
 
 NO_ROUTE = ApiError("InvalidParameterValue", "There is no route defined for '0.0.0.0/0' in the route table.")
 
@@ -52,7 +52,7 @@ def test_without_a_known_tool_it_is_site(content: bytes | None) -> None:
 
 
 def test_the_dry_run_includes_create_route_unless_terraform_owns_the_routes(tool: str) -> None:
-    actions = {call["Action"] for call in rehearsal.calls(Association("eipalloc-1"), "eni-1", "10.0.1.4", ["rtb-1"])}
+    actions = {call["Action"] for call in dry_run.calls(Association("eipalloc-1"), "eni-1", "10.0.1.4", ["rtb-1"])}
     assert ("ReplaceRoute" in actions, "CreateRoute" in actions) == (True, tool != "terraform")
 
 
@@ -73,7 +73,7 @@ def test_a_start_logs_and_leaves_a_missing_route_of_terraform(tool: str, log: Re
 
 def test_drift_repair_never_creates_a_route_of_terraform(tool: str, environ: dict[str, str]) -> None:
     more = {"OCF_RESKEY_route_tables": TABLES[0], "OCF_RESKEY_repair_drift": "route"}
-    made: Any = account.of(WATCH.settings_of({**environ, **more}))
+    made: Any = drift_scan.of(WATCH.settings_of({**environ, **more}))
     seen = drift.Seen(False, "", "", False, "", (), {TABLES[0]: ""})
     found = drift.compare(made.expected, seen, "")
     assert [each.cuts_off for each in found] == [True]
@@ -87,11 +87,11 @@ def test_drift_repair_never_creates_a_route_of_terraform(tool: str, environ: dic
 @pytest.mark.parametrize("state", ["Pending", "Pending:Wait", "Pending:Proceed", "Terminating"])
 def test_a_launch_lifecycle_hook_is_no_reason_for_a_warning(state: str, log: Any) -> None:
     aws = Mock(**{"membership.return_value": ("group", state)})
-    assert bool(group.rejoin(aws, log)) == (state == "Terminating")
+    assert bool(autoscaling.rejoin(aws, log)) == (state == "Terminating")
 
 
 def test_cloudformation_is_a_known_service() -> None:
-    assert connection.SERVICES["cloudformation"] == ("CloudFormation", "2010-05-15")
+    assert session.SERVICES["cloudformation"] == ("CloudFormation", "2010-05-15")
 
 
 @pytest.mark.parametrize("method", ["take", "take_by_plan"])

@@ -14,16 +14,15 @@ from xml.etree import ElementTree
 
 import pytest
 
-import lock
-import ocf
-import parsers
-from deadline import Deadline
-from eip.agent import AGENT as EIP
-from eni.agent import AGENT as ENI
-from lock import Lock, is_locked, last_deed
-from log import REASON_MAX, Log
-from ocf import Action, Agent, Failure, parameter
-from watcher.agent import AGENT as WATCH
+from evernat.pacemaker import ocf
+from evernat.pacemaker.ocf import Action, Agent, Failure, parameter
+from evernat.resources.eip.agent import AGENT as EIP
+from evernat.resources.eni.agent import AGENT as ENI
+from evernat.util import lock, parsers
+from evernat.util.deadline import Deadline
+from evernat.util.lock import Lock, is_locked, last_deed
+from evernat.util.log import REASON_MAX, Log
+from evernat.watcher.agent import AGENT as WATCH
 
 
 class Counted(ocf.Settings):

@@ -10,11 +10,11 @@ import pytest
 from broken import broken, outcome
 from hypothesis import given
 
-import ocf
-import parsers
-from eip.agent import AGENT as EIP
-from eni.agent import AGENT as ENI
-from watcher.agent import AGENT as WATCH
+from evernat.pacemaker import ocf
+from evernat.resources.eip.agent import AGENT as EIP
+from evernat.resources.eni.agent import AGENT as ENI
+from evernat.util import parsers
+from evernat.watcher.agent import AGENT as WATCH
 
 PARAMETERS = [parameter for agent in (ENI, EIP, WATCH) for parameter in agent.parameters]
 SOUND = b"""eni-0123456789abcdef0 02:00:00:00:00:01 10.0.1.100 10.0.1.0/24 eu-west-1 5 true 10.0.1.11,10.0.1.12

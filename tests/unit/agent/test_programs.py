@@ -4,12 +4,12 @@
 
 from __future__ import annotations
 
-import programs
+from evernat.util import process
 
 
 def test_a_program_that_fails_is_told_with_what_it_said() -> None:
     def why(script: str) -> str:
-        return programs.why(programs.run(["sh"], 60, given=script))
+        return process.why(process.run(["sh"], 60, given=script))
 
     assert why("echo usual; printf 'one\\ntwo\\n' >&2; exit 3") == "sh ended with 3: one; two"
     assert why("echo usual; exit 3") == "sh ended with 3: usual"
@@ -17,7 +17,7 @@ def test_a_program_that_fails_is_told_with_what_it_said() -> None:
 
 
 def test_one_that_is_missing_or_hangs_has_failed_too() -> None:
-    missing, late = programs.run(["/not/there"], 60), programs.run(["sleep", "60"], 0)
-    assert (missing.returncode, late.returncode) == (programs.NOT_RUN, programs.TOO_LATE)
-    assert programs.why(missing).startswith("/not/there: [Errno 2]")
-    assert programs.why(late) == "sleep 60 did not end within 0.1 s"
+    missing, late = process.run(["/not/there"], 60), process.run(["sleep", "60"], 0)
+    assert (missing.returncode, late.returncode) == (process.NOT_RUN, process.TOO_LATE)
+    assert process.why(missing).startswith("/not/there: [Errno 2]")
+    assert process.why(late) == "sleep 60 did not end within 0.1 s"

@@ -8,19 +8,19 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._host_settings import RANGES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import RANGES
 
-import eip.settings
-import eni.settings
-import watcher.settings
-from ocf import Parameter
+from evernat.pacemaker.ocf import Parameter
+from evernat.resources.eip import settings as eip_settings
+from evernat.resources.eni import settings as eni_settings
+from evernat.watcher import settings as watcher_settings
 
 ROLE = Path(__file__).resolve().parents[3] / "roles" / "cluster"
 # Without a value, the agents leave these off.
 OFF = {"check_interval", "home_after", "fencing", "replication"}
 PARAMETERS = {
     f"{module.__name__.partition('.')[0]} {name}": parameter
-    for module in (eni.settings, eip.settings, watcher.settings)
+    for module in (eni_settings, eip_settings, watcher_settings)
     for of_class in module.Settings.__mro__
     for name, parameter in vars(of_class).items()
     if isinstance(parameter, Parameter)

@@ -21,16 +21,17 @@ import two_zones
 from old_ec2 import EIP, PLACES, TABLE, A, B, OldEc2
 from two_zones import Pair, settings_of, start_on, witness_on
 
-import ocf
-from deadline import Deadline
-from eip import claim, migrate, rehearsal, watched
-from eip.association import Association
-from eip.client import Client
-from eip.witness import UNMARKED_SECONDS
-from module_utils._call import ApiError
-from module_utils._drift import Expected
-from watcher.account import Account, Outcome
-from watcher.claims import Claims
+from _evernat_core.api import ApiError
+from _evernat_core.drift import Expected
+from evernat.pacemaker import ocf
+from evernat.resources.eip import claim_tags, dry_run, migrate
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client
+from evernat.util.deadline import Deadline
+from evernat.watcher.checks.drift_scan import Account, Outcome
+from evernat.watcher.modes import eip
+from evernat.watcher.partition.claims import Claims
+from evernat.watcher.partition.eip_witness import UNMARKED_SECONDS
 
 AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
 
@@ -172,7 +173,7 @@ def test_who_doubts_does_not_believe_that_a_stranger_has_it(
 def test_without_the_right_to_mark_a_host_waits(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     """A role that an earlier release has made may write the claims' tag alone."""
     ec2 = OldEc2(time, 5)
-    ec2.denied = {claim.MARK}
+    ec2.denied = {claim_tags.MARK}
     time.sleep(60)
     serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
     serving.claim(30)
@@ -282,7 +283,7 @@ def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.Monk
 
     monkeypatch.setattr(ec2, "ask", ask)
     Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
-    until = int(ec2.state["tags"][claim.TAG].split()[1])
+    until = int(ec2.state["tags"][claim_tags.TAG].split()[1])
     assert abs(until - (time.time() + 300 + 30)) < 1
 
 
@@ -290,15 +291,16 @@ def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.Monk
 
 
 @pytest.mark.parametrize(
-    "action", ["AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", claim.TAG, claim.MARK]
+    "action",
+    ["AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", claim_tags.TAG, claim_tags.MARK],
 )
 def test_each_right_that_is_missing_is_named(time: VirtualClock, action: str) -> None:
     ec2: Any = OldEc2(time, 0)
     seen = Association(EIP, "eipassoc-1", *PLACES[A])
-    calls = rehearsal.calls(seen, *PLACES[B], [TABLE])
-    assert rehearsal.refused(ec2, calls, 10) == {}
+    calls = dry_run.calls(seen, *PLACES[B], [TABLE])
+    assert dry_run.refused(ec2, calls, 10) == {}
     ec2.denied = {action}
-    (name,) = rehearsal.refused(ec2, calls, 10)
+    (name,) = dry_run.refused(ec2, calls, 10)
     assert action in name
 
 
@@ -307,7 +309,7 @@ def test_an_ec2_that_cannot_be_asked_has_refused_nothing(time: VirtualClock, cod
     ec2: Any = OldEc2(time, 0)
     ec2.refusals = {"CreateTags": ApiError(code)}
     with pytest.raises(ApiError, match=code):
-        rehearsal.refused(ec2, rehearsal.calls(Association(EIP), *PLACES[B], [TABLE]), 10)
+        dry_run.refused(ec2, dry_run.calls(Association(EIP), *PLACES[B], [TABLE]), 10)
 
 
 def regular_check(ec2: OldEc2, monkeypatch: pytest.MonkeyPatch, is_attached: bool = True) -> Outcome:
@@ -318,12 +320,12 @@ def regular_check(ec2: OldEc2, monkeypatch: pytest.MonkeyPatch, is_attached: boo
         interface_id=interface, private_ip=private_ip, elastic_ip=EIP, route_tables=[TABLE], ip_elsewhere=PLACES[A][1],
         mac_address="02:00:00:00:00:02",
     )  # fmt: skip
-    monkeypatch.setattr(watched, "has_interface", lambda mac: is_attached)
+    monkeypatch.setattr(eip, "has_interface", lambda mac: is_attached)
     account = Account(
         Expected(interface, private_ip, EIP, (), [TABLE]),
         (),
         lambda: (client, lambda timeout: B),
-        partial(watched.rehearse, own),
+        partial(eip.rehearse, own),
         ec2.time.now,
     )
     monkeypatch.setattr(account, "_describe", lambda client, end: None)
@@ -345,7 +347,7 @@ def test_a_free_address_is_no_trouble_and_the_check_is_bounded(
     time: VirtualClock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ec2, given = OldEc2(time, 0, holder=""), list[float]()
-    for module in (watched, rehearsal):
+    for module in (eip, dry_run):
         monkeypatch.setattr(module, "time", time)
     monkeypatch.setattr(ec2, "rehearse", lambda parameters, timeout: given.append(timeout))
     assert regular_check(ec2, monkeypatch).trouble == ""

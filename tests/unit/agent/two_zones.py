@@ -16,22 +16,22 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import SharedClock,
 
 from old_ec2 import EIP, PLACES, TABLE, A, B, OldEc2
 
-import ocf
-from deadline import Deadline
-from eip import client as client_module
-from eip import elastic_ip, witness
-from eip.client import Client
-from eip.elastic_ip import ElasticIp
-from eip.witness import Witness
-from module_utils import _call
-from watcher import background
-from watcher.claims import Claims
-from watcher.judge import FREE, Patience, judge
+from _evernat_core import api
+from evernat.pacemaker import ocf
+from evernat.resources.eip import client, mover
+from evernat.resources.eip.client import Client
+from evernat.resources.eip.mover import ElasticIp
+from evernat.util import background
+from evernat.util.deadline import Deadline
+from evernat.watcher.decision import FREE, Patience, judge
+from evernat.watcher.partition import eip_witness
+from evernat.watcher.partition.claims import Claims
+from evernat.watcher.partition.eip_witness import Witness
 
 
 def keep_time(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     """For all that asks EC2."""
-    for module in (_call, client_module, witness, elastic_ip):
+    for module in (api, client, eip_witness, mover):
         monkeypatch.setattr(module, "time", time)
 
 
@@ -116,7 +116,7 @@ def pair(monkeypatch: pytest.MonkeyPatch, age: float, dice: random.Random | None
     """troubles: as OldEc2 has them."""
     time = SharedClock()
     keep_time(time, monkeypatch)
-    for module in (client_module, elastic_ip):  # the same pauses for the same seed
+    for module in (client, mover):  # the same pauses for the same seed
         monkeypatch.setattr(module, "random", SimpleNamespace(Random=lambda: dice or random.Random(1)))
     monkeypatch.setattr(background, "threading", SimpleNamespace(Thread=time.thread))
     return Pair(OldEc2(time, age, dice=dice, **troubles), time, Recorder(), monkeypatch)

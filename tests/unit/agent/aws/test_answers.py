@@ -10,12 +10,12 @@ from broken import broken, outcome
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from aws import answers
-from aws.http_server import Answer
-from eip.association import Association
-from eip.client import Client
-from module_utils._call import ApiError
-from module_utils._eni_plan import Interface
+from _evernat_core.api import ApiError
+from _evernat_core.eni_plan import Interface
+from evernat.aws import responses
+from evernat.aws.http_client import Answer
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client
 
 from .test_ec2 import DESCRIBED, client_of, error_xml
 
@@ -45,7 +45,7 @@ def test_an_elastic_ip_is_read_or_refused(text: bytes) -> None:
 
 @given(st.sampled_from([302, 400, 403, 500, 503]), broken(error_xml("RequestLimitExceeded"), NOT_XML))
 def test_a_refusal_has_a_code_of_one_line(status: int, text: bytes) -> None:
-    error = outcome(ApiError, lambda: answers.parse(Answer(status, text, None)))
+    error = outcome(ApiError, lambda: responses.parse(Answer(status, text, None)))
     assert error.code
     assert "\n" not in error.code
 

@@ -8,8 +8,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from aws import connection, ec2
-from aws.http_server import Answer, HttpServer
+from evernat.aws import ec2, session
+from evernat.aws.http_client import Answer, HttpServer
 
 from .test_ec2 import KEYS
 
@@ -19,7 +19,7 @@ def test_ec2_is_the_regions_or_the_one_that_is_named(monkeypatch: pytest.MonkeyP
     opened, made, metadata = Mock(), Mock(), Mock()
     monkeypatch.setattr(HttpServer, "open_early", opened)
     monkeypatch.setattr(ec2, "Ec2", made)
-    connection.to_ec2("eu-west-1", None, metadata, "10.0.1.100", "02:00:00:00:00:01", is_urgent)
+    session.to_ec2("eu-west-1", None, metadata, "10.0.1.100", "02:00:00:00:00:01", is_urgent)
     region, server, credentials = made.call_args.args
     assert (region, server.host_header, credentials) == (
         "eu-west-1",
@@ -28,7 +28,7 @@ def test_ec2_is_the_regions_or_the_one_that_is_named(monkeypatch: pytest.MonkeyP
     )
     assert made.call_args.kwargs == {"private_ip": "10.0.1.100", "mac": "02:00:00:00:00:01"}
     assert opened.called == is_urgent
-    connection.to_ec2("eu-west-1", "https://ec2.example.com")
+    session.to_ec2("eu-west-1", "https://ec2.example.com")
     assert made.call_args.args[1].host_header == "ec2.example.com"
 
 
@@ -40,7 +40,7 @@ def test_another_service_is_asked_in_its_own_version_and_signed_for_by_its_name(
 ) -> None:
     request = Mock(return_value=Answer(200, b"<r/>", None))
     monkeypatch.setattr(HttpServer, "request", request)
-    connection.to_service(name, "eu-west-1", Mock(credentials=lambda timeout: KEYS)).ask({"Action": "Any"}, 3.0)
+    session.to_service(name, "eu-west-1", Mock(credentials=lambda timeout: KEYS)).ask({"Action": "Any"}, 3.0)
     headers, body = request.call_args.args[2:4]
     assert (headers["Host"], body.decode()) == (f"{name}.eu-west-1.amazonaws.com", f"Action=Any&Version={version}")
     assert f"/eu-west-1/{name}/aws4_request" in headers["Authorization"]

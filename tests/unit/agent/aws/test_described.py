@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree
 
-from aws.described import described
+from evernat.aws.boto_format import described
 
 
 def test_groups_and_prefix_lists_have_the_names_that_the_judges_look_for() -> None:

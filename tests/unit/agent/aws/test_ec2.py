@@ -16,13 +16,13 @@ from typing import Any, Callable
 
 import pytest
 
-from aws import addresses, answers, ec2
-from aws.endpoint import aws_endpoint, ec2_endpoint, is_inside
-from aws.http_server import Answer, HttpServer, _http_date, tls_context
-from aws.metadata import Metadata, find_instance_id
-from aws.signature import Credentials, sign
-from memory import api_errors
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
+from evernat.aws import ec2, resolver, responses
+from evernat.aws.endpoint import aws_endpoint, ec2_endpoint, is_inside
+from evernat.aws.http_client import Answer, HttpServer, _http_date, tls_context
+from evernat.aws.imds import Metadata, find_instance_id
+from evernat.aws.signature import Credentials, sign
+from evernat.state import api_errors
 
 KEYS = Credentials("AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", "")
 NOW = 1440938160.0  # 2015-08-30T12:36:00Z, the time of AWS's test suite
@@ -760,7 +760,7 @@ def test_a_server_is_found_while_nobody_resolves_its_name(authority: Any, monkey
     assert get_by_name(server, "localhost").status == 200
     with pytest.raises(ApiError, match="Temporary failure in name resolution"):
         get_by_name(server, "ec2.example")
-    addresses.remember("ec2.example", "127.0.0.1")
+    resolver.remember("ec2.example", "127.0.0.1")
     with pytest.raises(ApiError, match="certificate verify failed"):
         get_by_name(server, "ec2.example")
     server.close()
@@ -784,12 +784,12 @@ def test_a_denial_begins_with_what_was_denied() -> None:
     user = "You are not authorized to perform this operation. User: arn:aws:sts::1:assumed-role/nat/i-1"
     resource = "arn:aws:ec2:eu-west-1:1:network-interface/eni-1"
     denied = f"{user} is not authorized to perform: ec2:AttachNetworkInterface on resource: {resource} as no policy"
-    assert answers.essence(denied) == f"this host's role may not do ec2:AttachNetworkInterface on {resource}"
-    assert answers.essence(f"{user} is not authorized to perform: ec2:X") == "this host's role may not do ec2:X"
+    assert responses.essence(denied) == f"this host's role may not do ec2:AttachNetworkInterface on {resource}"
+    assert responses.essence(f"{user} is not authorized to perform: ec2:X") == "this host's role may not do ec2:X"
     for rest in ("because no policy allows it", "on resource:"):
-        assert answers.essence(f"{user} is not authorized to perform: ec2:X {rest}").endswith("may not do ec2:X")
+        assert responses.essence(f"{user} is not authorized to perform: ec2:X {rest}").endswith("may not do ec2:X")
     for other in ("You are not authorized.", "", f"{user} is not authorized to perform: "):
-        assert answers.essence(other) == other
+        assert responses.essence(other) == other
 
 
 def test_a_signature_does_not_depend_on_the_hosts_time_zone() -> None:

@@ -17,9 +17,9 @@ import pytest
 from broken import broken, outcome
 from hypothesis import given
 
-from aws import addresses, http_server
-from aws.http_server import Answer, HttpServer
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
+from evernat.aws import http_client, resolver
+from evernat.aws.http_client import Answer, HttpServer
 
 PLAIN = b"HTTP/1.1 200 OK\r\nDate: Mon, 23 Nov 2026 01:00:00 GMT\r\nContent-Length: 4\r\n\r\n<a/>"
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n<a/>\n\r\n0\r\n\r\n"
@@ -116,8 +116,8 @@ def test_a_server_that_hangs_keeps_no_action_from_ending(monkeypatch: pytest.Mon
 
 def test_a_secure_connection_has_its_time_and_is_closed_if_tls_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     connect = Mock()
-    monkeypatch.setattr(addresses, "connect", connect)
-    monkeypatch.setattr(http_server, "tls_context", lambda: Mock(**{"wrap_socket.side_effect": OSError("no TLS")}))
+    monkeypatch.setattr(resolver, "connect", connect)
+    monkeypatch.setattr(http_client, "tls_context", lambda: Mock(**{"wrap_socket.side_effect": OSError("no TLS")}))
     with pytest.raises(OSError, match="no TLS"):
         HttpServer("https://ec2.test", "EC2")._connect(3.0).connect()
     connect.assert_called_once_with("ec2.test", 443, 3.0)
@@ -135,4 +135,4 @@ def test_all_authorities_are_loaded_only_without_a_folder_of_hashed_names(
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("ssl.get_default_verify_paths", lambda: Mock(capath=folder))
     monkeypatch.setattr("ssl.create_default_context", lambda: "all of them")
-    assert (http_server.tls_context() == "all of them") == loads_all
+    assert (http_client.tls_context() == "all of them") == loads_all

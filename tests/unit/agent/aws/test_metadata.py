@@ -11,9 +11,9 @@ from broken import broken, outcome
 from hypothesis import given
 from hypothesis import strategies as st
 
-from aws.http_server import Answer
-from aws.metadata import Metadata
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
+from evernat.aws.http_client import Answer
+from evernat.aws.imds import Metadata
 
 KEYS = {"AccessKeyId": "ASIA1", "SecretAccessKey": "CANARY/key", "Token": "CANARY//token="}
 ROLE = "/latest/meta-data/iam/security-credentials/"
@@ -56,5 +56,5 @@ def test_sound_answers_are_taken() -> None:
 
 
 def test_the_instances_own_service_is_the_default(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("aws.metadata.METADATA_URL", "http://metadata.test")
+    monkeypatch.setattr("evernat.aws.imds.METADATA_URL", "http://metadata.test")
     assert Metadata().server.name == "metadata.test"

@@ -9,7 +9,8 @@ from pathlib import Path
 
 from recorded import seen, seen_in_zones
 
-from command import status, troubles, usage
+from evernat.cli import status, usage
+from evernat.health import troubles
 
 PAGE = Path(__file__).parents[4] / "docs" / "cli.md"
 

@@ -13,12 +13,12 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from aws import connection
-from command import cloudwatch
-from command.cloudwatch import ACTIVE, Meter, rows
-from kernel import proc, tracking
-from kernel.data_path import DataPath
-from memory import throttled
+from evernat.aws import session
+from evernat.cli import cloudwatch
+from evernat.cli.cloudwatch import ACTIVE, Meter, rows
+from evernat.kernel import conntrack_stats, procfs
+from evernat.kernel.data_path import DataPath
+from evernat.state import throttling
 
 from .test_top import CLIENT, NETWORKS, OTHER, attribute, message, table
 
@@ -83,7 +83,7 @@ def test_counters_are_told_by_what_they_grew() -> None:
 
 @pytest.mark.parametrize("never", ["InvalidParameterValue", "ValidationError", "InvalidFormat", "MissingParameter"])
 def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatch, never: str) -> None:
-    from module_utils._call import ApiError
+    from _evernat_core.api import ApiError
 
     answers: list[str] = ["Timeout", "Timeout", "", never, ""]
     sent: list[int] = []
@@ -179,21 +179,21 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
     (tmp_path / "statistics").write_text(
         "entries insert_failed drop\n00000009 0000000a 00000001\n00000009 00000002 00000001\n"
     )
-    monkeypatch.setattr(tracking, "STATISTICS", str(tmp_path / "statistics"))
+    monkeypatch.setattr(conntrack_stats, "STATISTICS", str(tmp_path / "statistics"))
     told = {("router", "counters"): ["tcp asked=70 answered=50"]}
     monkeypatch.setattr(DataPath, "tell", lambda self, verb: told[self.command, verb])
     monkeypatch.setattr(cloudwatch, "Netlink", MagicMock())
     settings = Mock(data_path="router", mac_address="its mac")
-    monkeypatch.setattr(throttled, "recall", lambda: Mock(totals={"pps": 100, "conntrack": 200}))
+    monkeypatch.setattr(throttling, "recall", lambda: Mock(totals={"pps": 100, "conntrack": 200}))
     monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: {"its mac": SimpleNamespace(name="ens6")}[mac])
-    monkeypatch.setattr(proc, "link_counter", lambda link, name: {"rx_dropped": 1, "tx_dropped": 2}[name])
+    monkeypatch.setattr(procfs, "link_counter", lambda link, name: {"rx_dropped": 1, "tx_dropped": 2}[name])
     assert cloudwatch.Host(settings).counters() == {
         "ConnectionAttemptCount": 70,
         "ConnectionEstablishedCount": 50,
         "ErrorPortAllocation": 12,
         "PacketsDropCount": 303,
     }
-    monkeypatch.setattr(throttled, "recall", lambda: None)  # nobody counts them
+    monkeypatch.setattr(throttling, "recall", lambda: None)  # nobody counts them
     monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: None)  # it has just left
     assert cloudwatch.Host(settings).counters()["PacketsDropCount"] == 0
 
@@ -212,7 +212,7 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     monkeypatch.setattr(cloudwatch, "Sender", Mock(wraps=cloudwatch.Sender))
     monkeypatch.setattr(cloudwatch, "Minutes", Mock(return_value=minutes))
     monkeypatch.setattr(cloudwatch.connections, "Ends", MagicMock)
-    monkeypatch.setattr(connection, "to_service", connect)
+    monkeypatch.setattr(session, "to_service", connect)
     monkeypatch.setattr(time, "sleep", sleep)
     assert cloudwatch.main([]) == 0
     connect.assert_called_once_with("monitoring", "eu-west-1")

@@ -15,14 +15,14 @@ from unittest.mock import Mock
 
 import pytest
 
-import ocf
-from command import measure, measure_eip
-from command.measure import Refused, choose, summary, table
-from command.measure_eip import STEPS, Subject
-from eip.association import Association
-from kernel.host import HostError
-from module_utils._call import ApiError
-from pacemaker.names import Service
+from _evernat_core.api import ApiError
+from evernat.cli.measure import command, eip
+from evernat.cli.measure.command import Refused, choose, summary, table
+from evernat.cli.measure.eip import STEPS, Subject
+from evernat.kernel.netconfig import HostError
+from evernat.pacemaker import ocf
+from evernat.pacemaker.names import Service
+from evernat.resources.eip.association import Association
 
 OURS = {"interface_id": "eni-1", "private_ip": "10.0.1.20"}
 SETTINGS = SimpleNamespace(
@@ -165,16 +165,16 @@ def both(monkeypatch: pytest.MonkeyPatch) -> Mock:
     for each, name, took in ((made.a, "nat-a", 1.0), (made.b, "nat-b", 2.0)):
         each.configure_mock(name=name, what=name, steps={"on": ""}, instance_type="t3.small", settings=SETTINGS)
         each.move_off_and_on.return_value = {"on": took}
-    monkeypatch.setattr(measure, "_open", lambda service: [made.a, made.b])
-    monkeypatch.setattr(measure, "_tell_pacemaker", Mock())
-    monkeypatch.setattr(measure, "PAUSE", 0.0)
+    monkeypatch.setattr(command, "_open", lambda service: [made.a, made.b])
+    monkeypatch.setattr(command, "_tell_pacemaker", Mock())
+    monkeypatch.setattr(command, "PAUSE", 0.0)
     return made
 
 
 def test_each_service_is_rehearsed_measured_and_put_back(both: Mock, capsys: Any, tmp_path: Path) -> None:
-    assert (measure.main([]), "allow this host to nat-b." in capsys.readouterr().out) == (0, True)
+    assert (command.main([]), "allow this host to nat-b." in capsys.readouterr().out) == (0, True)
     both.reset_mock()
-    assert measure.main(["--interrupt", "--runs", "1", "--out", str(tmp_path / "out")]) == 0
+    assert command.main(["--interrupt", "--runs", "1", "--out", str(tmp_path / "out")]) == 0
     assert [each[0] for each in both.mock_calls] == [
         "a.rehearse", "b.rehearse", "a.move_off_and_on", "a.bring_back", "b.move_off_and_on", "b.bring_back",
         "a.bring_back", "b.bring_back",
@@ -189,14 +189,14 @@ def test_each_service_is_rehearsed_measured_and_put_back(both: Mock, capsys: Any
 def test_an_error_of_ec2_or_the_kernel_is_told_in_a_line(both: Mock, capsys: Any, error: Exception) -> None:
     both.a.move_off_and_on.side_effect = error
     both.a.bring_back.side_effect = lambda: both.handler(signal.getsignal(signal.SIGTERM))
-    assert (measure.main(["--interrupt"]), capsys.readouterr().err) == (1, f"evernat measure: {error}\n")
+    assert (command.main(["--interrupt"]), capsys.readouterr().err) == (1, f"evernat measure: {error}\n")
     both.handler.assert_called_once_with(signal.SIG_IGN)  # nothing interrupts it while all is put back
 
 
 def test_an_error_with_one_service_does_not_leave_the_other_one_off(both: Mock) -> None:
     both.b.move_off_and_on.side_effect = KeyboardInterrupt
     both.a.bring_back.side_effect = [None, ApiError("RequestLimitExceeded")]
-    assert measure.main(["--interrupt"]) == 1
+    assert command.main(["--interrupt"]) == 1
     both.b.bring_back.assert_called_once_with()
 
 
@@ -234,18 +234,18 @@ def test_its_table_has_its_own_steps() -> None:
 
 
 def test_the_service_is_an_option() -> None:
-    assert measure._options(["--service", "nat-a", "--runs", "3"])["service"] == "nat-a"
-    assert measure._options([])["service"] == ""
+    assert command._options(["--service", "nat-a", "--runs", "3"])["service"] == "nat-a"
+    assert command._options([])["service"] == ""
 
 
 def test_an_option_and_its_value_may_be_one_word() -> None:
-    assert measure._options(["--runs=3", "--out=a.json"]) == measure._options(["--runs", "3", "--out", "a.json"])
+    assert command._options(["--runs=3", "--out=a.json"]) == command._options(["--runs", "3", "--out", "a.json"])
 
 
 @pytest.mark.parametrize("typed", ["--runs 0", "--runs 101", "--runs x", "--runs", "--out", "--rnus 3", "--interupt"])
 def test_a_mistyped_option_is_refused(typed: str) -> None:
     with pytest.raises(Refused):
-        measure._options(typed.split())
+        command._options(typed.split())
 
 
 def test_the_table_has_the_median_the_p95_and_the_worst() -> None:
@@ -256,8 +256,8 @@ def test_the_table_has_the_median_the_p95_and_the_worst() -> None:
 def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: pytest.MonkeyPatch) -> None:
     connect = Mock(side_effect=[Mock(), TimeoutError])
     monkeypatch.setattr(socket, "create_connection", connect)
-    monkeypatch.setattr(measure_eip, "connect", lambda region, endpoint, allocation_id: endpoint)
-    monkeypatch.setattr(measure_eip, "Metadata", lambda: Mock(**{"item.return_value": "t3.small"}))
+    monkeypatch.setattr(eip, "connect", lambda region, endpoint, allocation_id: endpoint)
+    monkeypatch.setattr(eip, "Metadata", lambda: Mock(**{"item.return_value": "t3.small"}))
     made = Subject("nat-a", Mock(**OURS, endpoint="https://ec2.example"))
     assert (made.client, made.instance_type) == ("https://ec2.example", "t3.small")
     assert (made._flows(), made._flows()) == (True, False)
@@ -267,8 +267,8 @@ def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: p
 def test_without_an_endpoint_the_regions_own_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
     connect, client = Mock(), Mock()
     monkeypatch.setattr(socket, "create_connection", connect)
-    monkeypatch.setattr(measure_eip, "connect", client)
-    monkeypatch.setattr(measure_eip, "Metadata", Mock())
+    monkeypatch.setattr(eip, "connect", client)
+    monkeypatch.setattr(eip, "Metadata", Mock())
     Subject("nat-a", Mock(**vars(SETTINGS), endpoint=None))._flows()
     client.assert_called_once_with("eu-west-1", None, "eipalloc-1")
-    assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), measure_eip.PACKET_SECONDS)
+    assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), eip.PACKET_SECONDS)

@@ -17,12 +17,13 @@ from unittest.mock import Mock
 import pytest
 from recorded import CIB, MONITOR, seen, seen_in_zones
 
-from command import move, survey
-from command.move import Refused
-from command.survey import Survey
-from deadline import Deadline
-from memory import moves
-from pacemaker import cluster, commands
+from evernat.cli import move
+from evernat.cli.move import Refused
+from evernat.health import snapshot
+from evernat.health.snapshot import Survey
+from evernat.pacemaker import cluster, commands
+from evernat.state import moves
+from evernat.util.deadline import Deadline
 
 BANNED = '<ban id="cli-ban-eni-on-nat-b" resource="eni" node="nat-b" weight="-1000000" promoted-only="false"/>'
 
@@ -320,7 +321,7 @@ def test_whatever_ends_it_ends_the_request(pacemaker: Path, number: signal.Signa
 def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(commands, "begin", lambda argv, takes_input=False: None)
-    monkeypatch.setattr(survey, "take", lambda is_root: [seen()])
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [seen()])
     for step in ("_send_connections", "_carry_out"):
         monkeypatch.setattr(move, step, Mock(side_effect=AssertionError("a check moves nothing")))
     assert move.main(["--check"]) == 0
@@ -369,7 +370,7 @@ def steps(monkeypatch: pytest.MonkeyPatch) -> Mock:
     made = Mock(**{"carry_out.side_effect": lambda each, deadline: setattr(each, "holder", each.new)})
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(move, "_rests", lambda: True)
-    monkeypatch.setattr(survey, "take", lambda is_root: [seen() if is_root else Survey()])
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [seen() if is_root else Survey()])
     monkeypatch.setattr(move, "_send_connections", made.send)
     monkeypatch.setattr(move, "_carry_out", made.carry_out)
     return made
@@ -385,7 +386,7 @@ def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.Ca
 def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
     away = seen_in_zones()
     away[1].cluster.holder, away[1].cluster.takers = "nat-a", {"nat-b": True}
-    monkeypatch.setattr(survey, "take", lambda is_root: away)
+    monkeypatch.setattr(snapshot, "take", lambda is_root: away)
     monkeypatch.setattr(move, "Deadline", lambda seconds: seconds)
     assert move.main(["nat-b"]) == move.DONE
     assert [each.args[1] for each in steps.carry_out.call_args_list] == [240, 240]
@@ -412,8 +413,8 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
         (os, "geteuid", lambda: 1000, "Only root may move"),
         (move, "_rests", lambda: False, "Pacemaker was still busy"),
         (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
-        (survey, "take", lambda is_root: [Survey()], "Pacemaker does not answer on this host"),
-        (survey, "take", lambda is_root: [Survey()], "Try it on the other one."),
+        (snapshot, "take", lambda is_root: [Survey()], "Pacemaker does not answer on this host"),
+        (snapshot, "take", lambda is_root: [Survey()], "Try it on the other one."),
     ],
 )
 def test_what_is_refused_changes_nothing(

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from recorded import seen, seen_in_zones
 
-from command import move
-from replication import conntrackd
+from evernat.cli import move
+from evernat.replication import conntrackd
 
 SEND, FETCH = "-B", "-n"  # conntrackd(8): bulk send to the other replica; request resynchronization
 

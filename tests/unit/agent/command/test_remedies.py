@@ -12,11 +12,12 @@ from pathlib import Path
 import pytest
 from recorded import seen, seen_in_zones
 
-import managed
-from command import fixes, status, survey, terraform, troubles, unserved
-from command.survey import Survey
-from pacemaker.cluster import Step
-from watcher.judge import ELSEWHERE, UNHEARD
+from evernat.cli import status
+from evernat.health import fixes, outage, snapshot, troubles
+from evernat.health.snapshot import Survey
+from evernat.pacemaker.cluster import Step
+from evernat.state import managed, terraform
+from evernat.watcher.decision import ELSEWHERE, UNHEARD
 
 RUNBOOK = Path(__file__).parents[4] / "docs" / "troubleshooting.md"
 PROGRAMS = (
@@ -223,7 +224,7 @@ def test_the_page_says_beside_each_risky_command_when_it_is_none() -> None:
 
 def test_the_page_leads_from_an_outage_to_each_reason() -> None:
     section = RUNBOOK.read_text().partition("### `unserved`")[2].partition("###")[0]
-    assert {*re.findall(r"\]\(#([\w-]+)\)", section)} == {*unserved.OF_PAIR, *unserved.OF_HOST}
+    assert {*re.findall(r"\]\(#([\w-]+)\)", section)} == {*outage.OF_PAIR, *outage.OF_HOST}
 
 
 def lost_in_maintenance() -> Survey:
@@ -317,7 +318,7 @@ def test_a_start_that_fails_again_and_again_is_no_reason_to_wait() -> None:
     assert "nat-a or nat-b will take it. The last try on nat-b failed" in troubles.find(found)[0].text
 
 
-@pytest.mark.parametrize("why", survey.SERVED_ELSEWHERE)
+@pytest.mark.parametrize("why", snapshot.SERVED_ELSEWHERE)
 def test_a_lost_host_that_serves_is_left_running(why: str) -> None:
     found = lost_in_maintenance()
     assert found.cluster

@@ -11,8 +11,9 @@ from unittest.mock import Mock
 import pytest
 from recorded import CIB, MONITOR, seen
 
-from command import metrics, replaced, status, troubles
-from command.survey import Survey
+from evernat.cli import status
+from evernat.health import metrics, replacements, troubles
+from evernat.health.snapshot import Survey
 
 LOST = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
 NOTE = '<instance_attributes id="n"><nvpair id="i" name="instance" value="i-2"/></instance_attributes>'
@@ -56,8 +57,8 @@ def test_a_host_that_serves_unheard_is_not_being_replaced() -> None:
 
 def test_a_host_has_written_down_which_instance_it_is() -> None:
     cib = CIB.replace('uname="nat-b"/>', f'uname="nat-b">{NOTE}</node>', 1)
-    assert replaced.instances(cib) == {"nat-b": "i-2"}
-    assert replaced.instances("") == {}
+    assert replacements.instances(cib) == {"nat-b": "i-2"}
+    assert replacements.instances("") == {}
 
 
 @pytest.mark.parametrize(
@@ -66,8 +67,8 @@ def test_a_host_has_written_down_which_instance_it_is() -> None:
 def test_the_journal_knows_since_when(monkeypatch: pytest.MonkeyPatch, last: str, since: float) -> None:
     entry = json.dumps({"__REALTIME_TIMESTAMP": "1797547314000000", "EVERNAT_EVENT": last}) if last else ""
     run = Mock(return_value=subprocess.CompletedProcess([], 0, entry))
-    monkeypatch.setattr(replaced, "run", run)
-    assert replaced.gone_since(["nat-b"], 1797547320.0, 5.0) == {"nat-b": since}
+    monkeypatch.setattr(replacements, "run", run)
+    assert replacements.gone_since(["nat-b"], 1797547320.0, 5.0) == {"nat-b": since}
     program, *asked = run.call_args.args[0]
     events = {"EVERNAT_EVENT=host-lost", "EVERNAT_EVENT=host-joined"}
     assert program == "journalctl"

@@ -10,11 +10,12 @@ import re
 import pytest
 from recorded import CIB, ZONES_CIB, ZONES_MONITOR, seen, seen_in_zones
 
-from command import metrics, status, survey, troubles
-from command.survey import Survey, in_stored
-from events import delivery
-from pacemaker import cluster, commands
-from replication import conntrackd
+from evernat.cli import status
+from evernat.events import delivery
+from evernat.health import metrics, snapshot, troubles
+from evernat.health.snapshot import Survey, in_stored
+from evernat.pacemaker import cluster, commands
+from evernat.replication import conntrackd
 
 NOW = 1797720400.0
 OF_NAT_B = "02:00:00:aa:f9:38"
@@ -239,7 +240,7 @@ def test_the_stored_cib_tells_a_host_what_is_its_own() -> None:
     for service in cluster.services(stored):
         pair, name, parameters = in_stored(stored, service, ["02:00:00:00:00:01", OF_NAT_B])
         assert (pair, name) == ("nat", "nat-b")
-        settings = survey._settings(parameters, service)
+        settings = snapshot._settings(parameters, service)
         assert settings
         assert settings.mac_address == OF_NAT_B
     pair, name, parameters = in_stored(stored, service, [])

@@ -14,12 +14,13 @@ from xml.etree import ElementTree
 import pytest
 from recorded import CIB, MONITOR, seen
 
-from command import look, metrics, status, survey, troubles
-from command.survey import Survey
-from memory import api_errors, moves
-from module_utils import _drift as drift
-from pacemaker import cluster, daemons
-from replication import conntrackd
+from _evernat_core import drift
+from evernat.cli import collect, status
+from evernat.health import metrics, snapshot, troubles
+from evernat.health.snapshot import Survey
+from evernat.pacemaker import cluster, daemons
+from evernat.replication import conntrackd
+from evernat.state import api_errors, moves
 
 NOW = 1797550000.0
 STANDBY_ONLINE = 'name="nat-b" id="2" online="true"'
@@ -461,7 +462,7 @@ def test_what_is_not_known_has_no_metric() -> None:
 def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, user: int) -> None:
     asked: list[bool] = []
     monkeypatch.setattr(os, "geteuid", lambda: user)
-    monkeypatch.setattr(survey, "take", lambda is_root: asked.append(is_root) or [seen()])
+    monkeypatch.setattr(snapshot, "take", lambda is_root: asked.append(is_root) or [seen()])
     assert status.main(["status"]) == status.main(["metrics", str(tmp_path / "evernat.prom")]) == 0
     assert (asked, (tmp_path / "evernat.prom").exists()) == ([user == 0] * 2, True)
 
@@ -470,10 +471,10 @@ def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]
-    monkeypatch.setattr(survey, "take", lambda is_root: found if is_root else [])
-    monkeypatch.setattr(look.spool, "read_settings", lambda: {"pair": "nat"})
-    monkeypatch.setattr(look.lasting, "tell", tell)
-    assert (look.main([]), tell.call_args.args) == (1, (found,))
+    monkeypatch.setattr(snapshot, "take", lambda is_root: found if is_root else [])
+    monkeypatch.setattr(collect.spool, "read_settings", lambda: {"pair": "nat"})
+    monkeypatch.setattr(collect.lasting, "tell", tell)
+    assert (collect.main([]), tell.call_args.args) == (1, (found,))
     assert "could not be told: the disk is full" in capsys.readouterr().err
     tell.side_effect = None  # they are told also where the metrics cannot be written
-    assert (look.main([str(tmp_path / "missing/evernat.prom")]), tell.call_count) == (1, 2)
+    assert (collect.main([str(tmp_path / "missing/evernat.prom")]), tell.call_count) == (1, 2)

@@ -16,18 +16,18 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
 from recorded import CIB, MONITOR, ZONES_CIB, ZONES_MONITOR
 
-from command import outdated, replaced, survey
-from kernel import data_path, host, obstacles, tracking
-from memory import api_errors, findings, moves, restarts, throttled
-from pacemaker import commands, daemons
-from watcher import fast_path
-from watcher.heartbeat import FILE, Beat
+from evernat.health import needs_restart, replacements, snapshot
+from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
+from evernat.pacemaker import commands, daemons
+from evernat.state import api_errors, findings, moves, restarts, throttling
+from evernat.watcher.checks import fast_path
+from evernat.watcher.heartbeat import FILE, Beat
 
 STATISTICS = "cache external:\ncurrent active connections: 21\nUDP traffic\n80 Pckts sent 79 Pckts recv\n2 Error send"
 TAKES = '<r><actions><rsc_action action="move" resource="eni" dest="nat-b"/></actions></r>'
 LINKS = "nodeid: 2 reachable\n   LINK: 0 udp (10.0.1.4->10.0.1.5) enabled {} mtu: 1397\n"
 INTERFACE_ID = "eni-4a2eee8d5d4b30a4f"
-BOTH_WAYS = {obstacles.INPUT, obstacles.OUTPUT}
+BOTH_WAYS = {foreign_rules.INPUT, foreign_rules.OUTPUT}
 ZONES = {" ".join(commands.MONITOR): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)}
 
 
@@ -55,11 +55,11 @@ class Host:
         self.files: list[str] = []  # of the watchers that were asked for
         self.paths: list[tuple[str | None, str]] = []  # the command and the memory of each data path that was checked
         for name in ("UPDATES", "ELASTIC_IP", "INSTANCE_TYPE", "MACHINES", "STORED_CIB"):
-            patch.setattr(survey, name, str(folder / name))
+            patch.setattr(snapshot, name, str(folder / name))
         patch.setattr(findings, "FILE", f"{folder}/{{0}}.{{1}}")
         stand_ins: dict[Any, dict[str, Any]] = {
             commands: {"begin": self.begin, "end": lambda asked, *more: self.said[asked]},
-            host: {
+            netconfig: {
                 "look": self.look,
                 "is_stopped": lambda view, config: not (view.of is config and self.serves),
                 "faults": lambda view, config: self.faults if view.of is config else [],
@@ -69,23 +69,23 @@ class Host:
                 "missing": lambda path, deadline: self.check(path),
                 "complaints": lambda path: ["repaired 3 times"],
             },
-            survey: {
+            snapshot: {
                 "lock_holder": lambda file: self.files.append(file) or self.watcher,
                 "read_beat": lambda file: self.beat,
                 "is_outdated": lambda file: self.is_outdated,
                 "_own_macs": lambda: ["02:00:00:26:61:18"],
             },
-            tracking: {
+            conntrack_stats: {
                 "connections": lambda: (120, 65536),
                 "crowding": lambda: ["full"],
                 "dropped": lambda: {"drop": 4},
             },
             fast_path: {"why_off": lambda: "it lost packets", "gives_way_to": lambda: ["DOCKER-USER"]},
             daemons: {"missing": lambda: ["pacemaker-fenced"]},
-            outdated: {"reasons": lambda: ["a new kernel"]},
+            needs_restart: {"reasons": lambda: ["a new kernel"]},
             restarts: {"waiting": lambda: ["corosync.service"]},
-            replaced: {"are_replaced": lambda: False},
-            obstacles: {"droppers": lambda hooks: ["a chain of others"] * ({*hooks} == BOTH_WAYS)},
+            replacements: {"are_replaced": lambda: False},
+            foreign_rules: {"droppers": lambda hooks: ["a chain of others"] * ({*hooks} == BOTH_WAYS)},
         }
         for owner, functions in stand_ins.items():
             for name, function in functions.items():
@@ -95,9 +95,9 @@ class Host:
         assert takes_input == (argv == commands.SIMULATE)
         return " ".join(argv)
 
-    def look(self, config: host.LinkConfig) -> Any:
+    def look(self, config: netconfig.LinkConfig) -> Any:
         if self.faults == ["unreadable"]:
-            raise host.HostError("the kernel's state could not be read")
+            raise netconfig.HostError("the kernel's state could not be read")
         return SimpleNamespace(of=config)
 
     def check(self, path: data_path.DataPath) -> list[str]:
@@ -110,7 +110,7 @@ class Host:
         (self.folder / name).write_text(text)
 
     def seen(self, *fields: str, is_root: bool = True) -> tuple[Any, ...]:
-        (found,) = survey.take(is_root)
+        (found,) = snapshot.take(is_root)
         return tuple(getattr(found, name) for name in fields)
 
 
@@ -139,7 +139,7 @@ def test_each_source_has_its_field(here: Host) -> None:
         "dropped": {"drop": 4}, "backlog": 3, "no_replication": "", "closed_by": [], "unseen": [], "gone": {},
         "missing_daemons": ["pacemaker-fenced"], "outdated": ["a new kernel"], "restarts": ["corosync.service"],
     }  # fmt: skip
-    (found,) = survey.take(True)
+    (found,) = snapshot.take(True)
     assert {name: getattr(found, name) for name in expected} == expected
     assert [move["at"] for move in found.moves] == [1.0]
     assert found.cluster.takers == {"nat-b": True}
@@ -149,7 +149,7 @@ def test_each_source_has_its_field(here: Host) -> None:
 
 def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     stat = f"1 (systemd) {'0 ' * 19}{100 * os.sysconf('SC_CLK_TCK')} 0 0"
-    monkeypatch.setattr(survey, "_read", lambda path: stat if path == "/proc/1/stat" else "")
+    monkeypatch.setattr(snapshot, "_read", lambda path: stat if path == "/proc/1/stat" else "")
     monkeypatch.setattr(time, "clock_gettime", lambda which: 112.0)
     assert here.seen("uptime") == (12.0,)
 
@@ -205,13 +205,13 @@ def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
     for command in (commands.MONITOR, commands.CIB, commands.OWN_NAME):
         here.said[" ".join(command)] = (102, "<status><error>Connection refused</error></status>")
     assert here.seen("cluster", "no_cluster", "settings") == (None, "Connection refused", None)
-    assert list(survey.settings_here()) == []
+    assert list(snapshot.settings_here()) == []
     here.write("STORED_CIB", CIB)
     pair, serves, settings = here.seen("pair", "here", "settings")
     assert (pair, serves, settings.private_ip) == ("nat", True, "10.0.1.100")
-    assert [settings.private_ip for _service, settings in survey.settings_here()] == ["10.0.1.100"]
+    assert [settings.private_ip for _service, settings in snapshot.settings_here()] == ["10.0.1.100"]
     here.serves = False
-    assert list(survey.settings_here()) == []
+    assert list(snapshot.settings_here()) == []
 
 
 @pytest.mark.parametrize(("answer", "takers"), [((0, "<r/>"), {"nat-b": False}), ((1, TAKES), {}), ((0, "no XML"), {})])
@@ -244,9 +244,9 @@ def test_pacemakers_error_is_told_in_its_own_words(here: Host, answer: str) -> N
 def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     here.said.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB, commands.OWN_NAME)})
     here.write("STORED_CIB", ZONES_CIB)
-    monkeypatch.setattr(survey, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
-    assert [each.name for each in survey.take(True)] == ["nat-b", "nat-b"]
-    served = [(service.name, settings.mac_address) for service, settings in survey.settings_here()]
+    monkeypatch.setattr(snapshot, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
+    assert [each.name for each in snapshot.take(True)] == ["nat-b", "nat-b"]
+    served = [(service.name, settings.mac_address) for service, settings in snapshot.settings_here()]
     assert served == [("nat-a", "02:00:00:aa:f9:38"), ("nat-b", "02:00:00:aa:f9:38")]
 
 
@@ -280,7 +280,7 @@ def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
 ) -> None:
     here.said[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"', 1))
     assert here.seen("closed_by") == (["a chain of others"],)
-    monkeypatch.setattr(obstacles, "droppers", Mock(side_effect=OSError("no nftables")))
+    monkeypatch.setattr(foreign_rules, "droppers", Mock(side_effect=OSError("no nftables")))
     assert here.seen("closed_by") == ([],)
 
 
@@ -289,15 +289,15 @@ def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
 )
 def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
     held_back = SimpleNamespace(totals={"pps": 7}, lately=lambda now: ["pps"])
-    monkeypatch.setattr(throttled, "recall", lambda: held_back)
+    monkeypatch.setattr(throttling, "recall", lambda: held_back)
     here.write("INSTANCE_TYPE", product)
     assert here.seen("held_back", "limits", "instance_type") == ({"pps": 7}, ["pps"], told)
 
 
 def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replaced, "are_replaced", lambda: True)
-    monkeypatch.setattr(replaced, "instances", lambda cib: {"nat-a": "i-new"})
-    monkeypatch.setattr(replaced, "gone_since", lambda away, now, booted: dict.fromkeys(away, booted < now))
+    monkeypatch.setattr(replacements, "are_replaced", lambda: True)
+    monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-new"})
+    monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, booted < now))
     here.write("MACHINES", json.dumps([{"name": "nat-a", "instance_id": "i-old"}]))
     lost = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
     here.said[" ".join(commands.MONITOR)] = (0, lost)
@@ -307,34 +307,34 @@ def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) ->
 def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
     here: Host, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(replaced, "are_replaced", lambda: True)
-    monkeypatch.setattr(replaced, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
-    monkeypatch.setattr(replaced, "gone_since", lambda away, now, booted: dict.fromkeys(away, (now, booted)))
-    monkeypatch.setattr(survey, "_uptime", lambda: 100.0)
+    monkeypatch.setattr(replacements, "are_replaced", lambda: True)
+    monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
+    monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, (now, booted)))
+    monkeypatch.setattr(snapshot, "_uptime", lambda: 100.0)
     monkeypatch.setattr(time, "time", lambda: 5000.0)
     here.write("MACHINES", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
     here.said.update(ZONES)
     here.said[" ".join(commands.MONITOR)] = (0, ZONES_MONITOR.replace('id="2" online="true"', 'id="2" online="false"'))
-    told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in survey.take(True)]
+    told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in snapshot.take(True)]
     assert told == [("i-2", {"nat-b": (5000.0, 4900.0)})] * 2
     here.said[" ".join(commands.MONITOR)] = (102, "")  # then nobody knows who is there
-    assert [each.gone for each in survey.take(True)] == [{}, {}]
+    assert [each.gone for each in snapshot.take(True)] == [{}, {}]
 
 
 def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) -> None:
     here.said.update(ZONES)
-    surveys = survey.take(True)
+    surveys = snapshot.take(True)
     assert [each.service.name for each in surveys] == ["nat-a", "nat-b"]
     assert [each.elastic_ip for each in surveys] == [each.settings.public_ip for each in surveys]
     assert here.files == [FILE.format("barred-nat-a"), FILE.format("barred-nat-b")]
-    assert survey.by_link(surveys) == surveys[:1]
+    assert snapshot.by_link(surveys) == surveys[:1]
     surveys[0].replication = surveys[1].cluster = None
-    assert survey.by_link(surveys) == surveys[1:]
+    assert snapshot.by_link(surveys) == surveys[1:]
 
 
 def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     settings = but(here.seen("settings")[0], replication=False)
-    monkeypatch.setattr(survey, "_settings", lambda parameters, service: settings)
+    monkeypatch.setattr(snapshot, "_settings", lambda parameters, service: settings)
     here.said["conntrackd -s"] = (1, "it is not installed")
     assert here.seen("no_replication") == ("",)
 
@@ -345,7 +345,7 @@ def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
 
 
 def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(survey, "_read", lambda path: "")
+    monkeypatch.setattr(snapshot, "_read", lambda path: "")
     assert here.seen("uptime") == (float("inf"),)
 
 

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 from recorded import seen, seen_in_zones
 
-import managed
-from command import metrics, move, status, survey, terraform, troubles
-from command.survey import Survey
-from events import lasting
+from evernat.cli import move, status
+from evernat.health import metrics, notify, snapshot, troubles
+from evernat.health.snapshot import Survey
+from evernat.state import managed, terraform
 
 FAILED = {"revision": "4f2c81d09a3e", "host": "nat-b", "reason": "router_mark: 0 is not in 1 to 255."}
 NOW = 1_800_000_000.0
@@ -75,7 +75,7 @@ def test_both_warnings_reach_json_metrics_and_events_once(has_zones: bool) -> No
     assert status.exit_code(surveys[0], found) == status.WARNING
     raised = [labels for labels, value in metrics._troubles(surveys) if value]
     assert raised == [{"home": "", "kind": kind, "level": "warning"} for kind in kinds]
-    assert [lasting._event(each, surveys[0])["kind"] for each in found if lasting._is_ours(each, surveys)] == kinds
+    assert [notify._event(each, surveys[0])["kind"] for each in found if notify._is_ours(each, surveys)] == kinds
 
 
 @pytest.mark.parametrize("is_ready", [True, False])
@@ -91,18 +91,18 @@ def test_neither_is_a_reason_against_a_switchover(is_ready: bool) -> None:
 def test_the_survey_reads_the_tool_the_ports_and_the_state(tool: str, monkeypatch: pytest.MonkeyPatch) -> None:
     with_file({"failed": FAILED})
     Path(managed.FILE).write_text(tool)
-    Path(survey.SYNC_PORTS).write_text("3790-3792\n")
-    monkeypatch.setattr(survey, "_ask_all", lambda deadline: {"cib": (1, "")})
-    monkeypatch.setattr(survey, "_take", lambda *arguments: Survey())
-    (found,) = survey.take(False)
+    Path(snapshot.SYNC_PORTS).write_text("3790-3792\n")
+    monkeypatch.setattr(snapshot, "_ask_all", lambda deadline: {"cib": (1, "")})
+    monkeypatch.setattr(snapshot, "_take", lambda *arguments: Survey())
+    (found,) = snapshot.take(False)
     assert (found.tool, found.sync_ports, found.terraform.failed) == (tool, "3790-3792", tool == "terraform")
 
 
 def test_the_state_is_not_part_of_the_image_revision(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    from ansible_collections.evernat.aws.plugins.module_utils import _host_revision
+    from ansible_collections.evernat.aws.plugins.module_utils._impl import host_revision
 
     monkeypatch.undo()
     for path in (terraform.FILE, managed.FILE):
         (tmp_path / path[1:]).parent.mkdir(parents=True)
         (tmp_path / path[1:]).touch()
-    assert _host_revision.files(tmp_path) == [f"{tmp_path}{managed.FILE}"]
+    assert host_revision.files(tmp_path) == [f"{tmp_path}{managed.FILE}"]

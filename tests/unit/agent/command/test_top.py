@@ -14,10 +14,10 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from command import top
-from kernel import connections
-from kernel.data_path import DataPath
-from kernel.netlink import NLMSG_DONE
+from evernat.cli import top
+from evernat.kernel import conntrack
+from evernat.kernel.data_path import DataPath
+from evernat.kernel.netlink import NLMSG_DONE
 
 Carried = "tuple[int, int, int, int] | None"
 CLIENT, OTHER, SERVER = "10.0.2.5", "10.0.3.9", "192.0.2.10"
@@ -29,7 +29,7 @@ def attribute(kind: int, value: bytes) -> bytes:
 
 
 def message(
-    client: str, port: int, carried: Any, number: int = 1, kind: int = connections.NEW, number_first: bool = False
+    client: str, port: int, carried: Any, number: int = 1, kind: int = conntrack.NEW, number_first: bool = False
 ) -> bytes:
     """As Linux 6 packs it; other releases have the counters before the number."""
     addresses = attribute(1, socket.inet_aton(client)) + attribute(2, socket.inet_aton(SERVER))
@@ -46,7 +46,7 @@ def message(
 
 
 def table(*rows: tuple[Any, ...]) -> list[Any]:
-    return list(connections.read(b"".join(message(*row) for row in rows)))
+    return list(conntrack.read(b"".join(message(*row) for row in rows)))
 
 
 def traffic(before: list[Any]) -> top.Traffic:
@@ -61,13 +61,13 @@ def numbers(share: top.Share) -> tuple[int, ...]:
 def test_the_kernels_messages_are_read(number_first: bool) -> None:
     done = struct.pack("=IHHIIi", 20, NLMSG_DONE, 2, 1, 0, 0)
     piece = message(CLIENT, 5000, (1, 100, 2, 1 << 40), 77, number_first=number_first) + message(OTHER, 1, None) + done
-    one, other = connections.read(piece)
+    one, other = conntrack.read(piece)
     assert one[1:] == (struct.pack(">I", 77), socket.inet_aton(CLIENT), socket.inet_aton(SERVER), (1, 100, 2, 1 << 40))
     assert other[4] is None
-    assert connections._ends(piece)
-    assert not connections._ends(piece[:-20])
+    assert conntrack._ends(piece)
+    assert not conntrack._ends(piece[:-20])
     for size in range(0, len(piece), 7):  # cut off anywhere
-        assert len(list(connections.read(piece[:size]))) <= 2
+        assert len(list(conntrack.read(piece[:size]))) <= 2
 
 
 def test_only_what_came_between_the_readings_counts() -> None:
@@ -154,7 +154,7 @@ def test_a_hundred_thousand_connections_are_read_within_two_seconds() -> None:
     piece = b"".join(message(CLIENT, port, (1, 100, 2, 200), port) for port in range(100))
     began = time.process_time()
     seen = traffic([])
-    seen.close(each for _unused in range(1000) for each in connections.read(piece))
+    seen.close(each for _unused in range(1000) for each in conntrack.read(piece))
     assert seen.all.connections == 100_000
     assert time.process_time() - began < 2
 
@@ -183,8 +183,8 @@ def test_it_shows_what_was_carried_between_two_readings(
     ends.__enter__.return_value = ends
     ends.pieces = [message(CLIENT, 2, (9, 9000, 9, 9000), 2), message(CLIENT, 3, (2, 30, 2, 40), 3)]
     first = [message(CLIENT, 1, (1, 100, 1, 200)), message(CLIENT, 3, (1, 10, 1, 10), 3)]
-    monkeypatch.setattr(connections, "Ends", lambda: ends)
-    monkeypatch.setattr(connections, "dump", Mock(side_effect=[first, [message(CLIENT, 1, (2, 600, 2, 900))]]))
+    monkeypatch.setattr(conntrack, "Ends", lambda: ends)
+    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, [message(CLIENT, 1, (2, 600, 2, 900))]]))
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
     monkeypatch.setattr(top.survey, "settings_here", list)
     monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
@@ -203,8 +203,8 @@ def test_the_screen_has_rates_under_their_names(
     ends = MagicMock(lost=False, pieces=[message(CLIENT, 1, (4, 500_000, 6, 2_000_000))], **{"hear.return_value": 1})
     ends.__enter__.return_value = ends
     first = [message(CLIENT, port, (0, 0, 0, 0)) for port in (1, 2)]
-    monkeypatch.setattr(connections, "Ends", lambda: ends)
-    monkeypatch.setattr(connections, "dump", Mock(side_effect=[first, []]))
+    monkeypatch.setattr(conntrack, "Ends", lambda: ends)
+    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, []]))
     monkeypatch.setattr(top, "time", Mock(**{"monotonic.side_effect": [100.0, 100.0, 102.0]}))
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
     monkeypatch.setattr(top.survey, "settings_here", list)
@@ -250,8 +250,8 @@ def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pyte
 def test_ctrl_c_ends_the_look_early_and_what_was_seen_is_shown(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     ends = MagicMock(lost=False, pieces=[], **{"hear.side_effect": [0, KeyboardInterrupt, 0]})
     ends.__enter__.return_value = ends
-    monkeypatch.setattr(connections, "Ends", lambda: ends)
-    monkeypatch.setattr(connections, "dump", Mock(side_effect=[[], [message(CLIENT, 1, (2, 600, 2, 900))]]))
+    monkeypatch.setattr(conntrack, "Ends", lambda: ends)
+    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[[], [message(CLIENT, 1, (2, 600, 2, 900))]]))
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
     monkeypatch.setattr(top.survey, "settings_here", list)
     monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)

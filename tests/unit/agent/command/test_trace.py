@@ -12,11 +12,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from aws import addresses
-from command import trace
-from command.trace import BLOCKED, PASSES, UNKNOWN, CannotTry, Obstacle
-from kernel import as_client, host, obstacles
-from kernel.data_path import DataPath
+from evernat.aws import resolver
+from evernat.cli import trace
+from evernat.cli.trace import BLOCKED, PASSES, UNKNOWN, CannotTry, Obstacle
+from evernat.kernel import foreign_rules, netconfig, syn_probe
+from evernat.kernel.data_path import DataPath
 
 DROPPED = Obstacle("a chain drops them", "remove it")
 
@@ -67,7 +67,7 @@ def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.M
     known = {"known.example": "192.0.2.2"}
     answers = [[(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("192.0.2.1", 443))], OSError, OSError]
     monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=answers))
-    monkeypatch.setattr(addresses, "recall", known.get)
+    monkeypatch.setattr(resolver, "recall", known.get)
     assert [trace._resolve("known.example", 443) for _unused in range(2)] == [["192.0.2.1"], ["192.0.2.2"]]
     socket.getaddrinfo.assert_called_with("known.example", 443, socket.AF_INET, socket.SOCK_STREAM)
     with pytest.raises(OSError, match=r"^$"):
@@ -90,9 +90,9 @@ def test_where_nothing_was_tried_it_says_why(
 
 def test_the_users_server_is_asked_at_its_second_address_too(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
     connect = Mock(
-        side_effect=lambda mac, client, to: as_client.PASSED if to[0] == "10.9.0.2" else as_client.UNANSWERED
+        side_effect=lambda mac, client, to: syn_probe.PASSED if to[0] == "10.9.0.2" else syn_probe.UNANSWERED
     )
-    monkeypatch.setattr(as_client, "connect", connect)
+    monkeypatch.setattr(syn_probe, "connect", connect)
     monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
     monkeypatch.setattr(trace, "_resolve", lambda name, port: {"own.example": ["10.9.0.1", "10.9.0.2"]}[name])
     assert trace.find(settings, "http://own.example:8080") is None
@@ -131,35 +131,35 @@ def test_the_rule_that_leads_packets_elsewhere_is_named(monkeypatch: pytest.Monk
     """In the place of an endpoint of EC2 in the VPC, a server on the internet is asked."""
     config, view, route = settings.link_config(), SimpleNamespace(link=None), Mock(return_value="tun0")
     servers = {("ec2.eu-west-1.amazonaws.com", 443): ["10.0.1.9"], ("checkip.amazonaws.com", 443): ["192.0.2.1"]}
-    monkeypatch.setattr(as_client, "connect", lambda mac, client, to: as_client.STAYED)
+    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, to: syn_probe.STAYED)
     monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
     monkeypatch.setattr(trace, "_resolve", lambda *server: servers[server])
-    monkeypatch.setattr(host, "look", lambda config: view)
-    monkeypatch.setattr(host, "faults", lambda seen, config: [] if seen is view else ["another view"])
-    monkeypatch.setattr(obstacles, "outgoing_link", route)
-    monkeypatch.setattr(obstacles, "rules_before", {config.priority: ["lookup 52"]}.get)
+    monkeypatch.setattr(netconfig, "look", lambda config: view)
+    monkeypatch.setattr(netconfig, "faults", lambda seen, config: [] if seen is view else ["another view"])
+    monkeypatch.setattr(foreign_rules, "outgoing_link", route)
+    monkeypatch.setattr(foreign_rules, "rules_before", {config.priority: ["lookup 52"]}.get)
     assert trace.find(settings).text.endswith("the routing rule 'lookup 52' leads them elsewhere")
     route.assert_called_once_with("192.0.2.1", "10.0.2.1", "", config.mark)
 
 
 def test_a_first_address_that_answers_is_enough(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
-    stages = {"10.9.0.1": as_client.PASSED, "10.9.0.2": as_client.UNANSWERED}
-    monkeypatch.setattr(as_client, "connect", lambda mac, client, to: stages[to[0]])
+    stages = {"10.9.0.1": syn_probe.PASSED, "10.9.0.2": syn_probe.UNANSWERED}
+    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, to: stages[to[0]])
     monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
     monkeypatch.setattr(trace, "_resolve", lambda name, port: list(stages))
     assert trace.find(settings, "http://own.example") is None
 
 
-@pytest.mark.parametrize("hook", [obstacles.PREROUTING, obstacles.FORWARD, obstacles.POSTROUTING])
+@pytest.mark.parametrize("hook", [foreign_rules.PREROUTING, foreign_rules.FORWARD, foreign_rules.POSTROUTING])
 def test_routes_are_blamed_for_what_does_not_leave_and_chains_at_each_hook_for_the_answers(
     monkeypatch: pytest.MonkeyPatch, hook: int
 ) -> None:
-    monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link=SimpleNamespace(name="ens6")))
-    monkeypatch.setattr(host, "faults", lambda view, config: [])
+    monkeypatch.setattr(netconfig, "look", lambda config: SimpleNamespace(link=SimpleNamespace(name="ens6")))
+    monkeypatch.setattr(netconfig, "faults", lambda view, config: [])
     routes = {("192.0.2.1", "10.0.2.1", "ens6", 70): "ens6"}  # for the packets with one service's mark
-    monkeypatch.setattr(obstacles, "outgoing_link", lambda *packet: routes.get(packet, ""))
-    monkeypatch.setattr(obstacles, "rules_before", lambda priority: [])
-    monkeypatch.setattr(obstacles, "droppers", lambda hooks: ["theirs"] * (hook in hooks))
-    for stage, told in ((as_client.STAYED, "has no route for them"), (as_client.KEPT_BACK, "'theirs' drops them")):
+    monkeypatch.setattr(foreign_rules, "outgoing_link", lambda *packet: routes.get(packet, ""))
+    monkeypatch.setattr(foreign_rules, "rules_before", lambda priority: [])
+    monkeypatch.setattr(foreign_rules, "droppers", lambda hooks: ["theirs"] * (hook in hooks))
+    for stage, told in ((syn_probe.STAYED, "has no route for them"), (syn_probe.KEPT_BACK, "'theirs' drops them")):
         assert trace._explain(stage, Mock(), "10.0.2.1", "192.0.2.1").text.endswith(told)
-    assert trace._explain(as_client.STAYED, Mock(mark=70), "10.0.2.1", "192.0.2.1").text.endswith("'theirs' drops them")
+    assert trace._explain(syn_probe.STAYED, Mock(mark=70), "10.0.2.1", "192.0.2.1").text.endswith("'theirs' drops them")

@@ -9,9 +9,10 @@ from typing import Any
 import pytest
 from recorded import seen, seen_in_zones
 
-from command import status, troubles, unserved
-from command.survey import Survey
-from pacemaker.cluster import Step
+from evernat.cli import status
+from evernat.health import outage, troubles
+from evernat.health.snapshot import Survey
+from evernat.pacemaker.cluster import Step
 
 NOW = 1_800_000_000.0
 
@@ -194,7 +195,7 @@ def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
 def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> None:
     trouble = troubles.find(changed("nat-b", barred_why="", **facts))[0]
     assert (trouble.said, trouble.passes) == (f"nobody serves the interface{said}", passes)
-    assert (trouble.remedy == unserved.WAIT) == ("yet" in said)
+    assert (trouble.remedy == outage.WAIT) == ("yet" in said)
 
 
 @pytest.mark.parametrize(

@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 
-from command import unserved
-from command.troubles import Trouble
+from evernat.health import outage
+from evernat.health.troubles import Trouble
 
 
 @pytest.mark.parametrize(("kind", "passes"), [("maintenance", False), ("fencing", False), ("host-lost", True)])
 def test_a_host_that_is_ready_takes_it_unless_the_whole_pair_is_held_up(
     kind: str, passes: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(unserved, "_add_last_try", lambda *given: None)
+    monkeypatch.setattr(outage, "_add_last_try", lambda *given: None)
     pair: Any = SimpleNamespace(
         service=SimpleNamespace(what="the interface", name=""),
         step=None,
@@ -26,5 +26,5 @@ def test_a_host_that_is_ready_takes_it_unless_the_whole_pair_is_held_up(
         fencing=["nat-b"],
     )
     trouble, reason = Trouble("unserved", "", "", ""), Trouble(kind, "nat-b", "it is held up", "end that")
-    unserved.explain(trouble, pair, ["nat-a"], [reason])
+    outage.explain(trouble, pair, ["nat-a"], [reason])
     assert (trouble.passes, "nat-a will take it" in trouble.said) == (passes, passes)

@@ -13,8 +13,9 @@ from unittest.mock import Mock
 import pytest
 from recorded import seen, seen_in_zones
 
-from command import outdated, survey, troubles, updates
-from watcher.judge import ELSEWHERE
+from evernat.cli import updates
+from evernat.health import needs_restart, snapshot, troubles
+from evernat.watcher.decision import ELSEWHERE
 
 SIMULATED = """Reading package lists...
 Inst libc6 [2.41-12] (2.41-13 Debian:13.1/stable [amd64]) []
@@ -51,8 +52,8 @@ def test_what_apt_reads_and_what_waits(
 ) -> None:
     for name in ("SETTINGS", "WAITING"):
         monkeypatch.setattr(updates, name, str(tmp_path / name))
-    monkeypatch.setattr(outdated, "OLD", str(tmp_path / "OLD"))
-    monkeypatch.setattr(survey, "take", lambda _is_root: [seen("nat-a")])
+    monkeypatch.setattr(needs_restart, "OLD", str(tmp_path / "OLD"))
+    monkeypatch.setattr(snapshot, "take", lambda _is_root: [seen("nat-a")])
     monkeypatch.setattr(updates, "_simulated", lambda: SIMULATED)
     assert updates.main(["hold"]) == updates.main(["tell"]) == 0
     assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "SETTINGS").read_text()
@@ -70,7 +71,7 @@ def test_one_service_that_is_here_holds_the_clusters_packages_back(
     own, other = seen_in_zones("nat-a")
     own.cluster.holder, own.here = holder, holder == "nat-a"
     monkeypatch.setattr(updates, "SETTINGS", str(tmp_path / "apt.conf"))
-    monkeypatch.setattr(survey, "take", lambda is_root: [own, other] if is_root else [])
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [own, other] if is_root else [])
     assert updates.main(["hold"]) == 0
     assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
 
@@ -108,7 +109,7 @@ def test_the_holder_says_what_waits() -> None:
     ],
 )
 def test_the_newest_kernel_is_known(running: str, installed: list[str], newer: str) -> None:
-    assert outdated.newer_kernel(running, installed) == newer
+    assert needs_restart.newer_kernel(running, installed) == newer
 
 
 LIBRARY = "7f00-7f10 r-xp 0002b000 fe:01 1234                       /usr/lib/x86_64-linux-gnu/libssl.so.3"
@@ -120,9 +121,9 @@ def host(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     """One service has a replaced library in use, and so has a user's shell, which is nobody's business."""
     for name in ("BOOT", "PROC"):
         (tmp_path / name).mkdir()
-        monkeypatch.setattr(outdated, name, str(tmp_path / name))
+        monkeypatch.setattr(needs_restart, name, str(tmp_path / name))
     for name in ("REQUIRED", "OLD"):
-        monkeypatch.setattr(outdated, name, str(tmp_path / name))
+        monkeypatch.setattr(needs_restart, name, str(tmp_path / name))
     for process, (unit, end) in UNITS.items():
         (tmp_path / "PROC" / process).mkdir()
         (tmp_path / "PROC" / process / "maps").write_text(
@@ -136,17 +137,17 @@ def host(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
 def test_services_with_replaced_libraries_are_told_until_they_are_new(
     host: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert outdated.reasons() == []  # nobody has looked yet
-    (host / "OLD").write_text(outdated.remember())
+    assert needs_restart.reasons() == []  # nobody has looked yet
+    (host / "OLD").write_text(needs_restart.remember())
     assert (host / "OLD").read_text() == "34\n"
-    (reason,) = outdated.reasons()
+    (reason,) = needs_restart.reasons()
     assert reason == "replaced libraries are in use, as by corosync.service"
     assert updates.main(["boot"]) == 0
     assert capsys.readouterr().out == f"{reason}\n"
     (host / "PROC" / "34" / "maps").write_text(f"{LIBRARY}\n")  # it was restarted
-    assert outdated.reasons() == []
+    assert needs_restart.reasons() == []
     (host / "REQUIRED").touch()
-    assert outdated.reasons() == ["a package that was upgraded asks for a boot"]
+    assert needs_restart.reasons() == ["a package that was upgraded asks for a boot"]
 
 
 def test_a_boot_that_waits_is_a_trouble_with_its_remedy() -> None:

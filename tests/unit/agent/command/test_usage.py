@@ -13,13 +13,15 @@ from unittest.mock import Mock
 import pytest
 from recorded import seen
 
-import ocf
-from command import events, measure, move, status, survey, top, troubles, usage
-from events import delivery, spool
-from events.delivery import Refused
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
+from evernat.cli import events, move, status, top, usage
+from evernat.cli.measure import command
+from evernat.events import delivery, spool
+from evernat.events.delivery import Refused
+from evernat.health import snapshot, troubles
+from evernat.pacemaker import ocf
 
-FILES = Path(survey.__file__).parents[4]
+FILES = Path(snapshot.__file__).parents[4]
 
 
 @pytest.mark.parametrize(
@@ -66,7 +68,7 @@ def test_it_says_its_release(typed: str, capsys: pytest.CaptureFixture[str]) -> 
     assert status.as_data([seen()], [])["version"] == ocf.VERSION
 
 
-@pytest.mark.parametrize("program", [status.main, move.main, top.main, measure.main])
+@pytest.mark.parametrize("program", [status.main, move.main, top.main, command.main])
 @pytest.mark.parametrize("typed", ["--help", "-h"])
 def test_help_is_no_mistake(program: Any, typed: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert program([typed]) == 0
@@ -89,7 +91,7 @@ def test_critical_is_red_on_a_terminal_alone(
     assert "\033[31mCRITICAL\033[0m broken: " in red
     assert "\nWARNING crowded" in red
     assert "\033" not in "\n".join(status.as_text([found], named, 0.0))
-    monkeypatch.setattr(survey, "take", lambda is_root: [found])
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [found])
     for terminal, environment, likes in (
         (True, {}, True), (False, {}, False), (True, {"NO_COLOR": "1"}, False), (True, {"TERM": "dumb"}, False),
     ):  # fmt: skip
@@ -100,17 +102,17 @@ def test_critical_is_red_on_a_terminal_alone(
 
 
 def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(survey, "MACHINES", str(tmp_path / "hosts.json"))
-    assert survey._read_machines() == {}
+    monkeypatch.setattr(snapshot, "MACHINES", str(tmp_path / "hosts.json"))
+    assert snapshot._read_machines() == {}
     for broken in ("", "{}", "[1]", '[{"address": "10.0.1.10"}]'):
         (tmp_path / "hosts.json").write_text(broken)
-        assert survey._read_machines() == {}
+        assert snapshot._read_machines() == {}
     hosts = [
         {"name": "nat-a", "address": "10.0.1.10", "instance_id": "i-1", "zone": "eu-west-1a", "second_address": ""}
     ]
     (tmp_path / "hosts.json").write_text(json.dumps(hosts))
     found = seen()
-    found.machines = survey._read_machines()
+    found.machines = snapshot._read_machines()
     lines = list(status.as_text([found], [], 0.0))
     assert "  nat-a        serves the interface (10.0.1.10, eu-west-1a, i-1)" in lines
     assert "  nat-b        ready to take over the interface" in lines

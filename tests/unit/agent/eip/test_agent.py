@@ -16,21 +16,23 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from old_ec2 import OldEc2
 
-import lock
-import ocf
-import service.start
-import service.stop
-from aws import connection
-from deadline import Deadline
-from eip import agent, claim, history, migrate, packets, rehearsal, validate, watched, witness
-from eip.association import Association
-from eip.client import Client
-from eip.elastic_ip import ElasticIp
-from kernel import host
-from kernel.netlink import Address
-from module_utils._call import ApiError
-from replication import follower
-from service import guard
+from _evernat_core.api import ApiError
+from evernat.aws import session
+from evernat.kernel import netconfig
+from evernat.kernel.netlink import Address
+from evernat.pacemaker import ocf
+from evernat.replication import follower
+from evernat.resources import guard
+from evernat.resources import start as resources_start
+from evernat.resources import stop as resources_stop
+from evernat.resources.eip import agent, claim_tags, cleanup, dry_run, migrate, mirror, validate
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client
+from evernat.resources.eip.mover import ElasticIp
+from evernat.util import lock
+from evernat.util.deadline import Deadline
+from evernat.watcher.modes import eip
+from evernat.watcher.partition import eip_witness
 
 from .test_elastic_ip import EIP, OWN_ENI, OWN_IP, PARAMETERS, TABLES
 
@@ -47,7 +49,7 @@ def test_a_recurring_monitor_clears_what_is_left_of_a_planned_move(
 ) -> None:
     """A probe changes nothing."""
     cleared: list[Any] = []
-    monkeypatch.setattr(history, "clear", cleared.append)
+    monkeypatch.setattr(cleanup, "clear", cleared.append)
     monkeypatch.setattr(agent, "monitor_link", lambda call: ocf.OCF_SUCCESS)
     call.environ["OCF_RESKEY_CRM_meta_interval"] = "0" if is_probe else "5000"
     assert call.is_probe is is_probe
@@ -63,19 +65,19 @@ def test_a_host_that_has_stopped_sends_no_more_copies(monkeypatch: pytest.Monkey
         after(True)
         return ocf.OCF_SUCCESS
 
-    monkeypatch.setattr(service.stop, "stop", stop)
-    monkeypatch.setattr(packets, "keep", steps.append)
+    monkeypatch.setattr(resources_stop, "stop", stop)
+    monkeypatch.setattr(mirror, "keep", steps.append)
     assert agent.stop(call) == ocf.OCF_SUCCESS
     assert steps == ["stopped", call.settings.mark]
 
 
 def test_the_watcher_finds_the_service_by_its_address(call: Any) -> None:
     """The link of an Elastic IP is always there."""
-    addresses = [Address(3, host.OWN_ADDRESS, 32)]
+    addresses = [Address(3, netconfig.OWN_ADDRESS, 32)]
     kernel: Any = SimpleNamespace(addresses=lambda: addresses)
-    assert not watched.is_here(call.settings, kernel)
+    assert not eip.is_here(call.settings, kernel)
     addresses.append(Address(3, PARAMETERS["private_ip"], 32))
-    assert watched.is_here(call.settings, kernel)
+    assert eip.is_here(call.settings, kernel)
 
 
 def assert_each_route_and_the_own_address(tried: Mock) -> None:
@@ -89,7 +91,7 @@ def assert_each_route_and_the_own_address(tried: Mock) -> None:
 def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     ec2, missing = OldEc2(VirtualClock(), 0), list[str]()
     tools: Any = SimpleNamespace(elastic_ip=Client(ec2, EIP))  # type: ignore[arg-type]
-    monkeypatch.setattr(host, "missing_for_start", lambda config: missing)
+    monkeypatch.setattr(netconfig, "missing_for_start", lambda config: missing)
     monkeypatch.setattr(validate, "Tools", lambda settings: tools)
     monkeypatch.setattr(ec2, "rehearse", tried := Mock(wraps=ec2.rehearse))
     assert validate.validate(call) == ocf.OCF_SUCCESS
@@ -103,17 +105,19 @@ def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.Monke
     missing.append("the rules of the router are missing")
     with pytest.raises(ocf.Failure, match="the rules of the router are missing"):
         validate.validate(call, tools)
-    monkeypatch.setattr(host, "missing_for_start", Mock(side_effect=host.HostError("the kernel does not tell")))
+    monkeypatch.setattr(
+        netconfig, "missing_for_start", Mock(side_effect=netconfig.HostError("the kernel does not tell"))
+    )
     with pytest.raises(ocf.Failure, match="the kernel does not tell"):
         validate.validate(call, tools)
 
 
 def test_a_start_asks_the_other_host_and_ec2_while_it_is_loaded(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     start, early = Mock(), Mock()
-    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(session, "to_ec2", Mock())
     monkeypatch.setattr(guard, "answers", lambda settings: settings is call.settings)
     monkeypatch.setattr(Client, "describe_early", early)
-    monkeypatch.setattr(service.start, "start", start)
+    monkeypatch.setattr(resources_start, "start", start)
     assert agent.start(call) is start.return_value
     given, tools, mover = start.call_args.args
     assert (given, mover, tools.answers(), early.call_count) == (call, ElasticIp, True, 1)
@@ -144,7 +148,7 @@ def test_the_clients_packets_get_the_elastic_ip_as_their_source(call: Any) -> No
 
 @pytest.mark.parametrize("association", ["eipassoc-1", ""])
 def test_only_an_association_that_is_there_is_ended_in_a_rehearsal(association: str) -> None:
-    calls = rehearsal.calls(Association(EIP, association), "eni-1", "10.0.1.4", ["rtb-1"])
+    calls = dry_run.calls(Association(EIP, association), "eni-1", "10.0.1.4", ["rtb-1"])
     ended = [each["AssociationId"] for each in calls if each["Action"] == "DisassociateAddress"]
     assert ended == ([association] if association else [])
 
@@ -162,10 +166,10 @@ def test_the_watcher_blames_the_role_for_a_denial_alone(
     ec2: Any = OldEc2(VirtualClock(), 0)
     ec2.refusals, call.settings.elastic_ip = {"ReplaceRoute": ApiError(code, "no")}, EIP
     monkeypatch.setattr(ec2, "ask", asked := Mock(wraps=ec2.ask))
-    monkeypatch.setattr(watched, "has_interface", lambda mac: True)
+    monkeypatch.setattr(eip, "has_interface", lambda mac: True)
     monkeypatch.setattr(ec2, "rehearse", tried := Mock(wraps=ec2.rehearse))
     with pytest.raises(ApiError, match=f"^{told}$"):
-        watched.rehearse(call.settings, ec2, "i-1", 10.0)
+        eip.rehearse(call.settings, ec2, "i-1", 10.0)
     assert asked.call_args_list[0].args[0]["Filter.1.Value.1"] == EIP
     assert_each_route_and_the_own_address(tried)
 
@@ -176,8 +180,8 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
     made = Mock()
     monkeypatch.setattr(follower, "OneOfSeveral", made)
     call.settings.elastic_ip, call.settings.link = EIP, 2
-    monkeypatch.setattr("watcher.claims.Claims", lambda witness, is_starting, log: is_starting)
-    is_starting: Any = watched.parts(call)[1]
+    monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda witness, is_starting, log: is_starting)
+    is_starting: Any = eip.parts(call)[1]
     *named, alone = made.call_args.args
     assert (named, made.call_args.kwargs) == ([EIP, PARAMETERS["public_ip"]], {"link": 2})
     with lock.Lock(EIP, Deadline(0.0)), alone() as is_alone:
@@ -188,29 +192,29 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
 
 def test_the_watcher_mirrors_the_packets_of_its_own_service(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     call.settings.elastic_ip = EIP
-    monkeypatch.setattr("watcher.claims.Claims", lambda witness, is_starting, log: log)
-    monkeypatch.setattr("watcher.sharing.Sharing", lambda mirror, log: (mirror(True), log))
-    monkeypatch.setattr(packets, "mirror", lambda mark, begins: (mark, begins))
-    assert watched.parts(call)[1:] == (call.log, ((70, True), call.log))
+    monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda witness, is_starting, log: log)
+    monkeypatch.setattr("evernat.watcher.partition.dual_active.Sharing", lambda mirror, log: (mirror(True), log))
+    monkeypatch.setattr(mirror, "mirror", lambda mark, begins: (mark, begins))
+    assert eip.parts(call)[1:] == (call.log, ((70, True), call.log))
 
 
 def test_a_witness_claims_its_own_elastic_ip_at_its_own_endpoint(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     call.settings.elastic_ip, call.settings.endpoint = EIP, "https://ec2.example"
-    monkeypatch.setattr(connection, "to_ec2", to_ec2 := Mock(return_value=Mock(clock_error=0.0)))
-    monkeypatch.setattr(witness, "find_instance_id", lambda service, seconds: "i-1")
-    monkeypatch.setattr("eip.client.time", clock := VirtualClock())
-    monkeypatch.setattr("module_utils._call.time", clock)
-    made = witness.Witness(call.settings)
+    monkeypatch.setattr(session, "to_ec2", to_ec2 := Mock(return_value=Mock(clock_error=0.0)))
+    monkeypatch.setattr(eip_witness, "find_instance_id", lambda service, seconds: "i-1")
+    monkeypatch.setattr("evernat.resources.eip.client.time", clock := VirtualClock())
+    monkeypatch.setattr("_evernat_core.api.time", clock)
+    made = eip_witness.Witness(call.settings)
     made.claim(0)
     assert to_ec2.call_args.args == ("eu-west-1", "https://ec2.example")
-    to_ec2.return_value.ask.assert_called_once_with(claim.write(EIP, "i-1", 0), witness.CLAIM_SECONDS)
+    to_ec2.return_value.ask.assert_called_once_with(claim_tags.write(EIP, "i-1", 0), eip_witness.CLAIM_SECONDS)
     to_ec2.return_value.ask.side_effect, began = ApiError("RequestLimitExceeded"), clock.now()
     with pytest.raises(ApiError):
         made.claim(0)
-    assert 2.0 < clock.now() - began <= witness.CALL_SECONDS, "it is tried again while EC2 throttles"
+    assert 2.0 < clock.now() - began <= eip_witness.CALL_SECONDS, "it is tried again while EC2 throttles"
     with pytest.raises(ApiError):
         made.claimed_for(is_patient=False)
-    assert to_ec2.return_value.ask.call_args.args[1] == witness.TRY_SECONDS, "a question has more time than a claim"
+    assert to_ec2.return_value.ask.call_args.args[1] == eip_witness.TRY_SECONDS, "a question has more time than a claim"
 
 
 @pytest.mark.parametrize("is_patient", [True, False])
@@ -218,5 +222,5 @@ def test_a_witness_that_may_write_no_mark_asks_again_only_if_it_is_patient(
     monkeypatch: pytest.MonkeyPatch, is_patient: bool
 ) -> None:
     client = Mock(**{"describe_anew.side_effect": ApiError("UnauthorizedOperation")})
-    monkeypatch.setattr(witness, "time", VirtualClock())
-    assert witness._describe_anew(client, "i-1", is_patient) is (client.insist if is_patient else client.describe)()
+    monkeypatch.setattr(eip_witness, "time", VirtualClock())
+    assert eip_witness._describe_anew(client, "i-1", is_patient) is (client.insist if is_patient else client.describe)()

@@ -15,11 +15,11 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from old_ec2 import EIP, A, OldEc2
 
-from eip import claim, client
-from eip.association import Association
-from eip.client import Client, eagerly
-from module_utils import _call
-from module_utils._call import ApiError
+from _evernat_core import api
+from _evernat_core.api import ApiError
+from evernat.resources.eip import claim_tags, client
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client, eagerly
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
 TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}
@@ -61,7 +61,7 @@ def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
     made = VirtualClock()
-    for module in (client, _call):
+    for module in (client, api):
         monkeypatch.setattr(module, "time", made)
     return made
 
@@ -69,9 +69,9 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
 def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock) -> None:
     """The other host may have claimed the address between the two."""
     ec2: Any = OldEc2(clock, 2.0)
-    ec2.ask(claim.mark(EIP, A, clock.time()), 1.0)
+    ec2.ask(claim_tags.mark(EIP, A, clock.time()), 1.0)
     clock.sleep(0.5)
-    ec2.ask(claim.write(EIP, "i-other", 7), 1.0)
+    ec2.ask(claim_tags.write(EIP, "i-other", 7), 1.0)
     assert Client(ec2, EIP).describe_anew(A, 10.0).claim == "i-other 7"
 
 

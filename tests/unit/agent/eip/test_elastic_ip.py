@@ -18,18 +18,18 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
 
-import ocf
-from deadline import Deadline
-from eip import claim, elastic_ip, history, watched
-from eip.agent import AGENT
-from eip.association import HERE, LOOK_AGAIN, LOST, TAKE, Association, next_step
-from eip.client import Client
-from eip.elastic_ip import ElasticIp
-from kernel import host, netlink
-from kernel.host import OwnLink, View
-from kernel.netlink import Address, Link, Route, Rule
-from module_utils._call import ApiError
-from pacemaker import commands
+from _evernat_core.api import ApiError
+from evernat.kernel import netconfig, netlink
+from evernat.kernel.netconfig import OwnLink, View
+from evernat.kernel.netlink import Address, Link, Route, Rule
+from evernat.pacemaker import commands, ocf
+from evernat.resources.eip import claim_tags, cleanup, mover
+from evernat.resources.eip.agent import AGENT
+from evernat.resources.eip.association import HERE, LOOK_AGAIN, LOST, TAKE, Association, next_step
+from evernat.resources.eip.client import Client
+from evernat.resources.eip.mover import ElasticIp
+from evernat.util.deadline import Deadline
+from evernat.watcher.modes import eip
 
 EIP, OWN_ENI, PEER_ENI = "eipalloc-0123456789abcdef0", "eni-0aaaaaaaaaaaaaaaa", "eni-0bbbbbbbbbbbbbbbb"
 ME, PEER = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
@@ -50,7 +50,7 @@ PARAMETERS = {
 
 
 def a_mark() -> str:
-    return claim.mark(EIP, ME, time.time())["Tag.1.Value"]
+    return claim_tags.mark(EIP, ME, time.time())["Tag.1.Value"]
 
 
 class FakeEc2:
@@ -351,7 +351,7 @@ def test_an_answer_that_may_hide_a_claim_is_asked_for_anew(
 ) -> None:
     """One that is old, of unknown age, or of a moment at which the last claim still held."""
     made = bench(PEER)
-    made.ec2.mark, made.ec2.claim = claim.mark(EIP, asker, time.time() - age)["Tag.1.Value"], claimed
+    made.ec2.mark, made.ec2.claim = claim_tags.mark(EIP, asker, time.time() - age)["Tag.1.Value"], claimed
     made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 1030") if action == "mark" else None
     with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
         made.take()
@@ -372,7 +372,7 @@ def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Ben
     made.ec2.errors["associate"], began = ["Resource.AlreadyAssociated"], made.clock.now()
     made.take()
     assert made.ec2.place[2] == ME
-    assert made.clock.now() - began == pytest.approx(elastic_ip.LOOK_SECONDS)
+    assert made.clock.now() - began == pytest.approx(mover.LOOK_SECONDS)
     assert "mark" not in made.ec2.calls  # an old answer is no trouble of EC2's
 
 
@@ -409,7 +409,7 @@ def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkey
         start = Mock()
         return SimpleNamespace(start=start, join=lambda timeout: start.called and timeout > 30 and target(*args))
 
-    monkeypatch.setattr(elastic_ip, "threading", SimpleNamespace(Thread=late))
+    monkeypatch.setattr(mover, "threading", SimpleNamespace(Thread=late))
     made = bench()
     made.service._settings.route_tables = tables = [*TABLES, "rtb-0cccccccccccccccc"]
     made.take()
@@ -420,7 +420,7 @@ def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkey
 def test_the_link_is_needed_and_does_not_tell_who_has_the_address(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, link: str | None
 ) -> None:
-    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: {PARAMETERS["mac_address"]: link}[mac])
+    monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: {PARAMETERS["mac_address"]: link}[mac])
     service = bench(PEER).service
     assert (service.wait_until_here(Deadline(30)), service.is_ours()) == (bool(link), False)
 
@@ -478,20 +478,20 @@ def test_a_refusal_ends_a_planned_move(bench: Callable[..., Bench]) -> None:
 
 
 def test_a_claim_holds_for_a_while() -> None:
-    text = claim.write(EIP, PEER, 1010.0)["Tag.1.Value"]
-    assert claim.seconds_left(text, ME, 1000.0)
-    assert not claim.seconds_left(text, PEER, 1000.0)
-    assert not claim.seconds_left(text, ME, 1010.0)
-    assert not claim.seconds_left(text, ME, 1010.0 - claim.LONGEST - 1)  # a clock that was far ahead
-    assert not claim.seconds_left(text, ME, 1010.0 - 600)
-    assert not any(claim.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
-    assert not claim.seconds_left(" 1010", ME, 1000.0)
+    text = claim_tags.write(EIP, PEER, 1010.0)["Tag.1.Value"]
+    assert claim_tags.seconds_left(text, ME, 1000.0)
+    assert not claim_tags.seconds_left(text, PEER, 1000.0)
+    assert not claim_tags.seconds_left(text, ME, 1010.0)
+    assert not claim_tags.seconds_left(text, ME, 1010.0 - claim_tags.LONGEST - 1)  # a clock that was far ahead
+    assert not claim_tags.seconds_left(text, ME, 1010.0 - 600)
+    assert not any(claim_tags.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
+    assert not claim_tags.seconds_left(" 1010", ME, 1000.0)
 
 
 def test_a_mark_has_an_age_for_the_host_that_wrote_it() -> None:
-    written = claim.mark(EIP, ME, 1000.0)
+    written = claim_tags.mark(EIP, ME, 1000.0)
     assert written["ResourceId.1"] == EIP
-    assert [claim.age(text, ME, 1002.5) for text in (written["Tag.1.Value"], f"{ME} soon")] == [2.5, None]
+    assert [claim_tags.age(text, ME, 1002.5) for text in (written["Tag.1.Value"], f"{ME} soon")] == [2.5, None]
 
 
 class Answers:
@@ -582,22 +582,22 @@ def view(*addresses: str, rules: tuple[Rule, ...] = (), snat: bool = True) -> Vi
 
 
 def test_the_address_alone_tells_who_serves() -> None:
-    assert host.is_stopped(view(host.OWN_ADDRESS), CONFIG)
-    assert not host.is_stopped(view(host.OWN_ADDRESS, OWN_IP), CONFIG)
+    assert netconfig.is_stopped(view(netconfig.OWN_ADDRESS), CONFIG)
+    assert not netconfig.is_stopped(view(netconfig.OWN_ADDRESS, OWN_IP), CONFIG)
 
 
 def test_what_leads_the_clients_packets_here_is_looked_at() -> None:
     ours = (Rule(100, 100, source=OWN_IP), Rule(100, 100, mark=70))
-    assert host.faults(view(OWN_IP, rules=ours), CONFIG) == []
-    assert host.faults(view(OWN_IP, rules=ours[:1]), CONFIG) == ["routing rule fwmark 0x46 lookup 100 is missing"]
-    assert host.faults(view(OWN_IP, rules=ours, snat=False), CONFIG) == ["no SNAT rule to 198.51.100.1"]
+    assert netconfig.faults(view(OWN_IP, rules=ours), CONFIG) == []
+    assert netconfig.faults(view(OWN_IP, rules=ours[:1]), CONFIG) == ["routing rule fwmark 0x46 lookup 100 is missing"]
+    assert netconfig.faults(view(OWN_IP, rules=ours, snat=False), CONFIG) == ["no SNAT rule to 198.51.100.1"]
 
 
 class KernelWithBoth:
     """A kernel in which the service's address is on the link that stays. Keeps what was taken away, in order."""
 
     def __init__(self) -> None:
-        self.held = [Address(3, host.OWN_ADDRESS, 32), Address(3, OWN_IP, 32)]
+        self.held = [Address(3, netconfig.OWN_ADDRESS, 32), Address(3, OWN_IP, 32)]
         self.group = CONFIG.mark
         self.gone: list[Any] = []
 
@@ -626,21 +626,21 @@ class KernelWithBoth:
 def test_who_no_longer_serves_no_longer_answers(monkeypatch: pytest.MonkeyPatch) -> None:
     """First the clients' packets go to the other host, then the address goes by which that one asks."""
     kernel = KernelWithBoth()
-    monkeypatch.setattr(host, "Netlink", lambda: kernel)
-    host.tear_down(CONFIG)
+    monkeypatch.setattr(netconfig, "Netlink", lambda: kernel)
+    netconfig.tear_down(CONFIG)
     assert kernel.gone == [f"group {CONFIG.mark}", CONFIG.mark, OWN_IP]
 
 
 def test_the_hosts_own_interface_is_known_by_its_mac(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(netlink, "Netlink", KernelWithBoth)
-    assert (watched.has_interface(str(CONFIG.mac)), watched.has_interface("02:00:00:00:00:02")) == (True, False)
+    assert (eip.has_interface(str(CONFIG.mac)), eip.has_interface("02:00:00:00:00:02")) == (True, False)
 
 
 def test_the_groups_of_other_services_stay(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = KernelWithBoth()
     kernel.group = 71
-    monkeypatch.setattr(host, "Netlink", lambda: kernel)
-    host.tear_down(CONFIG)
+    monkeypatch.setattr(netconfig, "Netlink", lambda: kernel)
+    netconfig.tear_down(CONFIG)
     assert kernel.gone == [CONFIG.mark, OWN_IP]
 
 
@@ -658,18 +658,18 @@ def test_the_old_hosts_part_is_forgotten_once(
 ) -> None:
     """If the old host has not stopped yet, it is not there to be forgotten."""
     begun: list[list[str]] = []
-    monkeypatch.setattr(history, "FILE", f"{tmp_path}/{{}}")
+    monkeypatch.setattr(cleanup, "FILE", f"{tmp_path}/{{}}")
     monkeypatch.setattr(commands, "begin", begun.append)
     monkeypatch.setattr(commands, "end", lambda child, deadline: (code, ""))
     monitor = a_call("monitor", OCF_RESOURCE_INSTANCE="eip-nat-a")
-    history.clear(monitor)
-    history.note(a_call("migrate_from", OCF_RESKEY_CRM_meta_migrate_source="nat-a"))
-    history.clear(monitor)
+    cleanup.clear(monitor)
+    cleanup.note(a_call("migrate_from", OCF_RESKEY_CRM_meta_migrate_source="nat-a"))
+    cleanup.clear(monitor)
     assert begun == []
-    ended = time.time() - history.STOPPED_SECONDS
+    ended = time.time() - cleanup.STOPPED_SECONDS
     os.utime(tmp_path / EIP, (ended, ended))
-    history.clear(monitor)
-    history.clear(monitor)
+    cleanup.clear(monitor)
+    cleanup.clear(monitor)
     assert len(begun) == asked
     assert begun[0][:-1] == [*commands.CIB, "--xpath"]
     assert begun[0][-1].startswith(

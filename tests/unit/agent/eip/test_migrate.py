@@ -17,15 +17,15 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
 
 
-import lock
-import ocf
-from deadline import Deadline
-from eip import history, migrate, packets
-from eip.agent import AGENT
-from kernel import host
-from memory import failed_starts, moves
-from module_utils._call import ApiError
-from replication.conntrackd import ReplicaError
+from _evernat_core.api import ApiError
+from evernat.kernel import netconfig
+from evernat.pacemaker import ocf
+from evernat.replication.conntrackd import ReplicaError
+from evernat.resources.eip import cleanup, migrate, mirror
+from evernat.resources.eip.agent import AGENT
+from evernat.state import failed_starts, moves
+from evernat.util import lock
+from evernat.util.deadline import Deadline
 
 from .test_elastic_ip import EIP, PARAMETERS, PEER
 
@@ -52,17 +52,17 @@ class Bench:
         self.fails: dict[str, Exception] = {}
         self.arguments: dict[str, tuple[Any, ...]] = {}
         monkeypatch.setattr(failed_starts, "FILE", f"{tmp_path}/{{}}.starts")
-        monkeypatch.setattr(history, "FILE", f"{tmp_path}/{{}}.moved")
+        monkeypatch.setattr(cleanup, "FILE", f"{tmp_path}/{{}}.moved")
         monkeypatch.setattr(migrate, "Lock", lambda *_unused: nullcontext())
         monkeypatch.setattr(migrate, "ElasticIp", lambda call, tools: SimpleNamespace(take_by_plan=self._take))
         outcome = self._step(MOVE[6], 3.0)
         monkeypatch.setattr(migrate, "_wait_for_effect", outcome)
-        monkeypatch.setattr(packets, "share", self._step(MOVE[0]))
-        monkeypatch.setattr(packets, "keep", self._step(MOVE[8]))
-        monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link=None))
-        monkeypatch.setattr(host, "prepare", self._step(MOVE[1]))
-        monkeypatch.setattr(host, "configure", self._step(MOVE[4]))
-        monkeypatch.setattr(host, "tear_down", self._step(UNDONE[0]))
+        monkeypatch.setattr(mirror, "share", self._step(MOVE[0]))
+        monkeypatch.setattr(mirror, "keep", self._step(MOVE[8]))
+        monkeypatch.setattr(netconfig, "look", lambda config: SimpleNamespace(link=None))
+        monkeypatch.setattr(netconfig, "prepare", self._step(MOVE[1]))
+        monkeypatch.setattr(netconfig, "configure", self._step(MOVE[4]))
+        monkeypatch.setattr(netconfig, "tear_down", self._step(UNDONE[0]))
         environ = {f"OCF_RESKEY_{name}": value for name, value in {**PARAMETERS, "replication": "true"}.items()}
         environ["OCF_RESOURCE_INSTANCE"] = "eip-nat-a"
         self.call = ocf.Call("migrate_from", environ, AGENT.settings_of(environ), Deadline(180), log)  # type: ignore[arg-type]
@@ -118,16 +118,18 @@ def test_without_replication_conntrackd_is_not_asked(bench: Bench, monkeypatch: 
     assert bench.steps == [step for step in MOVE if "conn" not in step]
 
 
-@pytest.mark.parametrize(("faults", "steps"), [([], MOVE[8:]), (["no address"], MOVE), (host.HostError("?"), MOVE)])
+@pytest.mark.parametrize(
+    ("faults", "steps"), [([], MOVE[8:]), (["no address"], MOVE), (netconfig.HostError("?"), MOVE)]
+)
 def test_only_a_host_that_is_known_to_serve_skips_the_move(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, faults: Any, steps: list[str]
 ) -> None:
-    monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link="ens6"))
-    monkeypatch.setattr(host, "faults", Mock(side_effect=[faults]))
+    monkeypatch.setattr(netconfig, "look", lambda config: SimpleNamespace(link="ens6"))
+    monkeypatch.setattr(netconfig, "faults", Mock(side_effect=[faults]))
     bench.tools.elastic_ip = SimpleNamespace(keep=lambda *_unused: True)
     assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == steps
-    assert (bench.arguments[MOVE[8]], host.faults.call_args.args[0].link) == ((70,), "ens6")
+    assert (bench.arguments[MOVE[8]], netconfig.faults.call_args.args[0].link) == ((70,), "ens6")
 
 
 @pytest.mark.parametrize(("answer", "steps"), [(ApiError("Timeout"), MOVE[8:]), (False, MOVE)])
@@ -135,8 +137,8 @@ def test_a_host_that_is_configured_serves_unless_ec2_says_no(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, answer: Any, steps: list[str]
 ) -> None:
     """Pacemaker calls it a move when a lost host is back. With EC2 silent that would fail, and end the service."""
-    monkeypatch.setattr(host, "look", lambda config: SimpleNamespace(link="ens6"))
-    monkeypatch.setattr(host, "faults", lambda view, config: [])
+    monkeypatch.setattr(netconfig, "look", lambda config: SimpleNamespace(link="ens6"))
+    monkeypatch.setattr(netconfig, "faults", lambda view, config: [])
     bench.tools.elastic_ip = Mock(**{"keep.side_effect": [answer]})
     assert migrate.begin(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == steps
@@ -146,7 +148,7 @@ def test_a_host_that_is_configured_serves_unless_ec2_says_no(
 def test_the_watcher_takes_a_planned_move_for_a_start(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     seen = []
     monkeypatch.setattr(migrate, "Lock", lock.Lock)
-    monkeypatch.setattr(host, "configure", lambda config: seen.append((lock.is_locked(EIP), lock.last_deed(EIP))))
+    monkeypatch.setattr(netconfig, "configure", lambda config: seen.append((lock.is_locked(EIP), lock.last_deed(EIP))))
     migrate.begin(bench.call, bench.tools)
     assert seen == [(True, "start")]
 
@@ -164,9 +166,9 @@ def test_a_move_that_is_over_leaves_its_traces(bench: Bench, tmp_path: Any) -> N
     ("step", "error"),
     [
         (MOVE[0], ocf.Failure("no set")),
-        (MOVE[1], host.HostError("no link")),
+        (MOVE[1], netconfig.HostError("no link")),
         (MOVE[3], ReplicaError("no daemon")),
-        (MOVE[4], host.HostError("no address")),
+        (MOVE[4], netconfig.HostError("no address")),
         (MOVE[5], ApiError("UnauthorizedOperation")),
         (MOVE[5], ocf.Failure("somebody has moved it")),
         (MOVE[8], ocf.Failure("no set")),

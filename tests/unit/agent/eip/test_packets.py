@@ -9,8 +9,8 @@ from types import SimpleNamespace
 
 import pytest
 
-import ocf
-from eip import packets
+from evernat.pacemaker import ocf
+from evernat.resources.eip import mirror
 
 MARK = 70
 
@@ -24,9 +24,9 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
         commands.append(argv[1])
         return SimpleNamespace(returncode=0, stderr="Warning: that is no failure")
 
-    monkeypatch.setattr(packets, "run", run)
-    monkeypatch.setattr(packets, "FAST_PATH", str(tmp_path / "fast"))
-    monkeypatch.setattr(packets, "FORGET_WAYS", str(tmp_path / "flush"))
+    monkeypatch.setattr(mirror, "run", run)
+    monkeypatch.setattr(mirror, "FAST_PATH", str(tmp_path / "fast"))
+    monkeypatch.setattr(mirror, "FORGET_WAYS", str(tmp_path / "flush"))
     return commands
 
 
@@ -35,13 +35,13 @@ def test_both_hosts_get_the_packets_until_the_end(told: list[str], tmp_path: Pat
     """Packets on the fast path would not be copied, so they leave it."""
     if fast:
         (tmp_path / "fast").touch()
-    assert packets.mirror(MARK, begins=True) == ""
+    assert mirror.mirror(MARK, begins=True) == ""
     assert told[0] == "add element ip evernat moving_70 { 0.0.0.0/0 timeout 200s }"
     assert told[1:] == (["add element ip evernat_fast moving { 70 timeout 200s }"] if fast else [])
     assert (tmp_path / "flush").exists() is fast
     assert not fast or (tmp_path / "flush").read_text() == "1"
     told.clear()
-    assert packets.mirror(MARK, begins=False) == ""
+    assert mirror.mirror(MARK, begins=False) == ""
     assert told == [
         "flush set ip evernat moving_70",
         *(["delete element ip evernat_fast moving { 70 }"] if fast else []),
@@ -50,8 +50,8 @@ def test_both_hosts_get_the_packets_until_the_end(told: list[str], tmp_path: Pat
 
 def test_what_nft_refuses_is_told(told: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     refused = SimpleNamespace(returncode=1, stderr="Error: No such file or directory")
-    monkeypatch.setattr(packets, "run", lambda argv, seconds: refused)
+    monkeypatch.setattr(mirror, "run", lambda argv, seconds: refused)
     with pytest.raises(ocf.Failure, match="could not be shared with the other host: Error: No such file"):
-        packets.share(MARK)
-    assert "could not be shared" in packets.mirror(MARK, begins=True)
-    packets.keep(MARK)  # the set forgets by itself
+        mirror.share(MARK)
+    assert "could not be shared" in mirror.mirror(MARK, begins=True)
+    mirror.keep(MARK)  # the set forgets by itself

@@ -9,10 +9,10 @@ from unittest.mock import Mock
 
 import pytest
 
-import programs
-from aws import connection
-from eip import agent, tools
-from replication import conntrackd
+from evernat.aws import session
+from evernat.replication import conntrackd
+from evernat.resources.eip import agent, dependencies
+from evernat.util import process
 
 from .test_elastic_ip import EIP, PARAMETERS
 
@@ -21,8 +21,8 @@ from .test_elastic_ip import EIP, PARAMETERS
 def made(monkeypatch: pytest.MonkeyPatch) -> Any:
     """Of a service whose connections the second conntrackd has."""
     given = {**PARAMETERS, "link": "2", "data_path": "/usr/local/sbin/evernat-router"}
-    monkeypatch.setattr(connection, "to_ec2", lambda *place, **more: (*place, more))
-    return tools.Tools(agent.AGENT.settings_of({f"OCF_RESKEY_{name}": value for name, value in given.items()}))
+    monkeypatch.setattr(session, "to_ec2", lambda *place, **more: (*place, more))
+    return dependencies.Tools(agent.AGENT.settings_of({f"OCF_RESKEY_{name}": value for name, value in given.items()}))
 
 
 def test_each_connection_is_opened_at_once_and_is_about_the_elastic_ip(made: Any) -> None:
@@ -34,9 +34,9 @@ def test_each_connection_is_opened_at_once_and_is_about_the_elastic_ip(made: Any
 
 def test_the_services_own_conntrackd_is_asked(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     commit, asked, run = Mock(), Mock(), Mock(return_value=Mock(returncode=0))
-    monkeypatch.setattr(tools, "Commit", commit)
+    monkeypatch.setattr(dependencies, "Commit", commit)
     monkeypatch.setattr(conntrackd, "run_in_background", asked)
-    monkeypatch.setattr(programs, "run", run)
+    monkeypatch.setattr(process, "run", run)
     made.ask_conntrackd(["-B"])
     asked.assert_called_once_with(["-B"], 2)
     made.commit()

@@ -14,21 +14,24 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-import lock
-import ocf
-import service.stop
-from aws import connection, metadata
-from deadline import Deadline
-from early import HOLDS, Early
-from eni import agent, interface, stop, validate, watched, witness
-from kernel import data_path, host, tracking
-from memory import failed_starts, moves
-from module_utils._call import ApiError
-from module_utils._eni_plan import Attachment, Interface
-from pacemaker.commands import is_alone
-from replication.conntrackd import ReplicaError
-from service import mover, repair, start
-from service.tools import Tools
+from _evernat_core.api import ApiError
+from _evernat_core.eni_plan import Attachment, Interface
+from evernat.aws import imds, session
+from evernat.kernel import conntrack_stats, data_path, netconfig
+from evernat.pacemaker import ocf
+from evernat.pacemaker.commands import is_alone
+from evernat.replication.conntrackd import ReplicaError
+from evernat.resources import mover, repair, start
+from evernat.resources import stop as resources_stop
+from evernat.resources.dependencies import Tools
+from evernat.resources.eni import agent, stop, validate
+from evernat.resources.eni import mover as eni_mover
+from evernat.state import failed_starts, moves
+from evernat.util import lock
+from evernat.util.deadline import Deadline
+from evernat.util.prefetch import HOLDS, Early
+from evernat.watcher.modes import eni
+from evernat.watcher.partition import eni_witness
 
 ENI = "eni-0123456789abcdef0"
 MAC = "02:00:00:00:00:01"
@@ -62,23 +65,23 @@ class FakeHost:
         self.unreadable = False
         self.steps: list[str] = []
 
-    def look(self, wanted: host.LinkConfig) -> Any:
+    def look(self, wanted: netconfig.LinkConfig) -> Any:
         if self.unreadable:
-            raise host.HostError("the kernel's state could not be read: Cannot allocate memory")
+            raise netconfig.HostError("the kernel's state could not be read: Cannot allocate memory")
         return self
 
-    def is_stopped(self, view: Any, wanted: host.LinkConfig) -> bool:
+    def is_stopped(self, view: Any, wanted: netconfig.LinkConfig) -> bool:
         assert view is self
         return not self.link or not self.configured
 
-    def faults(self, view: Any, wanted: host.LinkConfig) -> list[str]:
+    def faults(self, view: Any, wanted: netconfig.LinkConfig) -> list[str]:
         assert view is self
         return self.found if self.configured else ["link ens6 is down"]
 
-    def missing_for_start(self, wanted: host.LinkConfig) -> list[str]:
+    def missing_for_start(self, wanted: netconfig.LinkConfig) -> list[str]:
         return self.missing
 
-    def warnings(self, view: Any, wanted: host.LinkConfig) -> list[str]:
+    def warnings(self, view: Any, wanted: netconfig.LinkConfig) -> list[str]:
         assert view is self
         return self.lesser
 
@@ -88,16 +91,16 @@ class FakeHost:
     def has_carrier(self, view: Any) -> bool:
         return True
 
-    def prepare(self, wanted: host.LinkConfig) -> None:
+    def prepare(self, wanted: netconfig.LinkConfig) -> None:
         self.steps.append("prepare")
 
-    def configure(self, wanted: host.LinkConfig) -> None:
+    def configure(self, wanted: netconfig.LinkConfig) -> None:
         self.steps.append("configure")
         self.configured = True
 
-    def tear_down(self, wanted: host.LinkConfig) -> bool:
+    def tear_down(self, wanted: netconfig.LinkConfig) -> bool:
         if self.unreadable:
-            raise host.HostError("the link could not be taken down: Operation not permitted")
+            raise netconfig.HostError("the link could not be taken down: Operation not permitted")
         self.steps.append("tear_down")
         self.configured = False
         return True
@@ -116,9 +119,9 @@ class FakeHost:
     def install(self, monkeypatch: pytest.MonkeyPatch) -> None:
         names = "look is_stopped faults missing_for_start warnings has_carrier prepare configure tear_down"
         for name in [*names.split(), "wait_for_link", "wait_until_gone"]:
-            monkeypatch.setattr(host, name, getattr(self, name))
-        monkeypatch.setattr(tracking, "crowding", self.crowding)
-        monkeypatch.setattr(service.stop, "stop_locally", self.stop_locally)
+            monkeypatch.setattr(netconfig, name, getattr(self, name))
+        monkeypatch.setattr(conntrack_stats, "crowding", self.crowding)
+        monkeypatch.setattr(resources_stop, "stop_locally", self.stop_locally)
 
     def stop_locally(self, call: ocf.Call) -> None:
         self.tear_down(call.settings.link_config())
@@ -252,7 +255,7 @@ class Bench:
         return ocf.Call(action, environ, self.settings, Deadline(seconds, self.clock.now), self.log)  # type: ignore[arg-type]
 
     def start(self, seconds: float = 60.0) -> int:
-        return start.start(self.call("start", seconds), self.tools, interface.Interface)
+        return start.start(self.call("start", seconds), self.tools, eni_mover.Interface)
 
     def stop(self, seconds: float = 60.0) -> int:
         return stop.stop(self.call("stop", seconds), self.tools)
@@ -400,7 +403,7 @@ def test_a_start_holds_the_lock_and_goes_on_without_one_that_it_cannot_get(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, is_taken: bool
 ) -> None:
     made, seen = bench(), []
-    monkeypatch.setattr(host, "prepare", lambda wanted: seen.append((lock.is_locked(ENI), lock.last_deed(ENI))))
+    monkeypatch.setattr(netconfig, "prepare", lambda wanted: seen.append((lock.is_locked(ENI), lock.last_deed(ENI))))
     with lock.Lock(ENI if is_taken else "another", Deadline(0.0), "stop"):
         assert made.start() == ocf.OCF_SUCCESS
     assert seen == [(True, "stop" if is_taken else "start")]
@@ -451,7 +454,7 @@ def test_connections_are_waited_for_half_of_the_time_at_most_and_each_wait_is_to
 ) -> None:
     made = bench(replication=True)
     monkeypatch.setattr(FakeCommit, "join", lambda self, deadline: made.clock.sleep(deadline.left()))
-    monkeypatch.setattr(host, "configure", lambda wanted: made.clock.sleep(1.0) or made.host.configure(wanted))
+    monkeypatch.setattr(netconfig, "configure", lambda wanted: made.clock.sleep(1.0) or made.host.configure(wanted))
     made.start(20.0)  # 4 s of them are kept to give it back
     (move,) = moves.read()
     assert (move["phases"]["connections"], move["phases"]["configure"]) == pytest.approx((8.0, 1.0), abs=0.1)
@@ -534,7 +537,7 @@ def test_what_the_other_host_has_given_up_is_attached_before_it_is_read(bench: C
 @pytest.mark.parametrize("why", ["fenced", "failed"])
 def test_after_a_fence_or_a_failed_start_it_is_read_first(bench: Callable[..., Bench], why: str) -> None:
     made = bench()
-    service = interface.Interface(made.call("start"), made.tools)
+    service = eni_mover.Interface(made.call("start"), made.tools)
     service.failed = int(why == "failed")
     service.take(why == "fenced", Deadline(60, made.clock.now))
     assert made.ec2.calls[0] == "describe"
@@ -552,7 +555,7 @@ def test_the_journal_has_each_write_and_no_other_step(bench: Callable[..., Bench
 @pytest.mark.parametrize(("holder", "is_ours"), [(ME, True), (PEER, False), (None, False)])
 def test_ec2_tells_whether_a_link_that_is_here_stays(bench: Callable[..., Bench], holder: str, is_ours: bool) -> None:
     made = bench(holder)
-    assert interface.Interface(made.call("start"), made.tools).is_ours() is is_ours
+    assert eni_mover.Interface(made.call("start"), made.tools).is_ours() is is_ours
 
 
 def test_start_waits_for_the_end_of_the_holddown(bench: Callable[..., Bench]) -> None:
@@ -684,7 +687,7 @@ def test_start_repairs_what_keeps_the_host_from_forwarding(
 def test_a_start_keeps_time_to_give_it_back(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
     made, left = bench(), []
     made.ec2.plugs = made.ec2.attaches = False
-    monkeypatch.setattr(interface.Interface, "give_back", lambda self, deadline: left.append(deadline.left()))
+    monkeypatch.setattr(eni_mover.Interface, "give_back", lambda self, deadline: left.append(deadline.left()))
     with pytest.raises(ocf.Failure, match="no link with the MAC"):
         made.start(180.0)
     assert left == [pytest.approx(start.GIVE_BACK_MAX)]
@@ -715,7 +718,7 @@ def test_why_it_cannot_be_given_back_does_not_hide_why_the_start_failed(
 ) -> None:
     made = bench()
     made.ec2.plugs = False
-    monkeypatch.setattr(interface.Interface, "give_back", Mock(side_effect=error))
+    monkeypatch.setattr(eni_mover.Interface, "give_back", Mock(side_effect=error))
     with pytest.raises(ocf.Failure, match=r"no link with the MAC .* could not be detached again: .*no id"):
         made.start()
 
@@ -734,10 +737,10 @@ def test_sigterm_while_configuring_leaves_nothing_up(
 ) -> None:
     made = bench()
 
-    def interrupted(wanted: host.LinkConfig) -> None:
+    def interrupted(wanted: netconfig.LinkConfig) -> None:
         raise ocf.Terminated
 
-    monkeypatch.setattr(host, "configure", interrupted)
+    monkeypatch.setattr(netconfig, "configure", interrupted)
     with pytest.raises(ocf.Terminated):
         made.start()
     assert made.host.steps[-1] == "tear_down"
@@ -818,7 +821,7 @@ def test_a_link_that_does_not_come_costs_seconds_and_later_starts_are_more_patie
         began = made.clock.now()
         with pytest.raises(ocf.Failure, match="no link with the MAC"):
             made.start(180.0)
-        waited.append(round((made.clock.now() - began) / interface.LINK_SECONDS))
+        waited.append(round((made.clock.now() - began) / eni_mover.LINK_SECONDS))
     assert waited == [1, 1, 2, 4]
 
 
@@ -838,7 +841,7 @@ def test_a_link_is_waited_for_while_ec2_is_silent_and_not_once_it_goes_to_the_ot
     made = bench()
     made.ec2._hold(PEER, "attaching")
     made.ec2.errors["describe"] = ["Timeout"] * errors
-    service = interface.Interface(made.call("start"), made.tools)
+    service = eni_mover.Interface(made.call("start"), made.tools)
     service.instance_id = ME
     assert not service.wait_until_here(Deadline(60, made.clock.now))
     assert made.host.steps == ["wait_for_link"] * waits
@@ -847,8 +850,8 @@ def test_a_link_is_waited_for_while_ec2_is_silent_and_not_once_it_goes_to_the_ot
 def test_a_link_is_not_waited_for_once_somebody_has_detached_the_interface(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.ec2.describe = describe = Mock(wraps=made.ec2.describe)  # type: ignore[method-assign]
-    assert not interface.Interface(made.call("start"), made.tools).wait_until_here(Deadline(60, made.clock.now))
-    describe.assert_called_once_with(ENI, interface.LOOK_SECONDS)
+    assert not eni_mover.Interface(made.call("start"), made.tools).wait_until_here(Deadline(60, made.clock.now))
+    describe.assert_called_once_with(ENI, eni_mover.LOOK_SECONDS)
 
 
 @pytest.mark.parametrize("seconds", [1.0, 60.0])
@@ -859,12 +862,12 @@ def test_a_link_that_cannot_be_configured_is_tried_again_for_seconds(
     made = bench()
     began = made.clock.now()
 
-    def configure(wanted: host.LinkConfig) -> None:
+    def configure(wanted: netconfig.LinkConfig) -> None:
         if made.clock.now() - began < seconds:
-            raise host.HostError("the link could not be configured: No such file or directory")
+            raise netconfig.HostError("the link could not be configured: No such file or directory")
         made.host.configured = True
 
-    monkeypatch.setattr(host, "configure", configure)
+    monkeypatch.setattr(netconfig, "configure", configure)
     if seconds < start.CONFIGURE_SECONDS:
         assert made.start() == ocf.OCF_SUCCESS
     else:
@@ -962,7 +965,7 @@ def test_stop_serves_for_the_whole_grace_of_a_slow_detach_and_then_asks_no_more(
 ) -> None:
     made, waits = bench(ME, detach_grace=20), []
     monkeypatch.setattr(
-        host, "wait_until_gone", lambda mac, until: waits.append((mac, until.left(), made.ec2.calls[:]))
+        netconfig, "wait_until_gone", lambda mac, until: waits.append((mac, until.left(), made.ec2.calls[:]))
     )
     assert made.stop() == ocf.OCF_SUCCESS
     assert waits == [(MAC, pytest.approx(20.0), made.ec2.calls)]
@@ -1008,7 +1011,7 @@ def test_stop_leaves_another_hosts_attachment_alone(bench: Callable[..., Bench])
 def test_stop_fails_if_the_link_stays_up(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.host.unreadable = True
-    with pytest.raises((ocf.Failure, host.HostError), match="could not be taken down"):
+    with pytest.raises((ocf.Failure, netconfig.HostError), match="could not be taken down"):
         made.stop()
 
 
@@ -1081,9 +1084,9 @@ def test_an_api_error_is_a_soft_failure_of_start(bench: Callable[..., Bench], ac
 )
 def test_a_failed_start_names_ec2s_last_error_once(bench: Callable[..., Bench], reason: str, before: str) -> None:
     made = bench()
-    mover = interface.Interface(made.call("start"), made.tools)
+    mover = eni_mover.Interface(made.call("start"), made.tools)
     mover._last_error = "attach answered Unavailable"
-    assert mover._explain(interface.MoveError(reason, "Timeout")) == before + reason
+    assert mover._explain(eni_mover.MoveError(reason, "Timeout")) == before + reason
 
 
 @pytest.mark.parametrize("code", API_ERRORS)
@@ -1133,7 +1136,10 @@ def test_validate_all_level_10_asks_for_the_rights(
         (lambda made: vars(made.settings).update(mac_address="02:00:00:00:00:02"), "parameter mac_address"),
         (lambda made: vars(made.settings).update(private_ip="10.0.1.101"), "parameter private_ip"),
         (lambda made: setattr(made.ec2, "check", True), "source/destination check"),
-        (lambda made: setattr(host, "missing_for_start", Mock(side_effect=host.HostError("no netlink"))), "no netlink"),
+        (
+            lambda made: setattr(netconfig, "missing_for_start", Mock(side_effect=netconfig.HostError("no netlink"))),
+            "no netlink",
+        ),
     ],
 )
 def test_validate_all_level_10_tells_what_is_wrong(
@@ -1154,7 +1160,7 @@ def test_validate_all_refuses_an_interface_that_would_go_with_its_instance(bench
 
 def test_the_watcher_rehearses_the_attach_to_this_host(bench: Callable[..., Bench]) -> None:
     made: Any = bench(PEER)
-    assert (watched.rehearse(made.settings, made.ec2, ME, 5.0), made.ec2.calls) == ([], ["may_attach"])
+    assert (eni.rehearse(made.settings, made.ec2, ME, 5.0), made.ec2.calls) == ([], ["may_attach"])
 
 
 # EC2 as a witness
@@ -1166,8 +1172,8 @@ def test_ec2_tells_since_when_the_holder_has_it(
 ) -> None:
     ec2: Any = bench(ME).ec2
     ec2.age = age
-    monkeypatch.setattr(witness, "time", VirtualClock())
-    assert witness.look(ec2, ENI, ME).since == since
+    monkeypatch.setattr(eni_witness, "time", VirtualClock())
+    assert eni_witness.look(ec2, ENI, ME).since == since
 
 
 def test_ec2_is_asked_about_a_holder_that_is_switched_off_too(
@@ -1178,9 +1184,9 @@ def test_ec2_is_asked_about_a_holder_that_is_switched_off_too(
     ec2: Any = made.ec2
     ec2.ask = Mock(return_value=ElementTree.fromstring("<r><instanceState><name>stopped</name></instanceState></r>"))
     connect = Mock(return_value=ec2)
-    monkeypatch.setattr(connection, "to_ec2", connect)
-    monkeypatch.setattr(metadata, "find_instance_id", lambda service, timeout: timeout > 0 and ME)
-    assert witness.connect(made.settings, ENI)().who == witness.OFF
+    monkeypatch.setattr(session, "to_ec2", connect)
+    monkeypatch.setattr(imds, "find_instance_id", lambda service, timeout: timeout > 0 and ME)
+    assert eni_witness.connect(made.settings, ENI)().who == eni_witness.OFF
     asked = {"Action": "DescribeInstanceStatus", "InstanceId.1": PEER, "IncludeAllInstances": "true"}
     ec2.ask.assert_called_once_with(asked, ANY)
     connect.assert_called_once_with("eu-west-1", None, ANY, private_ip="10.0.1.100")

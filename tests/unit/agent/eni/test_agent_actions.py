@@ -9,15 +9,16 @@ from unittest.mock import Mock
 
 import pytest
 
-import lock
-import service.start
-from aws import connection
-from deadline import Deadline
-from eni import agent, stop, validate, watched
-from eni.interface import Interface
-from pacemaker import commands
-from replication import follower
-from service import guard, tools
+from evernat.aws import session
+from evernat.pacemaker import commands
+from evernat.replication import follower
+from evernat.resources import dependencies, guard
+from evernat.resources import start as resources_start
+from evernat.resources.eni import agent, stop, validate
+from evernat.resources.eni.mover import Interface
+from evernat.util import lock
+from evernat.util.deadline import Deadline
+from evernat.watcher.modes import eni
 
 
 @pytest.fixture
@@ -29,10 +30,10 @@ def test_a_start_asks_the_other_host_and_corosync_while_it_is_loaded(
     monkeypatch: pytest.MonkeyPatch, call: Any
 ) -> None:
     start, connect = Mock(), Mock()
-    monkeypatch.setattr(connection, "to_ec2", connect)
+    monkeypatch.setattr(session, "to_ec2", connect)
     monkeypatch.setattr(guard, "answers", lambda settings: settings is call.settings and "it answers")
     monkeypatch.setattr(commands, "sees_others", lambda: "it sees them")
-    monkeypatch.setattr(service.start, "start", start)
+    monkeypatch.setattr(resources_start, "start", start)
     assert agent.start(call) is start.return_value
     given, used, mover = start.call_args.args
     assert (given, mover, used.answers(), used.sees_others()) == (call, Interface, "it answers", "it sees them")
@@ -41,17 +42,20 @@ def test_a_start_asks_the_other_host_and_corosync_while_it_is_loaded(
 
 
 def test_the_metadata_service_tells_which_instance_this_is(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
-    monkeypatch.setattr(connection, "to_ec2", Mock())
-    monkeypatch.setattr(tools, "find_instance_id", lambda metadata, timeout: "i-told")
-    assert tools.Tools(settings).instance_id(1.0) == "i-told"
+    monkeypatch.setattr(session, "to_ec2", Mock())
+    monkeypatch.setattr(dependencies, "find_instance_id", lambda metadata, timeout: "i-told")
+    assert dependencies.Tools(settings).instance_id(1.0) == "i-told"
     settings.instance_id = "i-named"
-    assert tools.Tools(settings).instance_id(1.0) == "i-named"
+    assert dependencies.Tools(settings).instance_id(1.0) == "i-named"
 
 
 def test_the_other_host_is_asked_unless_that_is_under_way(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
-    monkeypatch.setattr(connection, "to_ec2", Mock())
+    monkeypatch.setattr(session, "to_ec2", Mock())
     monkeypatch.setattr(guard, "answers", lambda settings: True)
-    assert (tools.Tools(settings).answers(), tools.Tools(settings, lambda: False).answers()) == (True, False)
+    assert (dependencies.Tools(settings).answers(), dependencies.Tools(settings, lambda: False).answers()) == (
+        True,
+        False,
+    )
 
 
 def test_a_stop_ends_as_the_interfaces_stop_does(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
@@ -70,16 +74,16 @@ def test_validate_all_asks_ec2_from_level_10_on(
 
 def test_the_watcher_leaves_the_replica_alone_during_a_start(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     monkeypatch.setattr(follower, "Follower", lambda alone: alone)
-    alone: Any = watched.parts(call)[0]
+    alone: Any = eni.parts(call)[0]
     with lock.Lock(call.settings.service_id, Deadline(0.0)), alone() as is_alone:
         assert not is_alone
 
 
 def test_the_replicas_commit_knows_the_command_of_the_data_path(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
-    monkeypatch.setattr(connection, "to_ec2", Mock())
-    monkeypatch.setattr(tools, "Commit", dict)
+    monkeypatch.setattr(session, "to_ec2", Mock())
+    monkeypatch.setattr(dependencies, "Commit", dict)
     settings.data_path = "/usr/local/sbin/evernat-router"
-    assert tools.Tools(settings).commit() == {"data_path": settings.data_path}
+    assert dependencies.Tools(settings).commit() == {"data_path": settings.data_path}
 
 
 @pytest.mark.parametrize("question", ["is_alone", "has_lost_a_host", "sees_others"])
@@ -87,5 +91,5 @@ def test_each_question_about_the_cluster_is_pacemakers_own(
     monkeypatch: pytest.MonkeyPatch, settings: Any, question: str
 ) -> None:
     """With two hosts they have one answer, but not in a ring."""
-    monkeypatch.setattr(connection, "to_ec2", Mock())
-    assert getattr(tools.Tools(settings), question) is getattr(commands, question)
+    monkeypatch.setattr(session, "to_ec2", Mock())
+    assert getattr(dependencies.Tools(settings), question) is getattr(commands, question)

@@ -16,13 +16,13 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 from recorded import ZONES_CIB
 
-from aws import connection, ec2
-from aws.http_server import Answer, HttpServer
-from events import alert as alerts
-from events import delivery
-from events import spool as spools
-from module_utils._call import ApiError
-from pacemaker import commands
+from _evernat_core.api import ApiError
+from evernat.aws import ec2, session
+from evernat.aws.http_client import Answer, HttpServer
+from evernat.events import alert as events_alert
+from evernat.events import delivery
+from evernat.events import spool as events_spool
+from evernat.pacemaker import commands
 
 
 def alert(**fields: str) -> dict[str, str]:
@@ -58,17 +58,17 @@ def operation(task: str, rc: str = "0", rsc: str = "eni", **more: str) -> dict[s
     ],
 )
 def test_an_alert_is_an_event_or_everyday_business(environ: dict[str, str], name: str | None) -> None:
-    event = alerts.read_alert(environ)
+    event = events_alert.read_alert(environ)
     assert (event and event.name) == name
     assert bool(event and event.is_bad) == (name in ("host-lost", "fencing-failed", "failed", "degraded"))
 
 
 @pytest.fixture
 def spool(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
-    monkeypatch.setattr(spools, "FOLDER", str(tmp_path / "spool"))
-    monkeypatch.setattr(spools, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(alerts, "JOURNAL", str(tmp_path / "journal"))
-    for target in (spools.WEBHOOK, spools.TOPIC):
+    monkeypatch.setattr(events_spool, "FOLDER", str(tmp_path / "spool"))
+    monkeypatch.setattr(events_spool, "SETTINGS", str(tmp_path / "events.json"))
+    monkeypatch.setattr(events_alert, "JOURNAL", str(tmp_path / "journal"))
+    for target in (events_spool.WEBHOOK, events_spool.TOPIC):
         (tmp_path / "spool" / target).mkdir(parents=True)
     return tmp_path / "spool"
 
@@ -82,7 +82,12 @@ def settings(spool: Path, **more: str) -> None:
     [
         (operation("start"), "serves", 5, "nat-b serves the interface"),
         (alert(kind="fencing", node="nat-b", desc="Timed\nout", rc="-62"), "fencing-failed", 4, "fencing: Timed out"),
-        (operation("start", "1", "fence-nat-a"), "failed", 4, f"start of fence-nat-a failed on nat-b: {alerts.ASK}"),
+        (
+            operation("start", "1", "fence-nat-a"),
+            "failed",
+            4,
+            f"start of fence-nat-a failed on nat-b: {events_alert.ASK}",
+        ),
     ],
 )
 def test_an_event_is_a_line_of_the_journal_with_fields(
@@ -91,22 +96,22 @@ def test_an_event_is_a_line_of_the_journal_with_fields(
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(spool.parent / "journal"))
         journal.settimeout(5)
-        assert alerts.tell(environ) == 0
+        assert events_alert.tell(environ) == 0
         lines = journal.recv(4096).decode().splitlines()
     assert lines[:3] == [f"MESSAGE={text}", f"PRIORITY={priority}", "SYSLOG_IDENTIFIER=evernat"]
     assert lines[3:] == [f"EVERNAT_EVENT={name}", "EVERNAT_HOST=nat-b"]
-    assert spools.waiting(spools.WEBHOOK) == []  # nobody wants to be told
+    assert events_spool.waiting(events_spool.WEBHOOK) == []  # nobody wants to be told
 
 
 def test_without_a_journal_nothing_fails(spool: Path) -> None:
-    assert alerts.tell(operation("start")) == 0
+    assert events_alert.tell(operation("start")) == 0
 
 
 def test_each_target_has_a_spool_of_its_own(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
-    alerts.tell(operation("start", timestamp_epoch="1797550000"))
-    assert spools.waiting(spools.TOPIC) == []
-    (file,) = spools.waiting(spools.WEBHOOK)
+    events_alert.tell(operation("start", timestamp_epoch="1797550000"))
+    assert events_spool.waiting(events_spool.TOPIC) == []
+    (file,) = events_spool.waiting(events_spool.WEBHOOK)
     told = {"pair": "nat", "at": 1797550000, "event": "serves", "host": "nat-b", "text": "nat-b serves the interface"}
     assert json.loads(Path(file).read_text()) == told
 
@@ -127,9 +132,9 @@ def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: 
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(spool.parent / "journal"))
         journal.settimeout(5)
-        assert alerts.tell(environ) == 0
+        assert events_alert.tell(environ) == 0
         assert "EVERNAT_SERVICE=nat-a" in journal.recv(4096).decode().splitlines()
-    (file,) = spools.waiting(spools.WEBHOOK)
+    (file,) = events_spool.waiting(events_spool.WEBHOOK)
     event = json.loads(Path(file).read_text())
     assert event["service"] == "nat-a"
     assert event["text"].startswith(text)
@@ -139,39 +144,39 @@ def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: 
 @pytest.mark.parametrize("now", ["member", "lost"])
 def test_of_a_host_that_comes_or_goes_the_other_one_tells(spool: Path, now: str) -> None:
     settings(spool, webhook="http://localhost/")
-    alerts.tell(alert(kind="node", node="nat-b", desc=now))
-    assert spools.waiting(spools.WEBHOOK) == []
-    alerts.tell(alert(kind="node", node="nat-a", desc=now))
-    assert len(spools.waiting(spools.WEBHOOK)) == 1
+    events_alert.tell(alert(kind="node", node="nat-b", desc=now))
+    assert events_spool.waiting(events_spool.WEBHOOK) == []
+    events_alert.tell(alert(kind="node", node="nat-a", desc=now))
+    assert len(events_spool.waiting(events_spool.WEBHOOK)) == 1
 
 
 def test_a_full_spool_loses_its_oldest(spool: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(spools, "MOST", 3)
+    monkeypatch.setattr(events_spool, "MOST", 3)
     for number in range(5):
-        spools.keep({"number": number}, spools.WEBHOOK)
-    numbers = [json.loads(Path(file).read_text())["number"] for file in spools.waiting(spools.WEBHOOK)]
+        events_spool.keep({"number": number}, events_spool.WEBHOOK)
+    numbers = [json.loads(Path(file).read_text())["number"] for file in events_spool.waiting(events_spool.WEBHOOK)]
     assert numbers == [2, 3, 4]
-    monkeypatch.setattr(spools, "MOST", 2)
-    spools.keep({"number": 5}, spools.WEBHOOK)
-    (spool / spools.WEBHOOK / "notes.txt").touch()  # is no event
-    assert len(spools.waiting(spools.WEBHOOK)) == 2
+    monkeypatch.setattr(events_spool, "MOST", 2)
+    events_spool.keep({"number": 5}, events_spool.WEBHOOK)
+    (spool / events_spool.WEBHOOK / "notes.txt").touch()  # is no event
+    assert len(events_spool.waiting(events_spool.WEBHOOK)) == 2
 
 
 def test_a_spool_without_room_fails_no_alert(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
-    (spool / spools.WEBHOOK).rmdir()
-    assert alerts.tell(operation("start")) == 0
+    (spool / events_spool.WEBHOOK).rmdir()
+    assert events_alert.tell(operation("start")) == 0
 
 
 @pytest.mark.parametrize("text", ['{"webhook', "[]"])
 def test_damaged_settings_name_no_target(spool: Path, text: str) -> None:
     (spool.parent / "events.json").write_text(text)
-    assert spools.read_settings() == {}
+    assert events_spool.read_settings() == {}
 
 
 def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pytest.MonkeyPatch) -> None:
     """Pacemaker's description is the exit code's: "Service is active but might fail soon"."""
-    event = alerts.read_alert({**operation("monitor", "190"), "CRM_alert_node": "nat-a"})
+    event = events_alert.read_alert({**operation("monitor", "190"), "CRM_alert_node": "nat-a"})
     assert event is not None
     assert event.text == "eni on nat-a serves, but needs attention: `sudo evernat status` there shows why"
     spooled = {"event": event.name, "host": event.host, "text": event.text, "at": 1000}
@@ -206,7 +211,7 @@ def test_the_reason_is_that_of_the_events_service(monkeypatch: pytest.MonkeyPatc
 
 def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, log: Recorder) -> None:
     for number in range(3):
-        spools.keep({"number": number, "text": f"event {number}"}, spools.WEBHOOK)
+        events_spool.keep({"number": number, "text": f"event {number}"}, events_spool.WEBHOOK)
     got = []
 
     def send(event: Any, settings: Any) -> None:
@@ -214,7 +219,7 @@ def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, l
             raise delivery.Refused("the webhook answered HTTP 400")
         got.append(event["number"])
 
-    assert delivery.deliver([delivery.Target(spools.WEBHOOK, send, log)], lambda: 0.0, lambda seconds: None) == 0
+    assert delivery.deliver([delivery.Target(events_spool.WEBHOOK, send, log)], lambda: 0.0, lambda seconds: None) == 0
     assert got == [0, 2]
     assert (
         log.last().items()
@@ -288,10 +293,10 @@ def test_events_that_the_first_release_has_stored_are_sent(spool: Path, log: Rec
     for number, event in enumerate(stored):
         (spool / "webhook" / f"179755000000000000{number}-812.json").write_text(event)
     sent: list[Any] = []
-    target = delivery.Target(spools.WEBHOOK, lambda event, settings: sent.append(event), log)
+    target = delivery.Target(events_spool.WEBHOOK, lambda event, settings: sent.append(event), log)
     assert delivery.deliver([target]) == 0
     assert sent == [json.loads(event) for event in stored]
-    assert spools.waiting(spools.WEBHOOK) == []
+    assert events_spool.waiting(events_spool.WEBHOOK) == []
     subjects = [delivery.message_of(event, "arn:aws:sns:eu-west-1:1:nat")["Subject"] for event in sent]
     assert subjects == ["nat: serves", "nat: degraded"]
 
@@ -318,11 +323,14 @@ class Receiver:
 
 def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, log: Recorder) -> None:
     for number in range(5):
-        spools.keep({"number": number}, spools.WEBHOOK)
-        spools.keep({"number": number}, spools.TOPIC)
+        events_spool.keep({"number": number}, events_spool.WEBHOOK)
+        events_spool.keep({"number": number}, events_spool.TOPIC)
     (spool / "webhook" / "0.json").write_text('{"half')  # of a host that lost its power
     away, there = Receiver(back_at=600), Receiver()
-    targets = [delivery.Target(spools.WEBHOOK, away.send, log), delivery.Target(spools.TOPIC, there.send, log)]
+    targets = [
+        delivery.Target(events_spool.WEBHOOK, away.send, log),
+        delivery.Target(events_spool.TOPIC, there.send, log),
+    ]
     assert delivery.deliver(targets, lambda: away.now, away.sleep) == 0
     assert away.got == there.got == [0, 1, 2, 3, 4]
     assert there.tries == 5
@@ -341,7 +349,7 @@ def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, lo
     + [("Throttling", ApiError)],
 )
 def test_only_what_sns_will_never_take_is_dropped(monkeypatch: pytest.MonkeyPatch, code: str, raised: Any) -> None:
-    monkeypatch.setattr(connection, "to_service", lambda name, region: Mock(**{"ask.side_effect": ApiError(code)}))
+    monkeypatch.setattr(session, "to_service", lambda name, region: Mock(**{"ask.side_effect": ApiError(code)}))
     with pytest.raises(raised, match=code):
         delivery._publish({"pair": "nat", "event": "serves"}, {"topic": "arn:aws:sns:eu-west-1:123456789012:ops"})
 
@@ -351,22 +359,22 @@ def test_a_journal_that_is_stuck_holds_no_alert_up(spool: Path) -> None:
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(spool.parent / "journal"))
         for _unused in range(600):  # more than the kernel queues
-            alerts.to_journal({"MESSAGE": "nobody reads it"})
-        assert alerts.tell(operation("start")) == 0
-    assert len(spools.waiting(spools.WEBHOOK)) == 1
+            events_alert.to_journal({"MESSAGE": "nobody reads it"})
+        assert events_alert.tell(operation("start")) == 0
+    assert len(events_spool.waiting(events_spool.WEBHOOK)) == 1
 
 
 def test_everyday_business_is_told_to_nobody(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
-    assert (alerts.tell(operation("monitor")), spools.waiting(spools.WEBHOOK)) == (0, [])
+    assert (events_alert.tell(operation("monitor")), events_spool.waiting(events_spool.WEBHOOK)) == (0, [])
 
 
 @pytest.mark.parametrize("unit", ["spool", "missing"])
 def test_a_new_host_is_promised_only_where_aws_replaces_them(
     spool: Path, monkeypatch: pytest.MonkeyPatch, unit: str
 ) -> None:
-    monkeypatch.setattr(alerts, "GROUP_UNIT", str(spool.parent / unit))
-    event = alerts.read_alert(alert(kind="node", node="nat-a", desc="lost"))
+    monkeypatch.setattr(events_alert, "GROUP_UNIT", str(spool.parent / unit))
+    event = events_alert.read_alert(alert(kind="node", node="nat-a", desc="lost"))
     assert event.text.endswith("AWS replaces it") == (unit != "missing")
 
 
@@ -374,10 +382,10 @@ def test_each_target_gets_the_whole_event_in_its_own_way(spool: Path, monkeypatc
     request, sns, topic = Mock(return_value=Answer(200, b"", None)), Mock(), "arn:aws:sns:eu-west-1:1:nat"
     monkeypatch.setenv("HA_LOGFACILITY", "none")
     monkeypatch.setattr(HttpServer, "request", request)
-    monkeypatch.setattr(connection, "to_service", lambda name, region: sns)
+    monkeypatch.setattr(session, "to_service", lambda name, region: sns)
     monkeypatch.setattr(delivery, "ask_for_reason", lambda *about: " ".join(about))
     settings(spool, webhook="http://localhost/", topic=topic)
-    alerts.tell(operation("start", "1", "eip-nat-a"))
+    events_alert.tell(operation("start", "1", "eip-nat-a"))
     assert delivery.deliver(sleep=pytest.fail) == 0
     headers, body = request.call_args.args[2:4]
     assert "Authorization" not in headers
@@ -405,10 +413,10 @@ def test_only_an_error_that_may_quote_the_webhooks_url_is_hidden(
 
 def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path, log: Recorder) -> None:
     receiver, waited = Receiver(), []
-    target = delivery.Target(spools.WEBHOOK, receiver.send, log)
+    target = delivery.Target(events_spool.WEBHOOK, receiver.send, log)
     for away in (1, 700, 1):
         receiver.back_at = receiver.now + away
-        spools.keep({"number": away}, spools.WEBHOOK)
+        events_spool.keep({"number": away}, events_spool.WEBHOOK)
         delivery.deliver([target], lambda: receiver.now, receiver.sleep)
         waited.append(receiver.now - receiver.back_at)
     assert waited[1] <= 60
@@ -418,21 +426,23 @@ def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path
 
 def test_an_event_is_sent_again_after_an_error_of_this_host(spool: Path, log: Recorder) -> None:
     clock, send = Receiver(), Mock(side_effect=[OSError("Too many open files"), None])
-    spools.keep({"number": 1}, spools.WEBHOOK)
-    assert delivery.deliver([delivery.Target(spools.WEBHOOK, send, log)], lambda: clock.now, clock.sleep) == 0
+    events_spool.keep({"number": 1}, events_spool.WEBHOOK)
+    assert delivery.deliver([delivery.Target(events_spool.WEBHOOK, send, log)], lambda: clock.now, clock.sleep) == 0
     assert (send.call_count, log.last()["reason"]) == (2, "Too many open files")
 
 
 def test_an_event_that_a_full_spool_drops_while_it_is_sent_is_no_trouble(spool: Path, log: Recorder) -> None:
-    spools.keep({"number": 1}, spools.WEBHOOK)
-    (file,) = spools.waiting(spools.WEBHOOK)
-    assert delivery.deliver([delivery.Target(spools.WEBHOOK, lambda event, settings: Path(file).unlink(), log)]) == 0
+    events_spool.keep({"number": 1}, events_spool.WEBHOOK)
+    (file,) = events_spool.waiting(events_spool.WEBHOOK)
+    assert (
+        delivery.deliver([delivery.Target(events_spool.WEBHOOK, lambda event, settings: Path(file).unlink(), log)]) == 0
+    )
 
 
 def test_a_target_that_is_away_delays_no_event_of_another(spool: Path, log: Recorder) -> None:
     clock, sent = Receiver(back_at=600), []
-    there = delivery.Target(spools.TOPIC, lambda event, settings: sent.append(clock.now), log)
-    for target in (spools.WEBHOOK, spools.TOPIC, spools.TOPIC):
-        spools.keep({"number": 1}, target)
-    delivery.deliver([delivery.Target(spools.WEBHOOK, clock.send, log), there], lambda: clock.now, clock.sleep)
+    there = delivery.Target(events_spool.TOPIC, lambda event, settings: sent.append(clock.now), log)
+    for target in (events_spool.WEBHOOK, events_spool.TOPIC, events_spool.TOPIC):
+        events_spool.keep({"number": 1}, target)
+    delivery.deliver([delivery.Target(events_spool.WEBHOOK, clock.send, log), there], lambda: clock.now, clock.sleep)
     assert sent == [0, 0]

@@ -12,9 +12,10 @@ from typing import Any
 import pytest
 from recorded import seen, seen_in_zones
 
-from command import look, survey, troubles
-from command.survey import Survey
-from events import alert, delivery, lasting, spool
+from evernat.cli import collect
+from evernat.events import alert, delivery, spool
+from evernat.health import notify, snapshot, troubles
+from evernat.health.snapshot import Survey
 
 RULES = Path(__file__).parents[4] / "roles" / "monitoring" / "files" / "evernat.rules.yml"
 
@@ -27,10 +28,10 @@ class Pair:
 
     def looks(self, seconds: int, *levels: str) -> list[str]:
         """What is told while troubles of these levels are there."""
-        present = {level: {"event": lasting.BEGIN, "level": level, "text": level} for level in levels}
+        present = {level: {"event": notify.BEGIN, "level": level, "text": level} for level in levels}
         told = []
         for _unused in range(seconds // 15):
-            self.memory, new = lasting.follow(self.memory, present, self.now)
+            self.memory, new = notify.follow(self.memory, present, self.now)
             self.now += 15
             told += [f"{event['event']} {event['level']}" for event in new]
         return told
@@ -50,13 +51,13 @@ def test_what_lasts_is_told_once_and_so_is_its_end() -> None:
 
 def test_the_end_of_a_trouble_has_no_remedy() -> None:
     memory = {"broken": {"told": True, "seen": 0.0, "event": {"text": "broken", "remedy": "mend it"}}}
-    assert [event["remedy"] for event in lasting.follow(memory, {}, lasting.OVER)[1]] == [""]
+    assert [event["remedy"] for event in notify.follow(memory, {}, notify.OVER)[1]] == [""]
 
 
 def test_it_lasts_as_long_as_for_an_alert() -> None:
     times = dict(re.findall(r"alert: Evernat(Critical|Warning)\n.*\n\s+for: (\w+)", RULES.read_text()))
     assert times == {"Critical": "30s", "Warning": "2m"}
-    assert lasting.LASTS == {troubles.CRITICAL: 30, troubles.WARNING: 120}
+    assert notify.LASTS == {troubles.CRITICAL: 30, troubles.WARNING: 120}
 
 
 def tellers(surveys: dict[str, list[Survey]]) -> dict[str, list[str]]:
@@ -64,7 +65,7 @@ def tellers(surveys: dict[str, list[Survey]]) -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
     for name, own in surveys.items():
         for trouble in troubles.find_all(own):
-            found.setdefault(trouble.kind, []).extend([name] if lasting._is_ours(trouble, own) else [])
+            found.setdefault(trouble.kind, []).extend([name] if notify._is_ours(trouble, own) else [])
     return found
 
 
@@ -95,17 +96,17 @@ def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_p
     monkeypatch.setattr(spool, "FOLDER", str(tmp_path))
     monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
     monkeypatch.setattr(alert, "JOURNAL", str(tmp_path / "journal"))
-    monkeypatch.setattr(lasting, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(notify, "FILE", str(tmp_path / "troubles"))
     found = seen("nat-a")
     found.faults = ["link ens6 is down"]
-    monkeypatch.setattr(survey, "take", lambda is_root: [found])
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [found])
     clock = [1000.0]
-    monkeypatch.setattr(lasting.time, "monotonic", lambda: clock[0])
-    assert look.main([]) == 0
+    monkeypatch.setattr(notify.time, "monotonic", lambda: clock[0])
+    assert collect.main([]) == 0
     assert not (tmp_path / "troubles").exists()  # nobody wants to know
     (tmp_path / "events.json").write_text(json.dumps({"pair": "nat", "host": "nat-a", "webhook": "https://x.example"}))
     for _unused in range(4):
-        assert look.main([str(tmp_path / "evernat.prom")]) == 0
+        assert collect.main([str(tmp_path / "evernat.prom")]) == 0
         clock[0] += 15
     assert (tmp_path / "evernat.prom").exists()
     (file,) = spool.waiting(spool.WEBHOOK)
@@ -124,8 +125,8 @@ def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.Mon
     lines, clock = [], [1000.0]
     monkeypatch.setattr(alert, "to_journal", lines.append)
     monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(lasting, "FILE", str(tmp_path / "troubles"))
-    monkeypatch.setattr(lasting.time, "monotonic", lambda: clock[0])
+    monkeypatch.setattr(notify, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(notify.time, "monotonic", lambda: clock[0])
     troubled = seen("nat-a")
     (tmp_path / "troubles").write_text('{"half')
     troubled.cluster.is_maintained = True  # of no host
@@ -134,7 +135,7 @@ def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.Mon
     lost = seen("nat-a")
     lost.cluster.hosts["nat-b"].online = False
     for found in (troubled, troubled, lost, lost):
-        lasting.tell([found])
+        notify.tell([found])
         clock[0] += 200
     assert [(line["EVERNAT_EVENT"], line["EVERNAT_HOST"], line["PRIORITY"]) for line in lines] == [
         ("trouble", "nat-a", "4"),
@@ -157,8 +158,8 @@ def test_the_same_trouble_is_told_for_each_service_and_each_host(
     monkeypatch.setattr(spool, "keep_for_all", lambda event, settings: told.append((event["host"], event["service"])))
     monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
     monkeypatch.setattr(alert, "JOURNAL", str(tmp_path / "journal"))
-    monkeypatch.setattr(lasting, "FILE", str(tmp_path / "troubles"))
-    monkeypatch.setattr(lasting.time, "monotonic", lambda: clock[0])
+    monkeypatch.setattr(notify, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(notify.time, "monotonic", lambda: clock[0])
     for clock[0] in (1000.0, 1200.0):
-        lasting.tell(seen_in_zones("nat-a"))
+        notify.tell(seen_in_zones("nat-a"))
     assert told == [("nat-a", "nat-a"), ("nat-a", "nat-b"), ("nat-gone", "nat-b")]

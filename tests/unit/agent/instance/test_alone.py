@@ -13,11 +13,11 @@ from xml.etree import ElementTree
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from eni.witness import AILING, NOBODY, OFF, OURS, RUNS, Sight
-from instance import alone
-from kernel.netlink import Link, Netlink
-from module_utils._call import ApiError
-from ocf import Failure
+from _evernat_core.api import ApiError
+from evernat.kernel.netlink import Link, Netlink
+from evernat.lifecycle import lone_start
+from evernat.pacemaker.ocf import Failure
+from evernat.watcher.partition.eni_witness import AILING, NOBODY, OFF, OURS, RUNS, Sight
 
 CIB = Path(__file__).parents[1] / "pacemaker" / "cib.xml"
 
@@ -26,15 +26,15 @@ CIB = Path(__file__).parents[1] / "pacemaker" / "cib.xml"
     ("who", "may_serve"), [(NOBODY, True), (OURS, True), (OFF, True), (AILING, True), (RUNS, False)]
 )
 def test_ec2_says_whether_it_may_serve(who: str, may_serve: bool) -> None:
-    assert alone.look(lambda: False, lambda: Sight(who)) == ((who, "") if may_serve else ("", who))
+    assert lone_start.look(lambda: False, lambda: Sight(who)) == ((who, "") if may_serve else ("", who))
 
 
 def test_it_may_at_once_if_the_interface_is_here() -> None:
-    assert alone.look(lambda: True, None) == (OURS, "")
+    assert lone_start.look(lambda: True, None) == (OURS, "")
 
 
 def test_the_other_host_is_given_the_time_to_boot() -> None:
-    assert alone.look(lambda: False, None) == ("", "")
+    assert lone_start.look(lambda: False, None) == ("", "")
 
 
 @pytest.mark.parametrize("error", [ApiError("Unreachable", "no answer"), Failure("no answer")])
@@ -42,7 +42,7 @@ def test_without_ec2_it_waits(error: Exception) -> None:
     def ask() -> Sight:
         raise error
 
-    found, problem = alone.look(lambda: False, ask)
+    found, problem = lone_start.look(lambda: False, ask)
     assert not found
     assert "no answer" in problem
 
@@ -57,14 +57,14 @@ class Machine:
         self.pauses: list[float] = []
         self.log = Recorder()
         wanted = {each.get("name"): each.get("value") for each in ElementTree.parse(CIB).iter("nvpair")}
-        monkeypatch.setattr(alone, "STORED_CIB", str(CIB))
-        monkeypatch.setattr(alone, "run", self._run)
-        monkeypatch.setattr(alone, "Log", lambda *_unused: self.log)
-        monkeypatch.setattr(alone, "_is_here", lambda mac: self.here and mac == wanted["mac_address"])
+        monkeypatch.setattr(lone_start, "STORED_CIB", str(CIB))
+        monkeypatch.setattr(lone_start, "run", self._run)
+        monkeypatch.setattr(lone_start, "Log", lambda *_unused: self.log)
+        monkeypatch.setattr(lone_start, "_is_here", lambda mac: self.here and mac == wanted["mac_address"])
         asks = {wanted["interface_id"]: lambda: Sight(self.who)}
-        monkeypatch.setattr(alone.witness, "connect", lambda settings, interface_id: asks[interface_id])
-        monkeypatch.setattr(alone.time, "monotonic", lambda: self.at)
-        monkeypatch.setattr(alone.time, "sleep", self._sleep)
+        monkeypatch.setattr(lone_start.witness, "connect", lambda settings, interface_id: asks[interface_id])
+        monkeypatch.setattr(lone_start.time, "monotonic", lambda: self.at)
+        monkeypatch.setattr(lone_start.time, "sleep", self._sleep)
 
     def _run(self, argv: list[str], seconds: float) -> Any:
         if " ".join(argv) != "corosync-cmapctl -g runtime.votequorum.wait_for_all_status":
@@ -88,20 +88,20 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Machine:
 
 def test_a_host_that_has_the_interface_serves_at_once(machine: Machine) -> None:
     machine.here = True
-    assert alone.main() == 0
+    assert lone_start.main() == 0
     assert not machine.waits
     assert machine.cancelled_at == 0
 
 
 def test_a_free_interface_is_taken_when_the_other_host_had_its_time(machine: Machine) -> None:
     machine.who, machine.at = NOBODY, 30.0
-    assert alone.main() == 0
-    assert machine.cancelled_at == pytest.approx(30.0 + alone.JOIN_SECONDS)
+    assert lone_start.main() == 0
+    assert machine.cancelled_at == pytest.approx(30.0 + lone_start.JOIN_SECONDS)
     assert [level for level, _fields in machine.log.lines] == ["notice"]
 
 
 def test_it_waits_for_a_host_that_runs_and_says_so_once(machine: Machine) -> None:
-    assert alone.main() == 0
+    assert lone_start.main() == 0
     assert machine.cancelled_at == 0
     assert len(machine.log.lines) == 1
     assert RUNS in machine.log.last()["reason"]
@@ -110,15 +110,15 @@ def test_it_waits_for_a_host_that_runs_and_says_so_once(machine: Machine) -> Non
 
 def test_a_corosync_that_refuses_is_asked_again(machine: Machine) -> None:
     machine.here, machine.refusals = True, ["CS_ERR_TRY_AGAIN"]
-    assert (alone.main(), machine.cancelled_at) == (0, 1.0)
+    assert (lone_start.main(), machine.cancelled_at) == (0, 1.0)
     (_unused, refused), (_unused, done) = machine.log.lines
     assert "CS_ERR_TRY_AGAIN" in refused["reason"]
     assert OURS in done["reason"]
 
 
 def test_a_host_without_a_cluster_does_nothing(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(alone, "STORED_CIB", "/nowhere/cib.xml")
-    assert alone.main() == 0
+    monkeypatch.setattr(lone_start, "STORED_CIB", "/nowhere/cib.xml")
+    assert lone_start.main() == 0
     assert machine.at == 0
 
 
@@ -127,11 +127,11 @@ def test_nor_does_one_whose_cluster_is_being_made(
     machine: Machine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, text: str
 ) -> None:
     (tmp_path / "cib.xml").write_text(text)
-    monkeypatch.setattr(alone, "STORED_CIB", str(tmp_path / "cib.xml"))
-    assert (alone.main(), machine.at) == (0, 0)
+    monkeypatch.setattr(lone_start, "STORED_CIB", str(tmp_path / "cib.xml"))
+    assert (lone_start.main(), machine.at) == (0, 0)
 
 
 def test_the_interface_is_here_only_if_the_kernel_shows_its_link(monkeypatch: pytest.MonkeyPatch) -> None:
     links = [Link(3, "ens6", "02:00:00:00:00:01", True, True)]
     monkeypatch.setattr(Netlink, "links", Mock(side_effect=[links, links, OSError("no buffer space")]))
-    assert [alone._is_here(f"02:00:00:00:00:0{last}") for last in (1, 2, 1)] == [True, False, False]
+    assert [lone_start._is_here(f"02:00:00:00:00:0{last}") for last in (1, 2, 1)] == [True, False, False]

@@ -16,14 +16,15 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import ATTACH, ENI, Model
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-from aws import connection, metadata
-from deadline import Deadline
-from instance import attach, group, own, spot
-from kernel import host
-from kernel.netlink import Netlink
-from log import Log
-from module_utils._call import ApiError
-from module_utils._eni_move import MoveError
+from _evernat_core.api import ApiError
+from _evernat_core.eni_move import MoveError
+from evernat.aws import imds, session
+from evernat.kernel import netconfig
+from evernat.kernel.netlink import Netlink
+from evernat.lifecycle import attach, autoscaling, spot
+from evernat.pacemaker import saved_cib
+from evernat.util.deadline import Deadline
+from evernat.util.log import Log
 
 PACEMAKER = Path(__file__).parents[1] / "pacemaker"
 HOSTS = json.dumps([{"name": "nat-a", "address": "10.0.1.4"}, {"name": "nat-b", "address": "10.0.2.4"}])
@@ -31,7 +32,7 @@ OWN = "i-new"
 
 
 def services(address: str) -> list[dict[str, str]]:
-    return own.parameters((PACEMAKER / "zones_cib.xml").read_text(), HOSTS, {"127.0.0.1", address})
+    return saved_cib.parameters((PACEMAKER / "zones_cib.xml").read_text(), HOSTS, {"127.0.0.1", address})
 
 
 def test_a_host_knows_its_interface_by_its_primary_address() -> None:
@@ -45,11 +46,11 @@ def test_a_stranger_with_the_same_disk_has_none() -> None:
 
 
 def test_a_cluster_without_resources_gives_a_host_nothing_to_serve() -> None:
-    assert own.parameters("<cib/>", HOSTS, {"10.0.1.4"}) == []
+    assert saved_cib.parameters("<cib/>", HOSTS, {"10.0.1.4"}) == []
 
 
 def test_an_interface_that_hosts_share_is_the_clusters() -> None:
-    shared = own.parameters((PACEMAKER / "cib.xml").read_text(), HOSTS, {"10.0.1.4"})
+    shared = saved_cib.parameters((PACEMAKER / "cib.xml").read_text(), HOSTS, {"10.0.1.4"})
     assert shared[0]["region"] == "eu-west-1"
     assert attach.missing(shared, set()) == []
 
@@ -94,9 +95,9 @@ def test_the_data_path_is_applied_once_the_link_is_here(
 ) -> None:
     code, ran = (0, [["/bin/router", "apply"]]) if link else (1, [])
     attaches, to_ec2, run = Mock(), Mock(), Mock(return_value=subprocess.CompletedProcess([], applied, "", "no nft"))
-    monkeypatch.setattr(connection, "to_ec2", to_ec2)
-    monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: seconds <= attach.ID_SECONDS and OWN)
-    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: link)
+    monkeypatch.setattr(session, "to_ec2", to_ec2)
+    monkeypatch.setattr(imds, "find_instance_id", lambda service, seconds: seconds <= attach.ID_SECONDS and OWN)
+    monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: link)
     monkeypatch.setattr(attach, "attach", attaches)
     monkeypatch.setattr(attach, "run", run)
     parameters = {**services("10.0.1.4")[0], "data_path": "/bin/router", "endpoint": "https://ec2.example"}
@@ -114,9 +115,9 @@ def test_the_data_path_is_applied_once_the_link_is_here(
 def test_an_attachment_needs_no_data_path_and_its_failure_is_told(
     monkeypatch: pytest.MonkeyPatch, log: Recorder, error: Exception | None
 ) -> None:
-    monkeypatch.setattr(connection, "to_ec2", Mock())
-    monkeypatch.setattr(metadata, "find_instance_id", lambda service, seconds: OWN)
-    monkeypatch.setattr(host, "wait_for_link", lambda mac, deadline: "ens6")
+    monkeypatch.setattr(session, "to_ec2", Mock())
+    monkeypatch.setattr(imds, "find_instance_id", lambda service, seconds: OWN)
+    monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: "ens6")
     monkeypatch.setattr(attach, "attach", Mock(side_effect=error))
     parameters = {"interface_id": ENI, "mac_address": "02:00:00:00:00:01", "region": "eu-west-1"}
     assert attach.bring(parameters, Deadline(60.0), log) == bool(error)
@@ -126,11 +127,13 @@ def test_an_attachment_needs_no_data_path_and_its_failure_is_told(
 def test_a_host_in_standby_is_not_replaced_by_its_group(monkeypatch: pytest.MonkeyPatch) -> None:
     """Without the smaller capacity, the group would start another instance."""
     clients = {"ec2": Mock(), "autoscaling": Mock()}
-    monkeypatch.setattr(connection, "to_ec2", lambda *place: clients["ec2"])
-    monkeypatch.setattr(connection, "to_service", lambda name, *place: clients[name])
-    monkeypatch.setattr(group, "find_instance_id", lambda asked, seconds: isinstance(asked, metadata.Metadata) and OWN)
-    monkeypatch.setattr(group, "read_status", lambda answer: ("running", set()))
-    aws = group.Aws({"region": "eu-west-1"})
+    monkeypatch.setattr(session, "to_ec2", lambda *place: clients["ec2"])
+    monkeypatch.setattr(session, "to_service", lambda name, *place: clients[name])
+    monkeypatch.setattr(
+        autoscaling, "find_instance_id", lambda asked, seconds: isinstance(asked, imds.Metadata) and OWN
+    )
+    monkeypatch.setattr(autoscaling, "read_status", lambda answer: ("running", set()))
+    aws = autoscaling.Aws({"region": "eu-west-1"})
     aws.status(1.0)
     aws.enter_standby("nat-a", 1.0)
     aws.exit_standby("nat-a", 1.0)
@@ -154,11 +157,11 @@ class Aws:
         self.answers = list(answers)
         self.moves: list[str] = []
         self.notes: list[str] = []
-        monkeypatch.setattr(group.time, "monotonic", lambda: self.at)
-        monkeypatch.setattr(group.time, "sleep", self._sleep)
-        monkeypatch.setattr(group, "sees_others", lambda: self.at >= 5)
-        monkeypatch.setattr(group, "is_idle", lambda: self.at >= 20)
-        monkeypatch.setattr(group, "run", self._run)
+        monkeypatch.setattr(autoscaling.time, "monotonic", lambda: self.at)
+        monkeypatch.setattr(autoscaling.time, "sleep", self._sleep)
+        monkeypatch.setattr(autoscaling, "sees_others", lambda: self.at >= 5)
+        monkeypatch.setattr(autoscaling, "is_idle", lambda: self.at >= 20)
+        monkeypatch.setattr(autoscaling, "run", self._run)
 
     def _sleep(self, seconds: float) -> None:
         self.at += seconds
@@ -213,17 +216,17 @@ def test_only_a_host_that_a_person_stops_enters_standby(
     seen: list[Any], moves: list[str], monkeypatch: pytest.MonkeyPatch, log: Recorder
 ) -> None:
     aws: Any = Aws(monkeypatch, *seen, member=("nat-a", "InService"))
-    group.stop(aws, log)
+    autoscaling.stop(aws, log)
     assert aws.moves == moves
     assert aws.notes == []  # a write would have Pacemaker plan anew while it hands the service over
-    assert aws.at <= (0 if seen in ([STOPPED], [TERMINATED]) else group.STOP_SECONDS)
+    assert aws.at <= (0 if seen in ([STOPPED], [TERMINATED]) else autoscaling.STOP_SECONDS)
     assert bool(log.lines) == (bool(moves) or seen == [NO_ANSWER])
     assert all(("won't replace" if moves else "will replace") in fields["reason"] for _level, fields in log.lines)
 
 
 def test_a_host_without_a_group_has_nobody_to_tell(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
     aws: Any = Aws(monkeypatch, STOPPED, member=("", ""))
-    group.stop(aws, log)
+    autoscaling.stop(aws, log)
     assert (aws.moves, log.lines) == ([], [])
 
 
@@ -240,7 +243,7 @@ def test_a_host_that_boots_leaves_standby(
     seen: list[Any], moves: list[str], lines: int, monkeypatch: pytest.MonkeyPatch, log: Recorder
 ) -> None:
     aws: Any = Aws(monkeypatch, *seen)
-    group.boot(aws, log)
+    autoscaling.boot(aws, log)
     assert aws.moves == moves
     assert aws.notes == [OWN]
     assert len([fields["reason"] for _level, fields in log.lines]) == lines
@@ -251,8 +254,8 @@ def test_a_group_that_does_not_answer_is_asked_seldom_and_for_ever(
 ) -> None:
     aws: Any = Aws(monkeypatch, *[NO_ANSWER] * 9, ("nat-a", "Standby"))
     pauses: list[float] = []
-    monkeypatch.setattr(group.time, "sleep", pauses.append)
-    group.boot(aws, log)
+    monkeypatch.setattr(autoscaling.time, "sleep", pauses.append)
+    autoscaling.boot(aws, log)
     assert pauses == [5, 10, 20, 40, 80, 160, 300, 300, 300]
 
 
@@ -265,10 +268,10 @@ def test_a_host_says_which_instance_it_is_only_to_a_whole_cluster_at_rest(
 ) -> None:
     """A write on a host that is alone would make the settings of an old image look newer."""
     run = Mock(**{"return_value.returncode": 0})
-    monkeypatch.setattr(group, "sees_others", lambda: sees_others)
-    monkeypatch.setattr(group, "is_idle", lambda: is_idle)
-    monkeypatch.setattr(group, "run", run)
-    assert group.introduce(Mock(**{"own_id.side_effect": [own_id]})) is writes
+    monkeypatch.setattr(autoscaling, "sees_others", lambda: sees_others)
+    monkeypatch.setattr(autoscaling, "is_idle", lambda: is_idle)
+    monkeypatch.setattr(autoscaling, "run", run)
+    assert autoscaling.introduce(Mock(**{"own_id.side_effect": [own_id]})) is writes
     note = f"crm_attribute --lifetime forever --name instance --update {OWN}"
     assert [" ".join(call.args[0]) for call in run.call_args_list] == [note] * writes
 
@@ -281,28 +284,28 @@ def test_answers_of_aws() -> None:
         "<instanceState><code>64</code><name>stopping</name></instanceState></item></instanceStatusSet>"
         "</DescribeInstanceStatusResponse>"
     )
-    assert group.read_status(described) == ("stopping", {"instance-stop"})
+    assert autoscaling.read_status(described) == ("stopping", {"instance-stop"})
     member = (
         "<member><AutoScalingGroupName>nat-a</AutoScalingGroupName><LifecycleState>Standby</LifecycleState></member>"
     )
     for inside, membership in ((member, ("nat-a", "Standby")), ("", ("", ""))):
         answer = f"<R xmlns='http://autoscaling.amazonaws.com/doc/2011-01-01/'><D><AutoScalingInstances>{inside}"
         found = ElementTree.fromstring(f"{answer}</AutoScalingInstances></D></R>")
-        assert group.read_membership(found) == membership
+        assert autoscaling.read_membership(found) == membership
     with pytest.raises(ApiError):
-        group.read_status(ElementTree.fromstring("<DescribeInstanceStatusResponse/>"))
+        autoscaling.read_status(ElementTree.fromstring("<DescribeInstanceStatusResponse/>"))
 
 
 def test_a_host_reads_what_it_serves_from_its_disk(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(own, "STORED_CIB", str(PACEMAKER / "zones_cib.xml"))
-    monkeypatch.setattr(own, "MACHINES", str(tmp_path / "hosts.json"))
+    monkeypatch.setattr(saved_cib, "STORED_CIB", str(PACEMAKER / "zones_cib.xml"))
+    monkeypatch.setattr(saved_cib, "MACHINES", str(tmp_path / "hosts.json"))
     monkeypatch.setattr(Netlink, "addresses", lambda self: [Mock(ip="10.0.1.4")])
-    assert own.read() == []
+    assert saved_cib.read() == []
     for damaged in ("[", "[{}]", "null"):
         (tmp_path / "hosts.json").write_text(damaged)
-        assert own.read() == []
+        assert saved_cib.read() == []
     (tmp_path / "hosts.json").write_text(HOSTS)
-    assert own.read() == services("10.0.1.4")
+    assert saved_cib.read() == services("10.0.1.4")
 
 
 @pytest.mark.parametrize(("is_here", "brought", "code"), [(True, 1, 0), (False, 0, 0), (False, 1, 1)])
@@ -311,7 +314,7 @@ def test_a_boot_fails_while_an_interface_is_missing(
 ) -> None:
     """So that systemd tries it again."""
     wanted, bring = services("10.0.1.4"), Mock(return_value=brought)
-    monkeypatch.setattr(own, "read", lambda: wanted)
+    monkeypatch.setattr(saved_cib, "read", lambda: wanted)
     monkeypatch.setattr(Netlink, "links", lambda self: [Mock(mac=wanted[0]["mac_address"] if is_here else None)])
     monkeypatch.setattr(attach, "bring", bring)
     assert (attach.main(), bring.call_count) == (code, not is_here)
@@ -327,24 +330,24 @@ def test_the_group_is_told_of_a_host_that_is_switched_off_and_can_come_back(
     monkeypatch: pytest.MonkeyPatch, job: str, is_spot: bool | None, tells: bool
 ) -> None:
     stop, jobs = Mock(), {"systemctl list-jobs --plain --no-legend": f"812 {job}.target start waiting\n"}
-    monkeypatch.setattr(own, "read", lambda: services("10.0.1.4"))
-    monkeypatch.setattr(group, "run", lambda argv, seconds: Mock(stdout=jobs[" ".join(argv)]))
+    monkeypatch.setattr(saved_cib, "read", lambda: services("10.0.1.4"))
+    monkeypatch.setattr(autoscaling, "run", lambda argv, seconds: Mock(stdout=jobs[" ".join(argv)]))
     monkeypatch.setattr(spot, "is_spot", lambda metadata: is_spot)
-    monkeypatch.setattr(group, "stop", stop)
-    assert (group.main(["stop"]), stop.called) == (0, tells)
-    monkeypatch.setattr(own, "read", list)  # a host without a cluster
-    assert (group.main(["stop"]), stop.call_count) == (0, tells)
+    monkeypatch.setattr(autoscaling, "stop", stop)
+    assert (autoscaling.main(["stop"]), stop.called) == (0, tells)
+    monkeypatch.setattr(saved_cib, "read", list)  # a host without a cluster
+    assert (autoscaling.main(["stop"]), stop.call_count) == (0, tells)
 
 
 def test_a_new_host_waits_for_its_cluster_and_then_listens_for_notices(monkeypatch: pytest.MonkeyPatch) -> None:
     steps = Mock()
-    monkeypatch.setattr(own, "read", Mock(side_effect=[[], services("10.0.1.4")]))
-    monkeypatch.setattr(group.time, "sleep", steps.sleep)
-    monkeypatch.setattr(group, "threading", steps)
-    monkeypatch.setattr(group, "boot", steps.boot)
-    assert group.main([]) == 0
+    monkeypatch.setattr(saved_cib, "read", Mock(side_effect=[[], services("10.0.1.4")]))
+    monkeypatch.setattr(autoscaling.time, "sleep", steps.sleep)
+    monkeypatch.setattr(autoscaling, "threading", steps)
+    monkeypatch.setattr(autoscaling, "boot", steps.boot)
+    assert autoscaling.main([]) == 0
     # Without the join, the end of the program would end the listening.
     assert [each[0] for each in steps.mock_calls] == ["sleep", "Thread", "Thread().start", "boot", "Thread().join"]
-    steps.sleep.assert_called_once_with(min(group.AGAIN_SECONDS))
+    steps.sleep.assert_called_once_with(min(autoscaling.AGAIN_SECONDS))
     listens = steps.Thread.call_args.kwargs
-    assert (listens["target"], [type(each) for each in listens["args"]]) == (spot.follow, [metadata.Metadata, Log])
+    assert (listens["target"], [type(each) for each in listens["args"]]) == (spot.follow, [imds.Metadata, Log])

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from instance import handover
+from evernat.lifecycle import handover
 
 
 @pytest.mark.parametrize(

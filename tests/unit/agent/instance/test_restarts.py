@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 
-from command import survey
-from instance import restarts as policy
-from instance.restarts import ALLOWED, FORBIDDEN
-from memory import restarts
+from evernat.health import snapshot
+from evernat.lifecycle import policy_rc
+from evernat.lifecycle.policy_rc import ALLOWED, FORBIDDEN
+from evernat.state import restarts
 
 
 class Machine:
@@ -23,9 +23,9 @@ class Machine:
         self.serves, self.want = True, "install"
         self.processes = {"71": "corosync", "72": "pacemakerd", "73": "conntrackd"}
         monkeypatch.setattr(restarts, "FILE", str(folder / "restarts"))
-        monkeypatch.setattr(policy, "run", self._run)
+        monkeypatch.setattr(policy_rc, "run", self._run)
         monkeypatch.setattr(restarts, "_name_of", lambda process: self.processes.get(process, ""))
-        monkeypatch.setattr(survey, "settings_here", lambda: iter([("interface", None)] if self.serves else []))
+        monkeypatch.setattr(snapshot, "settings_here", lambda: iter([("interface", None)] if self.serves else []))
 
     def _run(self, argv: list[str], seconds: float) -> Any:
         daemon = restarts.DAEMONS.get(argv[-1])
@@ -44,14 +44,14 @@ def machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Machine:
 
 @pytest.mark.parametrize("unit", ["corosync.service", "corosync", "pacemaker.service", "conntrackd.service"])
 def test_the_host_that_serves_is_not_restarted(machine: Machine, unit: str) -> None:
-    assert policy.main([unit, "restart"]) == FORBIDDEN
-    assert policy.main([unit, "restart"]) == FORBIDDEN
+    assert policy_rc.main([unit, "restart"]) == FORBIDDEN
+    assert policy_rc.main([unit, "restart"]) == FORBIDDEN
     assert restarts.waiting() == [f"{unit.partition('.')[0]}.service"]
 
 
 def test_the_standby_is_restarted(machine: Machine) -> None:
     machine.serves = False
-    assert policy.main(["corosync.service", "restart"]) == ALLOWED
+    assert policy_rc.main(["corosync.service", "restart"]) == ALLOWED
     assert restarts.waiting() == []
 
 
@@ -59,19 +59,19 @@ def test_the_standby_is_restarted(machine: Machine) -> None:
     "arguments", [["ssh.service", "restart"], ["corosync.service", "start"], ["corosync.service"], []]
 )
 def test_all_else_is_allowed(machine: Machine, arguments: list[str]) -> None:
-    assert policy.main(arguments) == ALLOWED
+    assert policy_rc.main(arguments) == ALLOWED
 
 
 @pytest.mark.parametrize(("want", "answer"), [("install", FORBIDDEN), ("deinstall", ALLOWED), ("purge", ALLOWED)])
 def test_a_package_that_is_removed_ends_its_service(machine: Machine, want: str, answer: int) -> None:
     machine.want = want
-    assert policy.main(["corosync.service", "stop"]) == answer
+    assert policy_rc.main(["corosync.service", "stop"]) == answer
 
 
 def test_what_was_restarted_since_waits_no_more(machine: Machine, capsys: pytest.CaptureFixture[str]) -> None:
-    policy.main(["corosync.service", "restart"])
-    policy.main(["conntrackd.service", "restart"])
+    policy_rc.main(["corosync.service", "restart"])
+    policy_rc.main(["conntrackd.service", "restart"])
     machine.processes = {"90": "corosync", "73": "conntrackd"}
     assert "corosync.service is not restarted now" in capsys.readouterr().err
-    assert policy.main(["waiting"]) == 0
+    assert policy_rc.main(["waiting"]) == 0
     assert capsys.readouterr().out == "conntrackd.service\n"

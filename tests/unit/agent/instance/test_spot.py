@@ -13,10 +13,11 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 from recorded import MONITOR, seen
 
-from aws.metadata import NoSuchItem
-from command import status, troubles
-from instance import handover, spot
-from module_utils._call import ApiError
+from _evernat_core.api import ApiError
+from evernat.aws.imds import NoSuchItem
+from evernat.cli import status
+from evernat.health import troubles
+from evernat.lifecycle import handover, spot
 
 AT = 1797542520  # 2026-12-17T21:22:00Z
 NOTICE = '{"action": "terminate", "time": "2026-12-17T21:22:00Z"}'

@@ -15,7 +15,7 @@ import sys
 
 sys.path.insert(0, sys.argv[1])
 
-from kernel import as_client, clients, connections, netlink, obstacles
+from evernat.kernel import conntrack, conntrack_sample, foreign_rules, netlink, syn_probe
 
 MAC, VPC_MAC = "02:00:00:00:00:01", "02:00:00:00:00:02"
 OWN, CLIENT, SERVER, SILENT = "10.0.1.100", "10.0.2.1", "192.0.2.10", "192.0.2.20"
@@ -51,17 +51,17 @@ def run(*argv: str, given: str = "") -> None:
 
 def connect(server: str, is_answered: bool = False) -> str:
     """The kernel does all of it within the call that sends, so only an answer is worth waiting for."""
-    as_client.SENT_AT, as_client.SECONDS = (0.0,), 30.0 if is_answered else 0.3
-    return as_client.connect(MAC, CLIENT, (server, 80))
+    syn_probe.SENT_AT, syn_probe.SECONDS = (0.0,), 30.0 if is_answered else 0.3
+    return syn_probe.connect(MAC, CLIENT, (server, 80))
 
 
 def tracked() -> dict[str, object]:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as own:
         own.sendto(b"", (SILENT, 9))
-    rows = [each for piece in connections.dump() for each in connections.read(piece)]
+    rows = [each for piece in conntrack.dump() for each in conntrack.read(piece)]
     return {
         "ends": sorted({f"{socket.inet_ntoa(each[2])} {socket.inet_ntoa(each[3])}" for each in rows}),
-        "clients": clients.some(["10.0.1.0/24"], 5),
+        "clients": conntrack_sample.some(["10.0.1.0/24"], 5),
     }
 
 
@@ -71,15 +71,15 @@ def steps() -> dict[str, object]:
     stages += [connect(SILENT), connect(SERVER, is_answered=True)]
     told = {"counted": netlink.counters("evernat"), **tracked()}
     told["snat"] = [netlink.has_snat_to(each) for each in (OWN, SERVER)]
-    told["links"] = [obstacles.outgoing_link(SERVER, CLIENT, "ens6", None)]
-    droppers = [obstacles.droppers(range(5))]
+    told["links"] = [foreign_rules.outgoing_link(SERVER, CLIENT, "ens6", None)]
+    droppers = [foreign_rules.droppers(range(5))]
     for rules in (ANSWERS_DROPPED, ALL_DROPPED):
         run("nft", "-f", "-", given=rules)
         stages.append(connect(SERVER))
-        droppers.append(obstacles.droppers(range(5)))
+        droppers.append(foreign_rules.droppers(range(5)))
     run("ip", "-batch", "-", given="rule add priority 7 from 10.0.2.0/24 blackhole\nrule add priority 90 lookup 100")
-    told["links"].append(obstacles.outgoing_link(SERVER, CLIENT, "ens6", None))
-    return {**told, "stages": stages, "droppers": droppers, "rules": obstacles.rules_before(90)}
+    told["links"].append(foreign_rules.outgoing_link(SERVER, CLIENT, "ens6", None))
+    return {**told, "stages": stages, "droppers": droppers, "rules": foreign_rules.rules_before(90)}
 
 
 def main() -> None:

@@ -13,9 +13,9 @@ import sys
 
 sys.path.insert(0, sys.argv[1])
 
-from deadline import Deadline
-from kernel import host
-from kernel.netlink import Netlink
+from evernat.kernel import netconfig
+from evernat.kernel.netlink import Netlink
+from evernat.util.deadline import Deadline
 
 MAC = "02:00:00:00:00:01"
 HOST = f"""
@@ -44,16 +44,16 @@ def ip(*arguments: str, given: str | None = None) -> str:
     return subprocess.run(["ip", *arguments], input=given, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def shown(config: host.LinkConfig) -> dict[str, object]:
+def shown(config: netconfig.LinkConfig) -> dict[str, object]:
     (link,) = json.loads(ip("-json", "address", "show", "ens6"))
-    view = host.look(config)
+    view = netconfig.look(config)
     return {
         "link": ["UP" in link["flags"], link["mtu"], link["group"]],
         "addresses": [f"{each['local']}/{each['prefixlen']}" for each in link["addr_info"] if each["family"] == "inet"],
         "routes": [" ".join(line.split()) for line in ip("route", "show", "table", "100").splitlines()],
         "rules": [" ".join(line.split()) for line in ip("-details", "rule", "show", "priority", "90").splitlines()],
-        "is_stopped": host.is_stopped(view, config),
-        "faults": host.faults(view, config),
+        "is_stopped": netconfig.is_stopped(view, config),
+        "faults": netconfig.faults(view, config),
         "switches": view.link.switches,
     }
 
@@ -63,17 +63,23 @@ def main(kind: str) -> None:
     with open("/proc/sys/net/ipv4/ip_forward", "w", encoding="ascii") as switch:
         switch.write("1")
     place = (MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90)
-    config = host.LinkConfig(*place) if kind == "shared" else host.OwnLink(*place, mark=7, nat_ip="198.51.100.7")
-    told: dict[str, object] = {"missing": host.missing_for_start(config)}
-    for name, step in (("prepared", host.prepare), ("serves", host.configure), ("again", host.configure)):
+    config = (
+        netconfig.LinkConfig(*place) if kind == "shared" else netconfig.OwnLink(*place, mark=7, nat_ip="198.51.100.7")
+    )
+    told: dict[str, object] = {"missing": netconfig.missing_for_start(config)}
+    for name, step in (
+        ("prepared", netconfig.prepare),
+        ("serves", netconfig.configure),
+        ("again", netconfig.configure),
+    ):
         step(config)
         told[name] = shown(config)
-    told["changed"] = [host.tear_down(config), host.tear_down(config)]
+    told["changed"] = [netconfig.tear_down(config), netconfig.tear_down(config)]
     told["stopped"] = shown(config)
     ip("-batch", "-", given="".join(f"rule add priority 91 {rule} lookup 100\n" for rule in RULES))
     with Netlink() as kernel:
         told["plain"] = [rule.plain for rule in kernel.rules() if rule.priority == 91]
-    told["is_gone"] = [host.wait_until_gone(mac, Deadline(0.0)) for mac in (MAC, "02:00:00:00:00:02")]
+    told["is_gone"] = [netconfig.wait_until_gone(mac, Deadline(0.0)) for mac in (MAC, "02:00:00:00:00:02")]
     print(json.dumps(told))
 
 

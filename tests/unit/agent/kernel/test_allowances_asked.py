@@ -10,8 +10,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from kernel import allowances, proc
-from kernel.netlink import Link, Netlink
+from evernat.kernel import ena_counters, procfs
+from evernat.kernel.netlink import Link, Netlink
 
 NAMES = b"tx_timeout", b"conntrack_allowance_exceeded", b"conntrack_allowance_available", b"bw_in" + b"_" * 19
 NAMES += (b"unknown_allowance_exceeded",)
@@ -36,14 +36,14 @@ def test_only_links_whose_driver_counts_are_told(monkeypatch: pytest.MonkeyPatch
     links = [Link(index, name, "", True, True) for index, name in enumerate(("lo", "ens5", "ens6"), 1)]
     counted = {("ens6", "rx_packets"): 100, ("ens6", "tx_packets"): 20}
     monkeypatch.setattr(Netlink, "links", lambda self: links)
-    monkeypatch.setattr(allowances, "fcntl", Mock(ioctl=driver))
-    monkeypatch.setattr(proc, "link_counter", lambda *asked: counted[asked])
-    monkeypatch.setattr(allowances, "_ask", Mock(wraps=allowances._ask))
-    assert allowances.read() == {3: {"conntrack": 2, "packets": 120}}
-    assert [each.args[3] for each in allowances._ask.call_args_list[-2:]] == [5 * 32, 5 * 8]  # room for all
+    monkeypatch.setattr(ena_counters, "fcntl", Mock(ioctl=driver))
+    monkeypatch.setattr(procfs, "link_counter", lambda *asked: counted[asked])
+    monkeypatch.setattr(ena_counters, "_ask", Mock(wraps=ena_counters._ask))
+    assert ena_counters.read() == {3: {"conntrack": 2, "packets": 120}}
+    assert [each.args[3] for each in ena_counters._ask.call_args_list[-2:]] == [5 * 32, 5 * 8]  # room for all
 
 
 def test_there_is_room_for_the_counters_of_queues_that_come_meanwhile(monkeypatch: pytest.MonkeyPatch) -> None:
     """The kernel writes all that there are, whatever the room."""
-    monkeypatch.setattr(allowances, "fcntl", Mock())
-    assert len(allowances._ask(Mock(), "ens6", bytes(12), 64)) >= 12 + 64 + allowances.SPARE * 32
+    monkeypatch.setattr(ena_counters, "fcntl", Mock())
+    assert len(ena_counters._ask(Mock(), "ens6", bytes(12), 64)) >= 12 + 64 + ena_counters.SPARE * 32

@@ -11,13 +11,13 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from kernel import as_client
-from kernel.as_client import ACK, RST, SYN
-from kernel.netlink import Link
+from evernat.kernel import syn_probe
+from evernat.kernel.netlink import Link
+from evernat.kernel.syn_probe import ACK, RST, SYN
 
 MAC, CLIENT, SERVER = "02:00:00:00:00:01", "10.0.2.1", "192.0.2.10"
-ANSWER = as_client.packet(SERVER, (CLIENT, 40000), 443, 1, SYN | ACK)
-ASKED, TRANSLATED = (as_client.packet(each, (SERVER, 443), 40000, 0, SYN) for each in (CLIENT, "10.0.1.100"))
+ANSWER = syn_probe.packet(SERVER, (CLIENT, 40000), 443, 1, SYN | ACK)
+ASKED, TRANSLATED = (syn_probe.packet(each, (SERVER, 443), 40000, 0, SYN) for each in (CLIENT, "10.0.1.100"))
 LEAVES, ARRIVES, SILENCE = ("ens6", 0, socket.PACKET_OUTGOING), ("ens6", 0, socket.PACKET_HOST), socket.timeout()
 
 
@@ -29,25 +29,25 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Mock:
     made.links.return_value = [Link(3, "ens6", MAC, True, True), Link(9, "nat-try0", "", False, False)]
     made.ioctl.return_value, made.run.return_value.returncode = b"nat-try0".ljust(40, b"\0"), 0
     for name in ("os", "fcntl", "time"):
-        monkeypatch.setattr(as_client, name, made)
+        monkeypatch.setattr(syn_probe, name, made)
     for name in ("Netlink", "_watch"):
-        monkeypatch.setattr(as_client, name, lambda *_unused: made)
-    monkeypatch.setattr(as_client, "run", made.run)
-    monkeypatch.setattr(as_client, "random", Mock(getrandbits=lambda bits: 7000, randint=lambda *ports: 40000))
+        monkeypatch.setattr(syn_probe, name, lambda *_unused: made)
+    monkeypatch.setattr(syn_probe, "run", made.run)
+    monkeypatch.setattr(syn_probe, "random", Mock(getrandbits=lambda bits: 7000, randint=lambda *ports: 40000))
     return made
 
 
 @pytest.mark.parametrize(
     ("shown", "stage", "waits"),
     [
-        ([SILENCE, (ANSWER, LEAVES)], as_client.PASSED, [1.0, 2.0]),
-        ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], as_client.KEPT_BACK, [1.0, 2.0, 3.5, 3.5]),
-        ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], as_client.STAYED, [1.0, 1.0, 2.0, 3.5]),
-        ([(ANSWER[:30], LEAVES), *[SILENCE] * 3], as_client.STAYED, [1.0, 1.0, 2.0, 3.5]),
-        ([(ASKED, LEAVES), *[SILENCE] * 3], as_client.UNTRANSLATED, [1.0, 1.0, 2.0, 3.5]),
+        ([SILENCE, (ANSWER, LEAVES)], syn_probe.PASSED, [1.0, 2.0]),
+        ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], syn_probe.KEPT_BACK, [1.0, 2.0, 3.5, 3.5]),
+        ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], syn_probe.STAYED, [1.0, 1.0, 2.0, 3.5]),
+        ([(ANSWER[:30], LEAVES), *[SILENCE] * 3], syn_probe.STAYED, [1.0, 1.0, 2.0, 3.5]),
+        ([(ASKED, LEAVES), *[SILENCE] * 3], syn_probe.UNTRANSLATED, [1.0, 1.0, 2.0, 3.5]),
         (
             [(ANSWER[:19] + b"\x09" + ANSWER[20:], LEAVES), SILENCE, (TRANSLATED, LEAVES), SILENCE, SILENCE],
-            as_client.KEPT_BACK,  # it left for another address, and the SYN that is sent again changes nothing
+            syn_probe.KEPT_BACK,  # it left for another address, and the SYN that is sent again changes nothing
             [1.0, 1.0, 2.0, 2.0, 3.5],
         ),
     ],
@@ -56,7 +56,7 @@ def test_a_connection_is_tried_until_its_answer_is_back_and_then_ended(
     machine: Mock, shown: list[Any], stage: str, waits: list[float]
 ) -> None:
     machine.recvfrom.side_effect = shown
-    assert as_client.connect(MAC, CLIENT, (SERVER, 443)) == stage
+    assert syn_probe.connect(MAC, CLIENT, (SERVER, 443)) == stage
     assert [each.args[0] for each in machine.settimeout.call_args_list] == waits
     sent = [struct.unpack_from("!22xH9xB", each.args[1]) for each in machine.write.call_args_list]
     assert sent == [(443, SYN)] * len({*waits}) + [(443, RST)]
@@ -70,17 +70,17 @@ def test_a_connection_is_tried_until_its_answer_is_back_and_then_ended(
 @pytest.mark.parametrize(("mac", "said"), [(MAC, "tc: no mirred"), ("02:00:00:00:00:02", "no link has the MAC")])
 def test_what_this_host_lacks_for_a_try_is_no_fault_of_its_forwarding(machine: Mock, mac: str, said: str) -> None:
     machine.run.return_value = Mock(returncode=1, stderr="no mirred\n")
-    with pytest.raises(as_client.CannotTry, match=said):
-        as_client.connect(mac, CLIENT, (SERVER, 443))
+    with pytest.raises(syn_probe.CannotTry, match=said):
+        syn_probe.connect(mac, CLIENT, (SERVER, 443))
     assert machine.close.call_count == machine.open.call_count
 
 
 def test_a_host_without_tun_devices_cannot_try(machine: Mock) -> None:
     machine.open.side_effect = FileNotFoundError("no /dev/net/tun")
-    with pytest.raises(as_client.CannotTry, match="no /dev/net/tun"):
-        as_client.connect(MAC, CLIENT, (SERVER, 443))
+    with pytest.raises(syn_probe.CannotTry, match="no /dev/net/tun"):
+        syn_probe.connect(MAC, CLIENT, (SERVER, 443))
 
 
 def test_the_kernel_leaves_out_the_packets_of_others(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket, "socket", Mock())
-    assert as_client._watch(7000).setsockopt.call_args.args[:2] == (socket.SOL_SOCKET, as_client.SO_ATTACH_FILTER)
+    assert syn_probe._watch(7000).setsockopt.call_args.args[:2] == (socket.SOL_SOCKET, syn_probe.SO_ATTACH_FILTER)

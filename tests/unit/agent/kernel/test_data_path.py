@@ -10,10 +10,10 @@ from unittest.mock import Mock
 
 import pytest
 
-import programs
-from deadline import Deadline
-from kernel import data_path, netlink
-from kernel.data_path import DataPath, Memory
+from evernat.kernel import data_path, netlink
+from evernat.kernel.data_path import DataPath, Memory
+from evernat.util import process
+from evernat.util.deadline import Deadline
 
 
 def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -> None:
@@ -27,7 +27,7 @@ def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -
 @pytest.mark.parametrize(("left", "seconds"), [(60.0, data_path.APPLY_SECONDS), (2.0, 2.0)])
 def test_a_repair_ends_by_the_deadline(monkeypatch: pytest.MonkeyPatch, left: float, seconds: float) -> None:
     run = Mock(return_value=Mock(returncode=0))
-    monkeypatch.setattr(programs, "run", run)
+    monkeypatch.setattr(process, "run", run)
     DataPath("router", "eni-1").apply(Deadline(left, lambda: 0.0))
     run.assert_called_once_with(["router", "apply"], seconds)
 

@@ -13,10 +13,10 @@ from unittest.mock import MagicMock, Mock, call
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
 
-from deadline import Deadline
-from kernel import host, netlink, proc, tracking, udev
-from kernel.host import LinkConfig, View
-from kernel.netlink import Address, Link, Route, Rule
+from evernat.kernel import conntrack_stats, netconfig, netlink, procfs, udev
+from evernat.kernel.netconfig import LinkConfig, View
+from evernat.kernel.netlink import Address, Link, Route, Rule
+from evernat.util.deadline import Deadline
 
 MAC = "02:00:00:00:00:01"
 SYSCTLS = {
@@ -49,9 +49,9 @@ def view(**changes: Any) -> View:
 
 
 def test_a_host_in_service_has_no_faults(wanted: LinkConfig) -> None:
-    assert host.faults(view(), wanted) == []
-    assert host.warnings(view(), wanted) == []
-    assert not host.is_stopped(view(), wanted)
+    assert netconfig.faults(view(), wanted) == []
+    assert netconfig.warnings(view(), wanted) == []
+    assert not netconfig.is_stopped(view(), wanted)
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,7 @@ def test_a_host_in_service_has_no_faults(wanted: LinkConfig) -> None:
     ],
 )
 def test_each_thing_that_is_missing_is_a_fault(wanted: LinkConfig, changes: dict[str, Any], reason: str) -> None:
-    found = host.faults(view(**changes), wanted)
+    found = netconfig.faults(view(**changes), wanted)
     assert len(found) == 1
     assert reason in found[0]
 
@@ -101,29 +101,29 @@ def test_each_thing_that_is_missing_is_a_fault(wanted: LinkConfig, changes: dict
 def test_stopped_means_no_link_or_down_without_address(
     wanted: LinkConfig, changes: dict[str, Any], stopped: bool
 ) -> None:
-    assert host.is_stopped(view(**changes), wanted) is stopped
+    assert netconfig.is_stopped(view(**changes), wanted) is stopped
 
 
 @pytest.mark.parametrize("routes", [view().routes[:1], [Route(100, "192.0.2.0", 24, netlink.RTN_BLACKHOLE)]])
 def test_a_missing_blackhole_is_a_warning(wanted: LinkConfig, routes: list[Route]) -> None:
-    assert "no blackhole default" in host.warnings(view(routes=routes), wanted)[0]
+    assert "no blackhole default" in netconfig.warnings(view(routes=routes), wanted)[0]
 
 
 def test_only_a_link_that_is_up_can_lack_its_other_end() -> None:
     """One that is down is for a repair to mend."""
     links = [None, *(Link(3, "ens6", MAC, *state) for state in ((False, False), (True, True), (True, False)))]
-    assert [host.has_carrier(view(link=link)) for link in links] == [True, True, True, False]
+    assert [netconfig.has_carrier(view(link=link)) for link in links] == [True, True, True, False]
 
 
 def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(tracking, "STATISTICS", str(tmp_path / "counted"))
-    assert tracking.dropped() == {}
+    monkeypatch.setattr(conntrack_stats, "STATISTICS", str(tmp_path / "counted"))
+    assert conntrack_stats.dropped() == {}
     (tmp_path / "counted").touch()
-    assert tracking.dropped() == {}
+    assert conntrack_stats.dropped() == {}
     (tmp_path / "counted").write_text(
         "entries insert_failed drop early_drop\n00ff 0010 000a 0000\n00ff 0001 0001 0002\n"
     )
-    assert tracking.dropped() == {"insert_failed": 17, "drop": 11, "early_drop": 2}
+    assert conntrack_stats.dropped() == {"insert_failed": 17, "drop": 11, "early_drop": 2}
 
 
 @pytest.mark.parametrize(
@@ -132,26 +132,26 @@ def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatc
 def test_a_table_of_connections_without_room_is_told(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, count: int, most: int, is_told: bool
 ) -> None:
-    monkeypatch.setattr(tracking, "TRACKING", f"{tmp_path}/nf_conntrack_")
-    assert tracking.crowding() == []  # nothing is tracked yet
+    monkeypatch.setattr(conntrack_stats, "TRACKING", f"{tmp_path}/nf_conntrack_")
+    assert conntrack_stats.crowding() == []  # nothing is tracked yet
     (tmp_path / "nf_conntrack_count").write_text(f"{count}\n")
     (tmp_path / "nf_conntrack_max").write_text(f"{most}\n")
     told = [f"the table of connections is nearly full (nf_conntrack_max is {most}): new ones may be dropped"]
-    assert tracking.crowding() == (told if is_told else [])
+    assert conntrack_stats.crowding() == (told if is_told else [])
 
 
 def test_the_gateway_is_the_subnets_first_address(settings: Any) -> None:
     assert settings.link_config().gateway == "10.0.1.1"
     assert but(settings, gateway="10.0.1.254").link_config().gateway == "10.0.1.254"
-    assert host.first_address(("10.0.255.128", 25)) == "10.0.255.129"
+    assert netconfig.first_address(("10.0.255.128", 25)) == "10.0.255.129"
 
 
 def test_the_lowest_of_several_links_with_the_mac_is_taken() -> None:
     links = [Link(9, "br0", MAC, True, True), Link(3, "ens6", MAC, True, True), Link(1, "lo", "", True, True)]
-    found = host.find_link(MAC, links)
+    found = netconfig.find_link(MAC, links)
     assert found is not None
     assert found.name == "ens6"
-    assert host.find_link("02:00:00:00:00:02", links) is None
+    assert netconfig.find_link("02:00:00:00:00:02", links) is None
 
 
 def test_the_primary_is_the_best_default_route_without_the_eni() -> None:
@@ -168,13 +168,16 @@ def test_the_primary_is_the_best_default_route_without_the_eni() -> None:
         Route(254, "10.0.1.0", 24, index=2),
         Route(254, "10.0.9.0", 24, index=4),
     ]
-    found = host.primary(links, addresses, routes, MAC)
+    found = netconfig.primary(links, addresses, routes, MAC)
     assert found is not None
     assert (found.link, found.ip) == ("ens5", "10.0.1.11")
-    assert host.primary(links, addresses, routes[:1], MAC) is None
-    assert vars(host.primary(links, addresses[::2], routes, MAC)) == {"link": "ens7", "ip": "10.0.9.9"}  # ens5 has none
+    assert netconfig.primary(links, addresses, routes[:1], MAC) is None
+    assert vars(netconfig.primary(links, addresses[::2], routes, MAC)) == {
+        "link": "ens7",
+        "ip": "10.0.9.9",
+    }  # ens5 has none
     routes[1].metric = 50
-    assert vars(host.primary(links, addresses, routes, MAC))["link"] == "ens7"
+    assert vars(netconfig.primary(links, addresses, routes, MAC))["link"] == "ens7"
 
 
 def test_an_unreadable_kernel_is_no_evidence(wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -184,10 +187,16 @@ def test_an_unreadable_kernel_is_no_evidence(wanted: LinkConfig, monkeypatch: py
     monkeypatch.setattr(netlink.Netlink, "links", broken)
     monkeypatch.setattr(netlink.Netlink, "replace_route", broken)
     monkeypatch.setattr(netlink, "has_snat_to", broken)
-    with pytest.raises(host.HostError, match="Cannot allocate memory"):
-        host.wait_until_gone(MAC, Deadline(0.0))
-    for read in (host.look, host.configure, host.tear_down, host.prepare, host.missing_for_start):
-        with pytest.raises(host.HostError, match="Cannot allocate memory"):
+    with pytest.raises(netconfig.HostError, match="Cannot allocate memory"):
+        netconfig.wait_until_gone(MAC, Deadline(0.0))
+    for read in (
+        netconfig.look,
+        netconfig.configure,
+        netconfig.tear_down,
+        netconfig.prepare,
+        netconfig.missing_for_start,
+    ):
+        with pytest.raises(netconfig.HostError, match="Cannot allocate memory"):
             read(wanted)
 
 
@@ -223,8 +232,8 @@ class Vanishing:
 def test_a_link_that_goes_while_it_is_taken_down_is_no_failed_stop(
     wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch, code: int
 ) -> None:
-    monkeypatch.setattr(host, "Netlink", lambda: Vanishing(code))
-    assert host.tear_down(wanted)
+    monkeypatch.setattr(netconfig, "Netlink", lambda: Vanishing(code))
+    assert netconfig.tear_down(wanted)
 
 
 class Renaming:
@@ -296,11 +305,11 @@ def renaming(monkeypatch: pytest.MonkeyPatch) -> Callable[[int], Renaming]:
 
     def make(before_call: int) -> Renaming:
         kernel = Renaming(before_call)
-        monkeypatch.setattr(host, "Netlink", lambda: kernel)
+        monkeypatch.setattr(netconfig, "Netlink", lambda: kernel)
         return kernel
 
     monkeypatch.setattr(netlink, "has_snat_to", lambda ip: True)
-    monkeypatch.setattr(proc, "read", lambda path: "1" if path.endswith("ip_forward") else "0")
+    monkeypatch.setattr(procfs, "read", lambda path: "1" if path.endswith("ip_forward") else "0")
     return make
 
 
@@ -313,40 +322,40 @@ def moments(renaming: Callable[[int], Renaming], action: Callable[[], object]) -
 
 def test_a_start_lives_through_a_rename_at_each_moment(wanted: LinkConfig, renaming: Callable[[int], Renaming]) -> None:
     def start() -> View:
-        host.configure(wanted)
-        return host.look(wanted)
+        netconfig.configure(wanted)
+        return netconfig.look(wanted)
 
-    calls = moments(renaming, lambda: host.configure(wanted))
+    calls = moments(renaming, lambda: netconfig.configure(wanted))
     assert calls > 10
     for moment in range(1, calls + 1):
         kernel = renaming(moment)
         seen = start()
-        assert host.faults(seen, wanted) == [], f"renamed before call {moment}"
+        assert netconfig.faults(seen, wanted) == [], f"renamed before call {moment}"
         assert [rule.link for rule in kernel.rules()] == [None, "ens6"], f"renamed before call {moment}"
 
 
 def test_a_monitor_sees_one_name_whenever_the_link_is_renamed(
     wanted: LinkConfig, renaming: Callable[[int], Renaming]
 ) -> None:
-    for moment in range(1, moments(renaming, lambda: host.look(wanted)) + 1):
+    for moment in range(1, moments(renaming, lambda: netconfig.look(wanted)) + 1):
         kernel = renaming(0)
-        host.configure(wanted)
+        netconfig.configure(wanted)
         kernel.before_call = kernel.calls + moment
-        seen = host.look(wanted)
+        seen = netconfig.look(wanted)
         assert seen.link is not None
         missing = [] if seen.link.name == "eth0" else ["routing rule iif ens6 lookup 100 is missing"]
-        assert host.faults(seen, wanted) == missing
-        host.configure(wanted)  # what a repair does
-        assert host.faults(host.look(wanted), wanted) == []
+        assert netconfig.faults(seen, wanted) == missing
+        netconfig.configure(wanted)  # what a repair does
+        assert netconfig.faults(netconfig.look(wanted), wanted) == []
 
 
 def test_a_stop_lives_through_a_rename_at_each_moment(wanted: LinkConfig, renaming: Callable[[int], Renaming]) -> None:
-    for moment in range(1, moments(renaming, lambda: host.tear_down(wanted)) + 4):
+    for moment in range(1, moments(renaming, lambda: netconfig.tear_down(wanted)) + 4):
         kernel = renaming(0)
-        host.configure(wanted)
+        netconfig.configure(wanted)
         kernel.before_call = kernel.calls + moment
-        assert host.tear_down(wanted)
-        assert host.is_stopped(host.look(wanted), wanted)
+        assert netconfig.tear_down(wanted)
+        assert netconfig.is_stopped(netconfig.look(wanted), wanted)
 
 
 def test_a_link_that_is_renamed_for_ever_is_an_error(
@@ -355,8 +364,8 @@ def test_a_link_that_is_renamed_for_ever_is_an_error(
     kernel = renaming(0)
     names = iter(f"eth{number}" for number in range(100))
     monkeypatch.setattr(Renaming, "links", lambda self: [Link(3, next(names), MAC, up=True, carrier=True)])
-    with pytest.raises(host.HostError, match="was renamed 5 times"):
-        host.configure(wanted)
+    with pytest.raises(netconfig.HostError, match="was renamed 5 times"):
+        netconfig.configure(wanted)
     assert kernel.link.up
 
 
@@ -368,7 +377,7 @@ def test_the_link_takes_the_packets_of_the_vpc(
     kernel = renaming(0)
     kernel.primary.mtu, kernel.link.mtu = of_vpc, before
     kernel.held["routes"] = [Route(netlink.MAIN_TABLE, "0.0.0.0", 0, index=2, source="10.0.1.4")]
-    host.configure(wanted)
+    netconfig.configure(wanted)
     assert kernel.link.mtu == after
     assert kernel.link.switches == {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}
     assert [(route.index, route.source) for route in kernel.routes(100)[1:]] == [(3, "10.0.1.100")] * 2
@@ -381,15 +390,15 @@ def test_rules_of_others_stay(wanted: LinkConfig, renaming: Callable[[int], Rena
     others = [Rule(100, 99, link="wg0"), Rule(200, 100, link="wg0"), Rule(100, 100, link="ens5")]
     others.append(Rule(100, 100, link="wg1", plain=False))
     kernel.held["rules"] = [*others, Rule(100, 100, link="ens7")]
-    host.configure(wanted)
+    netconfig.configure(wanted)
     assert kernel.rules()[:4] == others
     assert [rule.link for rule in kernel.rules()[4:]] == [None, "eth0"]
 
 
 def test_a_link_that_cannot_be_taken_down_is_a_failed_stop(wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(host, "Netlink", lambda: Vanishing(errno.EPERM))
-    with pytest.raises(host.HostError, match="could not be taken down"):
-        host.tear_down(wanted)
+    monkeypatch.setattr(netconfig, "Netlink", lambda: Vanishing(errno.EPERM))
+    with pytest.raises(netconfig.HostError, match="could not be taken down"):
+        netconfig.tear_down(wanted)
 
 
 @pytest.fixture
@@ -399,7 +408,7 @@ def kernel(monkeypatch: pytest.MonkeyPatch, renaming: object) -> Mock:
     made.return_value = made.__enter__.return_value = made
     made.links.return_value = [Link(3, "ens6", MAC, True, True, switches={"forwarding": 0})]
     made.addresses.return_value = made.routes.return_value = made.rules.return_value = []
-    monkeypatch.setattr(host, "Netlink", made)
+    monkeypatch.setattr(netconfig, "Netlink", made)
     return made
 
 
@@ -411,14 +420,14 @@ def test_a_start_names_all_that_the_host_lacks(
     wanted: LinkConfig, monkeypatch: pytest.MonkeyPatch, forward: str, snat: bool, missing: list[str]
 ) -> None:
     monkeypatch.setattr(netlink, "has_snat_to", {"10.0.1.100": snat}.get)
-    monkeypatch.setattr(proc, "read", {"/proc/sys/net/ipv4/ip_forward": forward}.get)
-    found = host.missing_for_start(wanted)
+    monkeypatch.setattr(procfs, "read", {"/proc/sys/net/ipv4/ip_forward": forward}.get)
+    found = netconfig.missing_for_start(wanted)
     assert len(found) == len(missing)
     assert all(map(str.endswith, found, missing))
 
 
 def test_nothing_leaves_without_nat_before_the_link_is_here(wanted: LinkConfig, kernel: Mock) -> None:
-    host.prepare(wanted)
+    netconfig.prepare(wanted)
     blackhole = Route(100, "0.0.0.0", 0, netlink.RTN_BLACKHOLE, metric=9999)
     assert vars(kernel.replace_route.call_args.args[0]) == vars(blackhole)
     assert [each.args[0].source for each in kernel.add_rule.call_args_list] == ["10.0.1.100"]
@@ -426,33 +435,33 @@ def test_nothing_leaves_without_nat_before_the_link_is_here(wanted: LinkConfig, 
 
 def test_a_monitor_judges_the_links_own_address_and_switches(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.addresses.return_value = [Address(2, "10.0.1.100", 32)]
-    found = host.faults(host.look(wanted), wanted)
+    found = netconfig.faults(netconfig.look(wanted), wanted)
     assert {"address 10.0.1.100 is not on ens6", "net.ipv4.conf/ens6/forwarding is 0"} <= {*found}
-    assert host.look(wanted).sysctls["ip_forward"] == "1"
-    assert host.look(wanted).sysctls["conf/all/rp_filter"] == "0"
+    assert netconfig.look(wanted).sysctls["ip_forward"] == "1"
+    assert netconfig.look(wanted).sysctls["conf/all/rp_filter"] == "0"
     assert wanted.is_up(kernel)
 
 
 def test_a_link_that_is_renamed_meanwhile_is_read_once_more(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.links.side_effect = [[Link(3, "eth0", MAC, True, True)], kernel.links(), kernel.links()]
-    assert host.look(wanted).link.name == "ens6"
+    assert netconfig.look(wanted).link.name == "ens6"
 
 
 def test_a_link_that_is_up_without_its_address_is_still_stopped(wanted: LinkConfig, kernel: Mock) -> None:
-    assert (host.tear_down(wanted), kernel.set_link.call_args_list) == (True, [call(3, up=False)])
+    assert (netconfig.tear_down(wanted), kernel.set_link.call_args_list) == (True, [call(3, up=False)])
 
 
 def test_a_rule_for_fewer_packets_does_not_stand_in_for_ours(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.rules.return_value = [Rule(100, 100, source="10.0.1.100"), Rule(100, 100, link="ens6", plain=False)]
-    host.configure(wanted)
+    netconfig.configure(wanted)
     assert [each.args[0].link for each in kernel.add_rule.call_args_list] == ["ens6"]
 
 
 def test_a_link_that_goes_meanwhile_is_told_as_gone(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.links.side_effect = [kernel.links(), [], []]
-    assert host.look(wanted).link is None
-    with pytest.raises(host.HostError, match="has gone"):
-        host.configure(wanted)
+    assert netconfig.look(wanted).link is None
+    with pytest.raises(netconfig.HostError, match="has gone"):
+        netconfig.configure(wanted)
 
 
 def test_the_size_of_packets_is_not_taken_from_the_loopback_or_the_link_itself(
@@ -460,7 +469,7 @@ def test_the_size_of_packets_is_not_taken_from_the_loopback_or_the_link_itself(
 ) -> None:
     kernel.links.return_value += [Link(1, "lo", "", True, True, 65536), Link(2, "ens5", "02:aa", True, True, 9001)]
     kernel.routes.return_value = [Route(254, "0.0.0.0", 0, index=index, source="10.0.1.4") for index in (3, 2)]
-    host.configure(wanted)
+    netconfig.configure(wanted)
     kernel.set_mtu.assert_called_once_with(3, 9001)
 
 
@@ -468,9 +477,9 @@ def test_the_size_of_packets_is_not_taken_from_the_loopback_or_the_link_itself(
 def test_a_hosts_own_link_keeps_an_address_and_the_mark_of_its_first_service(
     kernel: Mock, group: int, marked: list[Any]
 ) -> None:
-    own = host.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
+    own = netconfig.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
     kernel.links()[0].group = group
-    host.configure(own)
+    netconfig.configure(own)
     added = [each.args[0] for each in kernel.add_address.call_args_list]
     assert ([each.ip for each in added], kernel.set_group.call_args_list) == (["169.254.69.69", "10.0.1.100"], marked)
     kernel.addresses.side_effect = [added, added[:1]]
@@ -481,41 +490,41 @@ def test_a_hosts_own_link_keeps_an_address_and_the_mark_of_its_first_service(
 def test_a_stop_leaves_alone_what_is_not_the_services_on_a_hosts_own_link(
     kernel: Mock, mark: int | None, groups: list[int], rules: int
 ) -> None:
-    own = host.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=mark, nat_ip="198.51.100.7")
+    own = netconfig.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=mark, nat_ip="198.51.100.7")
     kernel.addresses.return_value = held = [Address(index, "10.0.1.100", 32) for index in (2, 3)]
     for group in groups:
         kernel.links()[0].group = group
-        assert host.tear_down(own)
+        assert netconfig.tear_down(own)
     assert (kernel.set_group.call_count, kernel.delete_rule.call_count) == (0, rules)
     kernel.links.return_value = []
-    assert host.tear_down(own)
+    assert netconfig.tear_down(own)
     assert kernel.delete_address.call_args_list[-2:] == [call(each) for each in held]
 
 
 def test_the_marks_of_services_keep_their_rules_at_a_start(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.rules.return_value = [Rule(100, 100, mark=7), Rule(100, 100, source="10.0.1.101", link="wg0")]
-    host.configure(wanted)
+    netconfig.configure(wanted)
     kernel.delete_rule.assert_not_called()
 
 
 def test_a_hosts_own_link_needs_nat_to_the_public_address(kernel: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
-    own = host.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
+    own = netconfig.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
     monkeypatch.setattr(netlink, "has_snat_to", lambda ip: ip == "198.51.100.7")
-    assert (host.missing_for_start(own), host.look(own).snat) == ([], True)
+    assert (netconfig.missing_for_start(own), netconfig.look(own).snat) == ([], True)
 
 
 def test_the_primary_is_read_from_the_main_table(kernel: Mock) -> None:
     kernel.routes.side_effect = {254: [Route(254, "0.0.0.0", 0, index=3, source="10.0.1.4")]}.get
-    assert vars(host.read_primary("02:aa")) == {"link": "ens6", "ip": "10.0.1.4"}
+    assert vars(netconfig.read_primary("02:aa")) == {"link": "ens6", "ip": "10.0.1.4"}
 
 
 def test_a_link_is_waited_for_until_it_has_its_name(kernel: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(udev, "wait_until_named", kernel.named)
     (named,), early = kernel.links(), Link(3, "eth0", MAC, False, False)
     kernel.links.side_effect = [[], [early], [named]]
-    assert host.wait_for_link(MAC, Deadline(60.0, lambda: 0.0)) is named
+    assert netconfig.wait_for_link(MAC, Deadline(60.0, lambda: 0.0)) is named
     kernel.assert_any_call(groups=netlink.RTMGRP_LINK)
     assert (kernel.wait_for_event.call_args_list, kernel.named.call_args.args[0]) == ([call(0.25)], early)
     kernel.links.side_effect = [[named], [], [named], []]
-    assert [host.wait_until_gone(MAC, Deadline(left, lambda: 0.0)) for left in (60.0, 0.0)] == [True, False]
-    assert host.wait_for_link(MAC, Deadline(0.0)) is None
+    assert [netconfig.wait_until_gone(MAC, Deadline(left, lambda: 0.0)) for left in (60.0, 0.0)] == [True, False]
+    assert netconfig.wait_for_link(MAC, Deadline(0.0)) is None

@@ -12,10 +12,10 @@ from unittest.mock import Mock
 
 import pytest
 
-from kernel import host, icmp
-from service import guard
+from evernat.kernel import icmp, netconfig
+from evernat.resources import guard
 
-PRIMARY = host.Primary("ens5", "10.0.1.4")
+PRIMARY = netconfig.Primary("ens5", "10.0.1.4")
 IP_HEADER = b"\x45" + bytes(19)
 
 
@@ -67,7 +67,7 @@ class Wire:
 def wire(monkeypatch: pytest.MonkeyPatch) -> Wire:
     made = Wire()
     monkeypatch.setattr(socket, "socket", lambda *kind: made)
-    monkeypatch.setattr(host, "read_primary", lambda mac: PRIMARY)
+    monkeypatch.setattr(netconfig, "read_primary", lambda mac: PRIMARY)
     return made
 
 
@@ -129,5 +129,5 @@ def test_a_host_that_cannot_ask_hears_nobody(wire: Wire, settings: Any, monkeypa
     assert not guard.answers(settings)
     assert wire.is_closed
     wire.has_address = True
-    monkeypatch.setattr(host, "read_primary", lambda mac: None)
+    monkeypatch.setattr(netconfig, "read_primary", lambda mac: None)
     assert not guard.answers(settings)

@@ -16,8 +16,8 @@ from broken import outcome
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kernel import netlink
-from kernel.netlink import Netlink
+from evernat.kernel import netlink
+from evernat.kernel.netlink import Netlink
 
 
 def attribute(kind: int, value: bytes) -> bytes:

@@ -9,8 +9,8 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from kernel import obstacles
-from kernel.netlink import _attribute as attribute
+from evernat.kernel import foreign_rules
+from evernat.kernel.netlink import _attribute as attribute
 
 INET, IP, IP6 = 1, 2, 10
 
@@ -56,10 +56,10 @@ def test_a_chain_drops_by_its_policy_by_a_rule_or_by_another_chain(
 ) -> None:
     chains = [chain(IP, b"FORWARD", policy), chain(IP, b"inner"), chain(IP, b"harmless"), chain(IP6, b"FORWARD", 0)]
     chains.append(chain(IP, b"evernat-nat"))
-    told = {obstacles.NFT_MSG_GETCHAIN: [*chains, chain(INET, b"FORWARD", 1)], obstacles.NFT_MSG_GETRULE: rules}
+    told = {foreign_rules.NFT_MSG_GETCHAIN: [*chains, chain(INET, b"FORWARD", 1)], foreign_rules.NFT_MSG_GETRULE: rules}
     kernel = MagicMock(**{"__enter__.return_value._dump": lambda kind, body: told[kind]})
-    monkeypatch.setattr(obstacles, "Netlink", lambda protocol: kernel)
-    assert obstacles.droppers(range(5)) == ["ip filter FORWARD"] * drops
+    monkeypatch.setattr(foreign_rules, "Netlink", lambda protocol: kernel)
+    assert foreign_rules.droppers(range(5)) == ["ip filter FORWARD"] * drops
 
 
 def test_the_kernel_is_asked_for_the_way_of_a_clients_packet(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -69,6 +69,6 @@ def test_the_kernel_is_asked_for_the_way_of_a_clients_packet(monkeypatch: pytest
         f"{way} mark 7": Mock(returncode=0, stdout="192.0.2.10 from 10.0.2.1 via 10.0.1.1 dev ens7 table 100"),
         "ip -4 rule show": Mock(returncode=0, stdout="0:\tfrom all lookup local\n7:\tblackhole\n90:\tlookup 100\n"),
     }
-    monkeypatch.setattr(obstacles, "run", lambda argv, seconds: said[" ".join(argv)])
-    assert [obstacles.outgoing_link("192.0.2.10", "10.0.2.1", "ens6", mark) for mark in (None, 7)] == ["", "ens7"]
-    assert obstacles.rules_before(90) == ["7: blackhole"]
+    monkeypatch.setattr(foreign_rules, "run", lambda argv, seconds: said[" ".join(argv)])
+    assert [foreign_rules.outgoing_link("192.0.2.10", "10.0.2.1", "ens6", mark) for mark in (None, 7)] == ["", "ens7"]
+    assert foreign_rules.rules_before(90) == ["7: blackhole"]

@@ -11,9 +11,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from deadline import Deadline
-from kernel import host, udev
-from kernel.netlink import Link
+from evernat.kernel import netconfig, udev
+from evernat.kernel.netlink import Link
+from evernat.util.deadline import Deadline
 
 LINK = Link(3, "eth0", "02:00:00:00:00:01", up=False, carrier=False)
 RENAMING = "I:538487153\nE:ID_RENAMING=1\nV:1\n"  # as systemd 252 and 257 write it
@@ -70,8 +70,8 @@ def test_nobody_waits_outside_the_network_of_the_first_process(run: Path, monkey
 
 def test_a_link_is_handed_over_by_the_name_that_it_got(monkeypatch: pytest.MonkeyPatch) -> None:
     names = iter(["eth0", "ens6"])
-    monkeypatch.setattr(host, "_wait_until", lambda mac, there, deadline: Link(3, next(names), mac, False, False))
+    monkeypatch.setattr(netconfig, "_wait_until", lambda mac, there, deadline: Link(3, next(names), mac, False, False))
     monkeypatch.setattr(udev, "wait_until_named", lambda link, deadline: link.name == "eth0")
-    found = host.wait_for_link(LINK.mac, Deadline(1.0))
+    found = netconfig.wait_for_link(LINK.mac, Deadline(1.0))
     assert found is not None
     assert found.name == "ens6"

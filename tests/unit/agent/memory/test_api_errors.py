@@ -7,7 +7,7 @@ from __future__ import annotations
 import fcntl
 from pathlib import Path
 
-from memory import api_errors
+from evernat.state import api_errors
 
 
 def test_each_code_is_counted_until_there_are_too_many() -> None:

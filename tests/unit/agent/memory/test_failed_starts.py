@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from memory import failed_starts
+from evernat.state import failed_starts
 
 ENI = "eni-0123456789abcdef0"
 

@@ -14,15 +14,15 @@ from broken import broken, outcome
 from hypothesis import given
 from hypothesis import strategies as st
 
-import lock
-from kernel import data_path
-from memory import api_errors, failed_starts, findings, moves, throttled
-from replication import notes
-from watcher import heartbeat
+from evernat.kernel import data_path
+from evernat.replication import markers
+from evernat.state import api_errors, failed_starts, findings, moves, throttling
+from evernat.util import lock
+from evernat.watcher import heartbeat
 
 
 def lately() -> object:
-    known = throttled.recall()
+    known = throttling.recall()
     return known and known.lately(time.monotonic())
 
 
@@ -34,7 +34,7 @@ FILES: dict[str, tuple[Any, Callable[[], object], bytes]] = {
     "findings": (findings, lambda: findings.worst_first("eni-1"), b"the source/dest check is on\n"),
     "lock": (lock, lambda: lock.last_deed("eni-1"), b"start"),
     "moves": (moves, lambda: moves.note({"seconds": 1.5}), b'{"number": 7, "seconds": 1.5}\n'),
-    "throttled": (throttled, lately, THROTTLED),
+    "throttled": (throttling, lately, THROTTLED),
     "repairs": (data_path, lambda: data_path.DataPath(None, "eni-1").complaints(), b"990 995 999\nnft 12\nrule 100"),
     "heartbeat": (heartbeat, lambda: heartbeat.read_beat(heartbeat.FILE), b"0999.900 0 1 -\n"),
 }
@@ -54,5 +54,5 @@ def test_a_file_is_read_or_ignored(name: str, tmp_path: Path, data: Any) -> None
 def test_a_mark_is_a_time_or_refused(tmp_path: Path, text: bytes) -> None:
     (tmp_path / "mark").write_bytes(text)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(notes, "MARK", str(tmp_path / "mark"))
-        assert isinstance(outcome(ValueError, notes.marked), (float, ValueError))
+        patch.setattr(markers, "MARK", str(tmp_path / "mark"))
+        assert isinstance(outcome(ValueError, markers.marked), (float, ValueError))

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from memory import findings
+from evernat.state import findings
 
 
 def test_root_alone_reads_them_also_after_a_writer_was_killed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

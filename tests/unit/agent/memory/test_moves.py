@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from memory import folder, moves
+from evernat.state import directory, moves
 
 
 def test_everybody_may_read_them_from_the_first_one_on(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     file = tmp_path / "evernat" / "moves"
-    monkeypatch.setattr(folder, "PATH", str(file.parent))
+    monkeypatch.setattr(directory, "PATH", str(file.parent))
     monkeypatch.setattr(moves, "FILE", str(file))
     before = os.umask(0o077)
     try:

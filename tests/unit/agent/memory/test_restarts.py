@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from memory import restarts
+from evernat.state import restarts
 
 
 def test_a_unit_waits_while_its_noted_process_runs(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -8,20 +8,20 @@ from pathlib import Path
 
 import pytest
 
-from kernel import allowances
-from memory import throttled
+from evernat.kernel import ena_counters
+from evernat.state import throttling
 
 
 def link(packets: int, **held_back: int) -> dict[str, int]:
-    return {**dict.fromkeys(allowances.REASONS, 0), **held_back, "packets": packets}
+    return {**dict.fromkeys(ena_counters.REASONS, 0), **held_back, "packets": packets}
 
 
-def lately(*readings: dict[int, dict[str, int]], every: float = throttled.INTERVAL) -> list[str]:
+def lately(*readings: dict[int, dict[str, int]], every: float = throttling.INTERVAL) -> list[str]:
     """The limits that are told after these readings."""
     state, now = None, 1000.0
     for read in readings:
         now += every
-        state = throttled.advance(state, read, now)
+        state = throttling.advance(state, read, now)
     return state.lately(now) if state else []
 
 
@@ -59,7 +59,7 @@ def test_after_a_pause_of_the_watcher_it_is_judged_by_the_minute() -> None:
 
 def test_the_total_never_falls() -> None:
     """The interface comes with counters of its own, and leaves with them."""
-    state = throttled.advance(None, {2: link(0, bw_in=7)}, 0.0)
+    state = throttling.advance(None, {2: link(0, bw_in=7)}, 0.0)
     totals = []
     for read in (
         {2: link(0, bw_in=9), 5: link(0, bw_in=50_000)},
@@ -67,34 +67,34 @@ def test_the_total_never_falls() -> None:
         {2: link(0, bw_in=9)},
         {2: link(0, bw_in=1)},  # the driver began anew
     ):
-        state = throttled.advance(state, read, 60.0)
+        state = throttling.advance(state, read, 60.0)
         assert state
         totals.append(state.totals["bw_in"])
     assert totals == [9, 10, 10, 11]
 
 
 def test_the_first_reading_has_all_since_the_boot_of_the_limits_that_the_driver_counts() -> None:
-    state = throttled.advance(None, {2: {"packets": 90, "pps": 7}, 3: {"packets": 10, "pps": 1, "bw_in": 2}}, 0.0)
+    state = throttling.advance(None, {2: {"packets": 90, "pps": 7}, 3: {"packets": 10, "pps": 1, "bw_in": 2}}, 0.0)
     assert (state.totals, state.lately(0.0)) == ({"pps": 8, "bw_in": 2}, [])
 
 
 def test_a_warning_ends_though_nobody_reads_any_more() -> None:
-    state = throttled.State(180.0, {}, {}, {"pps": [60.0, 120.0, 180.0]})
+    state = throttling.State(180.0, {}, {}, {"pps": [60.0, 120.0, 180.0]})
     assert [state.lately(now) for now in (180.0, 659.0, 661.0)] == [["pps"], ["pps"], []]
 
 
 def test_what_was_reached_long_ago_is_not_kept() -> None:
-    assert throttled.advance(throttled.State(60.0, {}, {}, {"pps": [60.0]}), {}, 661.0).reached == {}
+    assert throttling.advance(throttling.State(60.0, {}, {}, {"pps": [60.0]}), {}, 661.0).reached == {}
 
 
 def test_the_totals_stay_while_no_link_has_counters() -> None:
-    state = throttled.advance(None, {5: link(100, pps=7)}, 0.0)
-    assert throttled.advance(state, {}, 60.0).totals == state.totals
+    state = throttling.advance(None, {5: link(100, pps=7)}, 0.0)
+    assert throttling.advance(state, {}, 60.0).totals == state.totals
 
 
 def test_a_state_that_cannot_be_written_or_read_is_none() -> None:
-    Path(throttled.FILE).mkdir()
-    throttled.remember(throttled.State(0.0, {}, {}, {}))
-    Path(throttled.FILE).rmdir()
-    Path(throttled.FILE).write_text("null")
-    assert throttled.recall() is None
+    Path(throttling.FILE).mkdir()
+    throttling.remember(throttling.State(0.0, {}, {}, {}))
+    Path(throttling.FILE).rmdir()
+    Path(throttling.FILE).write_text("null")
+    assert throttling.recall() is None

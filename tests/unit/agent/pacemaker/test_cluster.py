@@ -10,8 +10,8 @@ from xml.etree import ElementTree
 import pytest
 from recorded import ZONES_CIB
 
-from pacemaker import cluster
-from pacemaker.names import Service
+from evernat.pacemaker import cluster
+from evernat.pacemaker.names import Service
 
 NODES = '<nodes><node name="nat-a" online="true"/><node name="nat-b" online="true"/></nodes>'
 STATES = {

@@ -13,9 +13,9 @@ from broken import broken
 from hypothesis import given
 from hypothesis import strategies as st
 
-import programs
-from deadline import Deadline
-from pacemaker import commands
+from evernat.pacemaker import commands
+from evernat.util import process
+from evernat.util.deadline import Deadline
 
 CIB = b'<instance_attributes>\n<nvpair id="1" name="barred" value="0"/>\n<nvpair id="2" name="path" value="1"/>'
 
@@ -24,7 +24,7 @@ CIB = b'<instance_attributes>\n<nvpair id="1" name="barred" value="0"/>\n<nvpair
 def test_whatever_is_printed_is_an_answer(code: int, output: bytes) -> None:
     text = output.decode(errors="replace")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(programs, "run", lambda argv, seconds: subprocess.CompletedProcess(argv, code, text))
+        patch.setattr(process, "run", lambda argv, seconds: subprocess.CompletedProcess(argv, code, text))
         patch.setattr(commands, "begin", lambda argv: None)
         patch.setattr(commands, "end", lambda child, deadline: (code, text))
         for ask in (commands.is_alone, commands.has_lost_a_host):
@@ -46,7 +46,7 @@ def test_a_command_that_is_not_installed_is_told_so() -> None:
 
 
 AWAY = 102, ""  # Pacemaker does not run
-LATE = programs.TOO_LATE, ""
+LATE = process.TOO_LATE, ""
 
 
 def answer(monkeypatch: pytest.MonkeyPatch, said: dict[str, tuple[int, str]]) -> list[float]:
@@ -57,7 +57,7 @@ def answer(monkeypatch: pytest.MonkeyPatch, said: dict[str, tuple[int, str]]) ->
         given_seconds.append(seconds)
         return subprocess.CompletedProcess(argv, *said[" ".join(argv)])
 
-    monkeypatch.setattr(programs, "run", run)
+    monkeypatch.setattr(process, "run", run)
     return given_seconds
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from pacemaker import daemons
+from evernat.pacemaker import daemons
 
 
 def test_a_process_whose_name_is_no_text_hides_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -11,13 +11,12 @@ from xml.etree import ElementTree
 
 import pytest
 
-import ocf
-from deadline import Deadline
-from module_utils._call import ApiError
-from pacemaker import fencing
+from _evernat_core.api import ApiError
+from evernat.pacemaker import fence_agent, ocf
+from evernat.util.deadline import Deadline
 
 OWN, PEER = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
-RealAccount = fencing.Account
+RealAccount = fence_agent.Account
 
 
 @pytest.mark.parametrize(
@@ -35,13 +34,13 @@ RealAccount = fencing.Account
 )
 def test_who_has_no_power_is_fenced(state: str | None, verdict: str) -> None:
     states = {OWN: "running", PEER: state} if state else {OWN: "running"}
-    assert fencing.judge(states, OWN, PEER)[0] == verdict
+    assert fence_agent.judge(states, OWN, PEER)[0] == verdict
 
 
 @pytest.mark.parametrize("states", [{}, {PEER: "stopped"}])
 def test_an_answer_without_this_host_itself_tells_nothing(states: dict[str, str]) -> None:
     """A wrong region or account knows neither of the two: the other one may serve."""
-    verdict, told = fencing.judge(states, OWN, PEER)
+    verdict, told = fence_agent.judge(states, OWN, PEER)
     assert verdict == "unknown"
     assert OWN in told
 
@@ -60,13 +59,13 @@ class Passing:
         self.now += seconds
 
     def wait(self, seconds: float) -> str:
-        return fencing.wait_gone(self.look, Deadline(seconds, lambda: self.now), self.sleep)
+        return fence_agent.wait_gone(self.look, Deadline(seconds, lambda: self.now), self.sleep)
 
 
 def test_a_host_on_its_way_down_is_waited_for() -> None:
     time = Passing("going", "going", "gone")
     assert time.wait(60) == "EC2 said so"
-    assert time.now == 2 * fencing.POLL_SECONDS
+    assert time.now == 2 * fence_agent.POLL_SECONDS
 
 
 @pytest.mark.parametrize("verdict", ["alive", "unknown"])
@@ -91,15 +90,15 @@ def test_the_states_are_read_from_all_reservations() -> None:
     items = reservation(OWN, "running") + reservation(PEER, "stopping")
     namespace = 'xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"'
     root = ElementTree.fromstring(f"<R {namespace}><reservationSet>{items}</reservationSet></R>")
-    assert fencing.states_of(root) == {OWN: "running", PEER: "stopping"}
+    assert fence_agent.states_of(root) == {OWN: "running", PEER: "stopping"}
 
 
 def test_the_metadata_service_tells_who_this_host_is_and_gives_its_rights(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(fencing, "find_instance_id", find := Mock(return_value=OWN))
-    monkeypatch.setattr(fencing.connection, "to_ec2", to_ec2 := Mock())
+    monkeypatch.setattr(fence_agent, "find_instance_id", find := Mock(return_value=OWN))
+    monkeypatch.setattr(fence_agent.connection, "to_ec2", to_ec2 := Mock())
     assert RealAccount("eu-west-1").own == OWN
     service, seconds = find.call_args.args
-    assert seconds == fencing.CALL_SECONDS
+    assert seconds == fence_agent.CALL_SECONDS
     to_ec2.assert_called_once_with("eu-west-1", metadata=service)
 
 
@@ -206,12 +205,12 @@ def account(monkeypatch: pytest.MonkeyPatch) -> Iterator[type[PretendedAccount]]
     class Account(PretendedAccount):
         pass
 
-    monkeypatch.setattr(fencing, "Account", Account)
+    monkeypatch.setattr(fence_agent, "Account", Account)
     return Account
 
 
 def run(*arguments: str, **options: str) -> int:
-    return fencing.main(arguments, [f"{name}={value}\n" for name, value in options.items()])
+    return fence_agent.main(arguments, [f"{name}={value}\n" for name, value in options.items()])
 
 
 OFF = {"action": "off", "plug": PEER, "region": "eu-west-1", "nodename": "nat-b"}
@@ -230,7 +229,7 @@ def test_a_running_host_is_not(account: Any, capsys: pytest.CaptureFixture[str])
 
 def test_a_host_that_is_stopping_is_fenced_once_it_has_stopped(account: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     account.peer = "stopping"
-    monkeypatch.setattr(fencing.time, "sleep", lambda seconds: setattr(account, "peer", "stopped"))
+    monkeypatch.setattr(fence_agent.time, "sleep", lambda seconds: setattr(account, "peer", "stopped"))
     assert run(**OFF) == 0
 
 
@@ -263,17 +262,17 @@ def test_a_wrong_option_is_named(options: dict[str, str], said: str, capsys: pyt
 def test_it_tells_what_it_is(arguments: list[str], options: dict[str, str], capsys: pytest.CaptureFixture[str]) -> None:
     assert run(*arguments, **options) == 0
     root = ElementTree.fromstring(capsys.readouterr().out)
-    assert root.get("name") == fencing.NAME
+    assert root.get("name") == fence_agent.NAME
     assert {action.get("name") for action in root.iter("action")} == {"off", "monitor", "metadata"}
     assert "plug" in {parameter.get("name") for parameter in root.iter("parameter")}
 
 
 def test_comments_and_blank_lines_are_no_options() -> None:
-    assert fencing.options_of([" action = off\n", "\n", " #plug=i-1\n"]) == {"action": "off"}
+    assert fence_agent.options_of([" action = off\n", "\n", " #plug=i-1\n"]) == {"action": "off"}
 
 
 def test_a_fencing_is_in_the_log_and_a_monitor_is_not(monkeypatch: pytest.MonkeyPatch, log: Any) -> None:
-    monkeypatch.setattr(fencing, "Log", lambda *_unused: log)
+    monkeypatch.setattr(fence_agent, "Log", lambda *_unused: log)
     assert run(action="monitor", region="eu-west-1") == run(**OFF) == 0
     assert [(level, fields["plug"]) for level, fields in log.lines] == [("notice", PEER)]
     assert f"{PEER} is stopped" in log.last()["reason"]

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from pacemaker.names import Service
+from evernat.pacemaker.names import Service
 
 
 def test_the_names_that_a_running_pair_has_in_its_cib() -> None:

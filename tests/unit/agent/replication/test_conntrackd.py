@@ -9,8 +9,8 @@ from unittest.mock import Mock
 
 import pytest
 
-import programs
-from replication import conntrackd
+from evernat.replication import conntrackd
+from evernat.util import process
 
 SECOND = f"conntrackd -C {conntrackd.SETTINGS.format(2)}"
 
@@ -31,7 +31,7 @@ def test_it_is_asked_for_one_thing_after_the_other(monkeypatch: pytest.MonkeyPat
 
 
 def test_other_programs_are_run_as_they_are(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(programs, "run", lambda argv, seconds: Mock(returncode=0, stdout=" ".join(argv)))
+    monkeypatch.setattr(process, "run", lambda argv, seconds: Mock(returncode=0, stdout=" ".join(argv)))
     run = conntrackd.runner(2)
     assert (run(["conntrackd", "-c"], 1.0), run(["conntrack", "-L"], 1.0)) == (f"{SECOND} -c", "conntrack -L")
 

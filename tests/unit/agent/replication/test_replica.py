@@ -20,11 +20,11 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import Over, Virtua
 from broken import broken, outcome
 from hypothesis import given
 
-from deadline import Deadline
-from replication import conntrackd, notes
-from replication.commit import COMMIT_SECONDS, COMPARE_SECONDS, REFUSED_SECONDS, Commit
-from replication.follower import Follower, OneOfSeveral, is_whole
-from watcher.attribute import Attribute, Replica
+from evernat.replication import conntrackd, markers
+from evernat.replication.commit import COMMIT_SECONDS, COMPARE_SECONDS, REFUSED_SECONDS, Commit
+from evernat.replication.follower import Follower, OneOfSeveral, is_whole
+from evernat.util.deadline import Deadline
+from evernat.watcher.attributes import Attribute, Replica
 
 STATISTICS = """cache internal:
 current active connections:\t           3
@@ -98,8 +98,8 @@ class Conntrackd:
 
 @pytest.fixture
 def daemon(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Conntrackd:
-    monkeypatch.setattr(notes, "MARK", str(tmp_path / "mark"))
-    monkeypatch.setattr(notes, "STATE", str(tmp_path / "state"))
+    monkeypatch.setattr(markers, "MARK", str(tmp_path / "mark"))
+    monkeypatch.setattr(markers, "STATE", str(tmp_path / "state"))
     return Conntrackd()
 
 
@@ -149,14 +149,14 @@ def test_whatever_conntrackd_tells_is_read_or_refused(output: bytes) -> None:
 
 def test_output_and_files_of_any_bytes_are_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert conntrackd.run_command(["printf", "a\\377"], 5.0) == "a\ufffd"
-    monkeypatch.setattr(notes, "STATE", str(tmp_path / "state"))
-    Path(notes.STATE).write_bytes(b"\xff\xfe1")
-    assert notes.read_state() is False
+    monkeypatch.setattr(markers, "STATE", str(tmp_path / "state"))
+    Path(markers.STATE).write_bytes(b"\xff\xfe1")
+    assert markers.read_state() is False
 
 
 @pytest.mark.parametrize("text", ["nan", "inf", "-inf", "1e300", "\ufeff", ""])
 def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: str) -> None:
-    Path(notes.MARK).write_text(text)
+    Path(markers.MARK).write_text(text)
     daemon.steps(5)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(12)
@@ -171,7 +171,7 @@ def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
     monkeypatch.setattr(conntrackd, "identity", lambda link=1: link)
     daemon.follower = Follower(run) if clears == "-F" else OneOfSeveral("eipalloc-1", "198.51.100.1", daemon.alone, run)
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
-    Path(notes.MARK).mkdir()
+    Path(markers.MARK).mkdir()
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(3)
     assert clears in [each.args[0][1] for each in run.call_args_list]
@@ -220,10 +220,10 @@ def test_a_rejoined_host_asks_and_is_whole_once_the_answer_is_there(daemon: Conn
     assert daemon.asked == ["-n"]
     daemon.steps(5, grow=60_000)
     assert not daemon.follower.whole
-    assert not notes.read_state()
+    assert not markers.read_state()
     daemon.steps(1)
     assert daemon.follower.whole
-    assert notes.read_state()
+    assert markers.read_state()
     daemon.steps(60)
     assert daemon.asked == ["-n"]
 
@@ -275,7 +275,7 @@ def test_it_follows_in_the_background_each_second_and_at_a_change(
     threads = Mock()
     changed = threads.Event.return_value
     changed.wait.side_effect = [True, Over]
-    monkeypatch.setattr("replication.follower.threading", threads)
+    monkeypatch.setattr("evernat.replication.follower.threading", threads)
     monkeypatch.setattr(conntrackd, "run_command", daemon)
     monkeypatch.setattr(conntrackd, "identity", lambda: 1)
     follower = Follower()
@@ -291,7 +291,7 @@ def test_it_follows_in_the_background_each_second_and_at_a_change(
 
 def test_each_change_wakes_it_and_nothing_else(monkeypatch: pytest.MonkeyPatch) -> None:
     threads = Mock()
-    monkeypatch.setattr("replication.follower.threading", threads)
+    monkeypatch.setattr("evernat.replication.follower.threading", threads)
     follower = Follower()
     for here, answers in ((False, True), (False, True), (False, False), (True, False)):
         follower.observe(here, answers)
@@ -408,7 +408,7 @@ def test_the_time_as_holder_is_no_silence_of_the_other_host(daemon: Conntrackd) 
 
 
 def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(daemon: Conntrackd) -> None:
-    Path(notes.MARK).write_text("50.0")
+    Path(markers.MARK).write_text("50.0")
     daemon.steps(5)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(2)
@@ -419,7 +419,7 @@ def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(dae
 
 @pytest.mark.parametrize("here", [False, True])
 def test_the_other_host_must_serve_without_a_break_before_they_are_cleared(daemon: Conntrackd, here: bool) -> None:
-    Path(notes.MARK).write_text("50.0")
+    Path(markers.MARK).write_text("50.0")
     for seen, seconds in (((False, True), 1), ((here, False), 5), ((False, True), 1)):
         daemon.follower.observe(*seen)
         daemon.steps(seconds)
@@ -434,7 +434,7 @@ def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleare
     monkeypatch.setattr(conntrackd, "identity", lambda link: link)
     daemon.follower = OneOfSeveral("eipalloc-1", "198.51.100.1", daemon.alone, link=2)
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
-    notes.mark(50.0, "eipalloc-1")
+    markers.mark(50.0, "eipalloc-1")
     daemon.follower.observe(here=False, answers=True)
     daemon.starting = True
     daemon.steps(10)
@@ -462,12 +462,12 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
         lambda argv, seconds: {"conntrack": delete}.get(argv[0], daemon)(argv, seconds),
     )
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
-    notes.mark(began, service)
+    markers.mark(began, service)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(3)
     assert (delete.call_count, daemon.follower.why) == (times, "the other host was asked for its connections")
     daemon.steps(1)
-    assert (notes.read_state("eipalloc-1"), notes.read_state()) == (True, False)
+    assert (markers.read_state("eipalloc-1"), markers.read_state()) == (True, False)
 
 
 def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
@@ -504,7 +504,7 @@ def test_nothing_is_cleared_while_a_start_is_under_way(daemon: Conntrackd) -> No
 
 def test_a_start_that_came_in_between_keeps_what_it_has_committed(daemon: Conntrackd) -> None:
     """Both hosts are busy, and the interface comes back at once."""
-    Path(notes.MARK).write_text("50.0")
+    Path(markers.MARK).write_text("50.0")
     daemon.steps(5)
     daemon.before_clearing = lambda: Commit(daemon, lambda: daemon.now).join(Deadline(10))
     daemon.follower.observe(here=False, answers=True)
@@ -524,7 +524,7 @@ def test_what_a_start_that_was_refused_has_committed_is_cleared_in_the_end(daemo
 
 
 def test_connections_are_kept_while_nobody_serves_or_this_host_does(daemon: Conntrackd) -> None:
-    Path(notes.MARK).write_text("50.0")
+    Path(markers.MARK).write_text("50.0")
     daemon.steps(20)
     daemon.follower.observe(here=True, answers=False)
     daemon.steps(20)
@@ -533,13 +533,13 @@ def test_connections_are_kept_while_nobody_serves_or_this_host_does(daemon: Conn
 
 def test_what_a_full_run_did_not_take_is_written_later(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as full:
-        full.setattr(notes, "write", _no_room)
+        full.setattr(markers, "write", _no_room)
         daemon.follower.observe(here=True, answers=False)
         daemon.steps(1)
         assert daemon.follower.whole
-        Path(notes.STATE).write_text("")  # what is left of it
+        Path(markers.STATE).write_text("")  # what is left of it
     daemon.steps(1)
-    assert notes.read_state()
+    assert markers.read_state()
 
 
 def _no_room(path: str, text: str) -> None:
@@ -585,27 +585,27 @@ def test_a_commit_tells_how_many_and_how_long(daemon: Conntrackd) -> None:
     commit = Commit(daemon)
     commit.join(Deadline(10))
     assert daemon.asked[0] == "-c"
-    assert Path(notes.MARK).exists()
+    assert Path(markers.MARK).exists()
     assert (commit.flows, commit.whole) == (20480, False)
     assert commit.seconds is not None
     assert commit.error == ""
 
 
 def test_a_full_run_keeps_no_connection_from_the_commit(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(notes, "write", _no_room)
-    Path(notes.MARK).write_text("")  # what is left of it
+    monkeypatch.setattr(markers, "write", _no_room)
+    Path(markers.MARK).write_text("")  # what is left of it
     commit = Commit(daemon)
     commit.join(Deadline(10))
     assert daemon.asked[0] == "-c"
     assert commit.error == ""
-    assert not Path(notes.MARK).exists()
+    assert not Path(markers.MARK).exists()
 
 
 @pytest.mark.usefixtures("daemon")
 def test_a_mark_that_cannot_even_be_made_fails_no_start(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(notes, "write", _no_room)
-    notes.mark(50.0)
-    assert notes.marked() is None
+    monkeypatch.setattr(markers, "write", _no_room)
+    markers.mark(50.0)
+    assert markers.marked() is None
 
 
 def test_the_internal_cache_is_compared_with_the_kernel_after_the_commit_and_only_once(daemon: Conntrackd) -> None:
@@ -632,7 +632,7 @@ def test_what_was_committed_is_told_to_the_fast_path(
     daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """It gives connections a state that came without."""
-    monkeypatch.setattr("replication.commit.FAST_PATH", str(tmp_path))
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path))
     asked: list[str] = []
 
     def run(argv: Sequence[str], seconds: float) -> str:
@@ -674,14 +674,14 @@ def test_a_commit_that_is_refused_is_asked_for_again(daemon: Conntrackd, times: 
 def threads(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """A commit's thread, which the test runs itself."""
     made = Mock()
-    monkeypatch.setattr("replication.commit.threading", made)
+    monkeypatch.setattr("evernat.replication.commit.threading", made)
     return made
 
 
 @pytest.mark.usefixtures("daemon")
 def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
     clock = VirtualClock()
-    monkeypatch.setattr("replication.commit.time", clock)
+    monkeypatch.setattr("evernat.replication.commit.time", clock)
     run = Mock(side_effect=[conntrackd.ReplicaError("busy")] * 100)
     commit = Commit(run, clock.now)
     threads.Thread.call_args.kwargs["target"]()
@@ -696,7 +696,7 @@ def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatc
 def test_without_a_fast_path_only_conntrackd_is_asked(
     daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, command: str, fast_path: str
 ) -> None:
-    monkeypatch.setattr("replication.commit.FAST_PATH", str(tmp_path / fast_path))
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path / fast_path))
     monkeypatch.setattr(conntrackd, "run_command", daemon)
     commit = Commit(now=lambda: daemon.now, data_path=command)
     daemon.now += 0.5
@@ -708,7 +708,7 @@ def test_without_a_fast_path_only_conntrackd_is_asked(
 def test_what_fails_after_a_commit_is_left_for_afterwards(
     daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr("replication.commit.FAST_PATH", str(tmp_path))
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path))
     run = Mock(side_effect=[STATISTICS.format(flows=1, received=1), "", *[conntrackd.ReplicaError("busy")] * 2])
     commit = Commit(run, lambda: daemon.now, data_path="router")
     threads.Thread.call_args.kwargs["target"]()

@@ -10,10 +10,10 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-import service.guard
-from kernel import host, icmp
-from module_utils._eni_plan import Attachment
-from service.guard import HolderGuard
+from _evernat_core.eni_plan import Attachment
+from evernat.kernel import icmp, netconfig
+from evernat.resources import guard as resources_guard
+from evernat.resources.guard import HolderGuard
 
 
 @pytest.mark.parametrize(
@@ -49,8 +49,8 @@ def test_the_other_host_is_asked_from_this_ones_primary_interface(
 ) -> None:
     """Where that cannot be done nobody answers, and the start goes on."""
     ping = Mock(return_value=True)
-    monkeypatch.setattr(host, "read_primary", Mock(side_effect=[source]))
+    monkeypatch.setattr(netconfig, "read_primary", Mock(side_effect=[source]))
     monkeypatch.setattr(icmp, "answers", ping)
-    assert service.guard.answers(settings) is answers
-    host.read_primary.assert_called_once_with(settings.mac_address)
+    assert resources_guard.answers(settings) is answers
+    netconfig.read_primary.assert_called_once_with(settings.mac_address)
     assert [each.args[:2] for each in ping.call_args_list] == [("primary", "10.0.1.100")] * answers

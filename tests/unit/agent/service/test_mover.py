@@ -10,9 +10,9 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-import ocf
-from module_utils._eni_move import MoveError
-from service.mover import insist
+from _evernat_core.eni_move import MoveError
+from evernat.pacemaker import ocf
+from evernat.resources.mover import insist
 
 
 @pytest.mark.parametrize("code", ["Timeout", "LostRace", "NotHeldBy", "HolderAlive", "IndexTaken"])

@@ -14,20 +14,19 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import PARAMETERS, Recorder, but
 
-import lock
-import ocf
-import programs
-from deadline import Deadline
-from eni import agent as eni_agent
-from eni.agent import AGENT as ENI
-from kernel import data_path, host, netlink, tracking
-from kernel.data_path import DataPath, Memory, PathError
-from kernel.netlink import Rule
-from lock import Lock
-from memory import findings
-from service import repair
-from service.repair import FAIL, FINE, GIVE_WAY, GONE, REPAIR, TELL, Findings
-from watcher.agent import AGENT as WATCH
+from evernat.kernel import conntrack_stats, data_path, netconfig, netlink
+from evernat.kernel.data_path import DataPath, Memory, PathError
+from evernat.kernel.netlink import Rule
+from evernat.pacemaker import ocf
+from evernat.resources import repair
+from evernat.resources.eni import agent
+from evernat.resources.eni.agent import AGENT as ENI
+from evernat.resources.repair import FAIL, FINE, GIVE_WAY, GONE, REPAIR, TELL, Findings
+from evernat.state import findings
+from evernat.util import lock, process
+from evernat.util.deadline import Deadline
+from evernat.util.lock import Lock
+from evernat.watcher.agent import AGENT as WATCH
 
 FAULT = ["address 10.0.1.100 is not on ens6"]
 LESSER = ["table 100 has no blackhole default"]
@@ -72,24 +71,24 @@ class Machine:
         self.steps: list[str] = []
 
     def install(self, monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
-        monkeypatch.setattr(host, "look", lambda wanted: self)
-        monkeypatch.setattr(host, "is_stopped", lambda view, wanted: not view.present)
-        monkeypatch.setattr(host, "faults", lambda view, wanted: list(view.faults))
-        monkeypatch.setattr(host, "warnings", lambda view, wanted: list(view.lesser))
-        monkeypatch.setattr(host, "has_carrier", lambda view: "link ens6 has no carrier" not in self.faults)
-        monkeypatch.setattr(host, "prepare", lambda wanted: self.steps.append("prepare"))
-        monkeypatch.setattr(host, "configure", self.configure)
+        monkeypatch.setattr(netconfig, "look", lambda wanted: self)
+        monkeypatch.setattr(netconfig, "is_stopped", lambda view, wanted: not view.present)
+        monkeypatch.setattr(netconfig, "faults", lambda view, wanted: list(view.faults))
+        monkeypatch.setattr(netconfig, "warnings", lambda view, wanted: list(view.lesser))
+        monkeypatch.setattr(netconfig, "has_carrier", lambda view: "link ens6 has no carrier" not in self.faults)
+        monkeypatch.setattr(netconfig, "prepare", lambda wanted: self.steps.append("prepare"))
+        monkeypatch.setattr(netconfig, "configure", self.configure)
         monkeypatch.setattr(data_path, "fingerprint", lambda: f"rules {self.missing}")
-        monkeypatch.setattr(data_path, "programs", types.SimpleNamespace(run=self.run, why=programs.why))
+        monkeypatch.setattr(data_path, "programs", types.SimpleNamespace(run=self.run, why=process.why))
         monkeypatch.setattr(data_path, "FILE", str(folder / "{}.path"))
         monkeypatch.setattr(lock, "FILE", str(folder / "{}.lock"))
         monkeypatch.setattr(findings, "FILE", str(folder / "{}.{}"))
 
-    def configure(self, wanted: host.LinkConfig) -> None:
+    def configure(self, wanted: netconfig.LinkConfig) -> None:
         self.steps.append("configure")
         if self.leaves_when_touched:
             self.present = False
-            raise host.HostError("the link has gone")
+            raise netconfig.HostError("the link has gone")
         if self.mends_host:
             self.faults, self.lesser = [], []
 
@@ -127,7 +126,7 @@ def monitor(machine: Machine, settings: Any, log: Recorder) -> Callable[..., int
     def run(interval: str = "5000", **changes: Any) -> int:
         values = but(settings, **{"data_path": "/usr/local/sbin/data-path", **changes})
         environ = {"OCF_RESKEY_CRM_meta_interval": interval}
-        return eni_agent.monitor(ocf.Call("monitor", environ, values, Deadline(18.0, now), log))  # type: ignore[arg-type]
+        return agent.monitor(ocf.Call("monitor", environ, values, Deadline(18.0, now), log))  # type: ignore[arg-type]
 
     return run
 
@@ -222,7 +221,7 @@ def test_a_repair_that_fails_tells_its_first_error_at_once(
     machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch, works: bool, why: str
 ) -> None:
     machine.faults, machine.command_works = list(FAULT), works
-    monkeypatch.setattr(host, "configure", Mock(side_effect=host.HostError("the kernel refuses")))
+    monkeypatch.setattr(netconfig, "configure", Mock(side_effect=netconfig.HostError("the kernel refuses")))
     monkeypatch.setattr(time, "sleep", lambda seconds: pytest.fail("there is nothing to wait for"))
     with pytest.raises(ocf.Failure, match=why):
         monitor()
@@ -238,7 +237,7 @@ def test_rules_that_cannot_be_read_are_told(monitor: Callable[..., int], monkeyp
 def test_a_kernel_that_does_not_answer_the_second_look_is_named(
     machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(host, "look", Mock(side_effect=[machine, host.HostError("no buffer space")]))
+    monkeypatch.setattr(netconfig, "look", Mock(side_effect=[machine, netconfig.HostError("no buffer space")]))
     with pytest.raises(ocf.Failure, match=r"^no buffer space$"):
         monitor()
 
@@ -314,7 +313,7 @@ def test_what_the_slow_check_found_and_a_full_table_are_told_with_a_repair_and_w
 ) -> None:
     monitor()
     findings.write(PARAMETERS["interface_id"], ["the source/dest check is on"])
-    monkeypatch.setattr(tracking, "crowding", lambda: ["the table is nearly full"])
+    monkeypatch.setattr(conntrack_stats, "crowding", lambda: ["the table is nearly full"])
     machine.faults = list(faults)
     assert monitor() == ocf.OCF_DEGRADED
     assert "the source/dest check is on; the table is nearly full" in capsys.readouterr().err
@@ -579,5 +578,5 @@ def test_what_names_the_resource_on_the_host_needs_a_restart_and_all_else_does_n
 
 def test_eni_reloads_without_touching_anything(machine: Machine, settings: Any, log: Recorder) -> None:
     call = ocf.Call("reload-agent", {}, settings, Deadline(18.0), log)  # type: ignore[arg-type]
-    assert eni_agent.reload_agent(call) == ocf.OCF_SUCCESS
+    assert agent.reload_agent(call) == ocf.OCF_SUCCESS
     assert machine.steps == []

@@ -11,13 +11,13 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-import lock
-import ocf
-from deadline import Deadline
-from kernel import host
-from kernel.netlink import Address, Link
-from memory import failed_starts
-from service import stop
+from evernat.kernel import netconfig
+from evernat.kernel.netlink import Address, Link
+from evernat.pacemaker import ocf
+from evernat.resources import stop
+from evernat.state import failed_starts
+from evernat.util import lock
+from evernat.util.deadline import Deadline
 
 
 class Kernel:
@@ -55,7 +55,7 @@ class Kernel:
 @pytest.fixture
 def kernel(settings: Any, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Kernel:
     made = Kernel(settings)
-    monkeypatch.setattr(host, "Netlink", lambda: made)
+    monkeypatch.setattr(netconfig, "Netlink", lambda: made)
     monkeypatch.setattr(failed_starts, "FILE", str(tmp_path / "{}.starts"))
     return made
 

@@ -10,11 +10,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from aws import connection, metadata
-from kernel import clients
-from module_utils._call import ApiError
-from module_utils._drift import Expected
-from watcher import account, agent, talkers
+from _evernat_core.api import ApiError
+from _evernat_core.drift import Expected
+from evernat.aws import imds, session
+from evernat.kernel import conntrack_sample
+from evernat.watcher import agent
+from evernat.watcher.checks import drift_scan, silent_clients
 
 MAC = "02:00:00:00:00:05"
 ROUTER = """#!/bin/sh
@@ -38,7 +39,7 @@ def made(environ: dict[str, str], tmp_path: Path) -> Any:
         "endpoint": "http://127.0.0.1:9",
         "repair_drift": "route",
     }
-    return account.of(agent.AGENT.settings_of({**environ, **{f"OCF_RESKEY_{name}": more[name] for name in more}}))
+    return drift_scan.of(agent.AGENT.settings_of({**environ, **{f"OCF_RESKEY_{name}": more[name] for name in more}}))
 
 
 def test_the_parameters_say_what_is_expected(made: Any) -> None:
@@ -49,36 +50,36 @@ def test_the_parameters_say_what_is_expected(made: Any) -> None:
 
 def test_a_service_of_two_zones_is_looked_for_at_the_hosts_interface(environ: dict[str, str]) -> None:
     more = {"OCF_RESKEY_peer_ip": "10.0.3.100", "OCF_RESKEY_elastic_ip": "eipalloc-0123456789abcdef0"}
-    assert account.of(agent.AGENT.settings_of({**environ, **more})).expected.interface_id == "eni-0123456789abcdef0"
+    assert drift_scan.of(agent.AGENT.settings_of({**environ, **more})).expected.interface_id == "eni-0123456789abcdef0"
 
 
 def test_each_look_has_a_connection_of_its_own(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(connection, "to_ec2", lambda region, endpoint, _metadata: (region, endpoint))
-    monkeypatch.setattr(metadata, "find_instance_id", lambda _metadata, timeout: {1.0: "i-own"}[timeout])
+    monkeypatch.setattr(session, "to_ec2", lambda region, endpoint, _metadata: (region, endpoint))
+    monkeypatch.setattr(imds, "find_instance_id", lambda _metadata, timeout: {1.0: "i-own"}[timeout])
     client, instance_id = made._connect()
     assert (client, instance_id(1.0)) == (("eu-west-1", "http://127.0.0.1:9"), "i-own")
 
 
 def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     around, some = made._surroundings, Mock(return_value=["10.0.2.5"])
-    monkeypatch.setattr(clients, "some", some)
+    monkeypatch.setattr(conntrack_sample, "some", some)
     assert around.clients() == ["10.0.2.0/24", "10.0.3.0/24"]
     assert (around.who_talks._count(), around.who_talks._sample()) == ((7, 5), ["10.0.2.5"])
-    some.assert_called_once_with(around.clients(), talkers.MOST)
+    some.assert_called_once_with(around.clients(), silent_clients.MOST)
 
 
 def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     items = {"mac": MAC, "local-ipv4": "10.0.1.4", f"network/interfaces/macs/{MAC}/security-group-ids": "sg-1\nsg-2"}
-    monkeypatch.setattr(metadata.Metadata, "item", lambda self, name, timeout: timeout <= 2 and items[name])
+    monkeypatch.setattr(imds.Metadata, "item", lambda self, name, timeout: timeout <= 2 and items[name])
     own = made._surroundings.host()
     assert (own.groups, own.others) == ({"sg-1", "sg-2"}, ("10.0.1.5",))
-    monkeypatch.setattr(metadata.Metadata, "item", Mock(side_effect=ApiError("Timeout")))
+    monkeypatch.setattr(imds.Metadata, "item", Mock(side_effect=ApiError("Timeout")))
     assert not made._surroundings.host().groups
 
 
 @pytest.mark.parametrize("error", [AttributeError, KeyError, TypeError, ValueError])
 def test_an_answer_of_another_form_is_an_error_of_ec2s(error: type[Exception]) -> None:
-    with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), account._as_expected():
+    with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), drift_scan._as_expected():
         raise error
 
 

@@ -17,21 +17,20 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-import lock
-import ocf
-import parsers
-from aws.endpoint import address_of, ec2_endpoint
-from deadline import Deadline
-from kernel import data_path, icmp, netlink
-from memory import findings
-from module_utils._drift import Finding
-from pacemaker import commands
-from service import repair
-from watcher import account, agent, heartbeat, loop
-from watcher import daemon as daemon_module
-from watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
-from watcher.judge import BARRED, FREE, TAKEN_SECONDS, Loss, Patience, judge
-from watcher.settings import Settings
+from _evernat_core.drift import Finding
+from evernat.aws.endpoint import address_of, ec2_endpoint
+from evernat.kernel import data_path, icmp, netlink
+from evernat.pacemaker import commands, ocf
+from evernat.resources import repair
+from evernat.state import findings
+from evernat.util import lock, parsers
+from evernat.util.deadline import Deadline
+from evernat.watcher import agent, heartbeat, loop
+from evernat.watcher import daemon as watcher_daemon
+from evernat.watcher.checks import drift_scan
+from evernat.watcher.decision import BARRED, FREE, TAKEN_SECONDS, Loss, Patience, judge
+from evernat.watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
+from evernat.watcher.settings import Settings
 
 PATIENCE = Patience(3, 12)
 
@@ -316,7 +315,7 @@ PROBE = {"OCF_RESKEY_CRM_meta_interval": "0"}
 def test_a_probe_tells_of_a_daemon_that_is_not_there_or_hangs(
     call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: pytest.fail("a probe changes nothing"))
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: pytest.fail("a probe changes nothing"))
     assert agent.monitor(call("monitor", **PROBE)) == ocf.OCF_NOT_RUNNING
     child = daemon()
     assert lock_holder(agent._path(call("monitor"))) == child
@@ -358,7 +357,7 @@ def test_a_monitor_replaces_a_daemon_that_is_of_no_use_and_the_attribute_stays(
     """A stop would delete it: the lone host of a cut ring would try to take the interface from who serves it."""
     if hangs:
         daemon(age=100.0)
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon())
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon())
     assert agent.monitor(call("monitor")) == ocf.OCF_SUCCESS
     assert attrd.asked == []
     assert words in log.last()["repaired"]
@@ -373,7 +372,7 @@ def test_a_daemon_that_hangs_before_its_first_heartbeat_is_replaced_with_the_sam
     daemon()
     monitor, spawn = call("monitor"), Mock(side_effect=lambda call, path: daemon())
     heartbeat.forget_beat(agent._path(monitor))
-    monkeypatch.setattr(daemon_module, "spawn", spawn)
+    monkeypatch.setattr(watcher_daemon, "spawn", spawn)
     assert agent.monitor(monitor) == ocf.OCF_SUCCESS
     given, path = spawn.call_args.args
     assert (given.action, given.environ, path) == ("monitor", monitor.environ, agent._path(monitor))
@@ -394,7 +393,7 @@ def test_a_daemon_that_cannot_be_replaced_is_pacemakers_concern(
 ) -> None:
     """Its recovery deletes the attribute, so that a stale 1 bars nobody for long."""
     monkeypatch.setattr(agent, "REPLACE_SECONDS", 0.2)
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: None)
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: None)
     with pytest.raises(ocf.Failure, match="not ready within 0 s: it did not run"):
         agent.monitor(call("monitor"))
 
@@ -481,7 +480,7 @@ def test_start_of_what_runs_already(
     call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     daemon()
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: pytest.fail("a second daemon"))
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: pytest.fail("a second daemon"))
     assert agent.start(call("start")) == ocf.OCF_SUCCESS
 
 
@@ -489,7 +488,7 @@ def test_start_replaces_a_daemon_that_hangs(
     call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     hung = daemon(age=100.0)
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon())
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon())
     assert agent.start(call("start")) == ocf.OCF_SUCCESS
     assert lock_holder(agent._path(call("start"))) not in (None, hung)
 
@@ -497,7 +496,7 @@ def test_start_replaces_a_daemon_that_hangs(
 def test_a_start_sleeps_until_the_daemon_is_ready(
     call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(daemon_module, "spawn", Mock())
+    monkeypatch.setattr(watcher_daemon, "spawn", Mock())
     monkeypatch.setattr(agent, "time", Mock(monotonic=lambda: 0.0, sleep=lambda seconds: daemon()))
     starting = call("start")
     starting.deadline = Mock(left=Mock(side_effect=[2.0, 1.0, 0.0]), spent=lambda: 2.0)
@@ -508,7 +507,7 @@ def test_a_start_sleeps_until_the_daemon_is_ready(
 def test_start_of_a_daemon_that_is_not_ready_in_time(
     call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch, runs: bool, reason: str
 ) -> None:
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon(value="-") if runs else None)
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon(value="-") if runs else None)
     with pytest.raises(ocf.Failure, match=reason):
         agent.start(call("start", 0.5))
     assert lock_holder(agent._path(call("start"))) is None
@@ -517,7 +516,7 @@ def test_start_of_a_daemon_that_is_not_ready_in_time(
 def test_a_daemon_that_has_died_after_its_first_heartbeat_is_not_started(
     call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: Path(path).write_text(f"{time.monotonic()} 1"))
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: Path(path).write_text(f"{time.monotonic()} 1"))
     with pytest.raises(ocf.Failure, match="did not run"):
         agent.start(call("start", 0.1))
 
@@ -547,7 +546,7 @@ def test_a_reload_replaces_the_daemon_and_keeps_the_attribute(
     asked: list[Any],
 ) -> None:
     old = daemon()
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon(value="0"))
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon(value="0"))
     assert agent.reload_agent(call("reload-agent", replication=replication)) == ocf.OCF_SUCCESS
     assert lock_holder(agent._path(call("monitor"))) not in (None, old)
     assert attrd.asked == asked
@@ -645,11 +644,11 @@ def test_the_endpoints_address(endpoint: str | None, address: tuple[str, int]) -
 def test_an_interface_that_leaves_after_a_stop_is_no_loss(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """Also if the next start here is under way by then: a host would be barred from what it is just taking."""
     monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
-    assert daemon_module._may_leave(None)
+    assert watcher_daemon._may_leave(None)
     for deed in ("stop", "start"):
         with lock.Lock("eni-1", Deadline(0.0), deed):
-            assert daemon_module._may_leave("eni-1")
-        assert daemon_module._may_leave("eni-1") == (deed == "stop")
+            assert watcher_daemon._may_leave("eni-1")
+        assert watcher_daemon._may_leave("eni-1") == (deed == "stop")
 
 
 def test_a_stop_ends_the_wish_to_have_the_service_at_home(call: Callable[..., ocf.Call], attrd: Attrd) -> None:
@@ -672,9 +671,9 @@ def test_a_monitor_replaces_the_daemon_of_another_release(
 def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    asked = Mock(**{"rehearse.return_value": "", "look_from_standby.return_value": account.Outcome([])})
+    asked = Mock(**{"rehearse.return_value": "", "look_from_standby.return_value": drift_scan.Outcome([])})
     asked.find.return_value = [Finding("routes", "still so")]
-    monkeypatch.setattr(account, "of", lambda settings: {"eni-1": asked}[settings.service_id])
+    monkeypatch.setattr(drift_scan, "of", lambda settings: {"eni-1": asked}[settings.service_id])
     monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
     agent.validate_all(Mock(check_level=10, settings=Mock(service_id="eni-1")))
     assert not asked.find.called, "a standby would find that the interface is not its own"
@@ -685,7 +684,7 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     assert agent.validate_all(validation) == ocf.OCF_SUCCESS
     assert (findings.read("eni-1"), findings.read("eni-1", findings.TROUBLE)) == (["still so"], [])
     findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
-    asked.look_from_standby.return_value = account.Outcome([], "it still would")
+    asked.look_from_standby.return_value = drift_scan.Outcome([], "it still would")
     agent.validate_all(validation)
     assert findings.read("eni-1", findings.TROUBLE) == ["it still would"]
     asked.rehearse.return_value = "the clock is wrong"
@@ -696,7 +695,7 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
 def test_the_heartbeat_of_the_daemon_before_is_no_sign_that_the_new_one_is_ready(
     call: Callable[..., ocf.Call], daemon: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon(age=100.0))
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon(age=100.0))
     with pytest.raises(ocf.Failure, match="not ready"):
         agent.start(call("start", 0.1))
 
@@ -730,7 +729,7 @@ def test_a_replaced_daemon_counts_as_a_repair_until_a_probe(
 ) -> None:
     path = Mock()
     monkeypatch.setattr(agent, "_data_path", lambda call: path)
-    monkeypatch.setattr(daemon_module, "spawn", lambda call, path: daemon())
+    monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon())
     agent.monitor(call("monitor"))
     agent.monitor(call("monitor", **PROBE))
     assert [name for name, *_arguments in path.method_calls] == ["note_repair", "forget_repairs"]

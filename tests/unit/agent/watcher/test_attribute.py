@@ -11,8 +11,8 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from watcher.attribute import NOT_WHOLE_SECONDS, UPDATE_SECONDS, Attribute, Replica
-from watcher.judge import Verdict
+from evernat.watcher.attributes import NOT_WHOLE_SECONDS, UPDATE_SECONDS, Attribute, Replica
+from evernat.watcher.decision import Verdict
 
 
 class FakeChild:

@@ -10,16 +10,19 @@ from unittest.mock import Mock
 
 import pytest
 
-from memory import findings
-from watcher import background, forwarding, holder, internet, throttling, unheard
+from evernat.state import findings
+from evernat.util import background
+from evernat.watcher import last_holder
+from evernat.watcher.checks import forwarding, throttling, uplink
+from evernat.watcher.partition import hold_off
 
 HERE = [(True,)] * 5
 PARTS = {
     "forwarding": (lambda now: forwarding.Forwarding("eni-1", Mock(), Mock(), Mock(), now), HERE),
-    "holder": (lambda now: holder.Holder(Mock(), Mock(), now), [(True, False), (False, False)] * 2),
-    "path": (lambda now: internet.Path(internet.Health(0), Mock(), Mock(), Mock(), now), HERE),
+    "holder": (lambda now: last_holder.Holder(Mock(), Mock(), now), [(True, False), (False, False)] * 2),
+    "path": (lambda now: uplink.Path(uplink.Health(0), Mock(), Mock(), Mock(), now), HERE),
     "throttling": (lambda now: throttling.Throttling(Mock(), now), HERE),
-    "unheard": (lambda now: unheard.Unheard(Mock(), Mock(), Mock(), Mock(), now, True), [(False, False)] * 5),
+    "unheard": (lambda now: hold_off.Unheard(Mock(), Mock(), Mock(), Mock(), now, True), [(False, False)] * 5),
 }
 
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from watcher.before import MEANT_SECONDS, Before
+from evernat.watcher.checks.subnet_baseline import MEANT_SECONDS, Before
 
 NOWHERE = {"RouteTableId": "rtb-closed", "Routes": []}
 OURS = {"RouteTableId": "rtb-ours", "Routes": []}

@@ -16,11 +16,14 @@ import pytest
 # Where ansible-test runs this, conftest.py makes the agents' library known.
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
 
-from replication import conntrackd, notes
-from replication.conntrackd import ReplicaError
-from replication.follower import OneOfSeveral
-from watcher.attribute import Attribute
-from watcher.claims import (
+from evernat.replication import conntrackd, markers
+from evernat.replication.conntrackd import ReplicaError
+from evernat.replication.follower import OneOfSeveral
+from evernat.watcher.attributes import Attribute
+from evernat.watcher.decision import BARRED, CLAIMED, FREE, LOST, UNKNOWN, Patience, judge
+from evernat.watcher.failback import AGAIN_SECONDS as WISH_AGAIN
+from evernat.watcher.failback import Home
+from evernat.watcher.partition.claims import (
     AGAIN_SECONDS,
     ASK_AFTER,
     ASK_LATEST,
@@ -34,13 +37,10 @@ from watcher.claims import (
     SOONEST,
     Claims,
 )
-from watcher.home import AGAIN_SECONDS as WISH_AGAIN
-from watcher.home import Home
-from watcher.judge import BARRED, CLAIMED, FREE, LOST, UNKNOWN, Patience, judge
 
 
 class World:
-    """Time, and EC2's answers as eip/witness.py has them; keeps what was asked, and what was claimed.
+    """Time, and EC2's answers as watcher/partition/eip_witness.py has them; keeps what was asked, and what was claimed.
 
     others: seconds for which the other host claims the Elastic IP. lost: it leads to the other host.
     """
@@ -407,7 +407,7 @@ def test_nor_does_what_ec2_says_after_the_silence(world: World, monkeypatch: pyt
 
 def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     thread = Mock()  # it never ends
-    monkeypatch.setattr("watcher.background.threading", Mock(Thread=thread))
+    monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
     for heard in (True, False, True, False):
         world.rounds(SOONEST, here=True, host_answers=heard)
     assert thread.call_count == 1
@@ -543,7 +543,7 @@ def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log
 
 def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     for name in ("MARK", "STATE"):
-        monkeypatch.setattr(notes, name, str(tmp_path / name))
+        monkeypatch.setattr(markers, name, str(tmp_path / name))
     asked: list[str] = []
 
     def run(argv: Any, seconds: float) -> str:
@@ -566,7 +566,7 @@ def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.Mon
 
     follower.observe(here=False, answers=True)
     assert seconds(10) == 0
-    notes.mark(time[0], "eipalloc-2")  # another service was taken, with the connections of all
+    markers.mark(time[0], "eipalloc-2")  # another service was taken, with the connections of all
     assert seconds(10) == 1
     assert seconds(10) == 1
     assert f"{conntrackd.COMMAND} -F" not in asked

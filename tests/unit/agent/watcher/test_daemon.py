@@ -17,18 +17,18 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-import ocf
-import programs
-from deadline import Deadline
-from eni import witness
-from kernel import netlink
-from lock import Lock
-from pacemaker import commands
-from replication.follower import Follower
-from watcher import account, daemon, fast_path, forwarding, heartbeat, holder
-from watcher.agent import AGENT
-from watcher.judge import UNHEARD
-from watcher.loop import Watcher
+from evernat.kernel import netlink
+from evernat.pacemaker import commands, ocf
+from evernat.replication.follower import Follower
+from evernat.util import process
+from evernat.util.deadline import Deadline
+from evernat.util.lock import Lock
+from evernat.watcher import daemon, heartbeat, last_holder
+from evernat.watcher.agent import AGENT
+from evernat.watcher.checks import drift_scan, fast_path, forwarding
+from evernat.watcher.decision import UNHEARD
+from evernat.watcher.loop import Watcher
+from evernat.watcher.partition import eni_witness
 
 ENI = "eni-0123456789abcdef0"
 LEAST = {"mac_address": "02:00:00:00:00:01", "private_ip": "10.0.1.100", "region": "eu-west-1"}
@@ -217,7 +217,7 @@ def test_each_part_has_its_own_time(begin: Begin) -> None:
 
 def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
     done = Mock()
-    for module, name in ((holder, "write"), (forwarding, "trace"), (programs, "run"), (fast_path, "Choice")):
+    for module, name in ((last_holder, "write"), (forwarding, "trace"), (process, "run"), (fast_path, "Choice")):
         monkeypatch.setattr(module, name, getattr(done, name))
     more = {"data_path": "/bin/true", "CRM_meta_on_node": "nat-a", "path_targets": "192.0.2.1:443"}
     watcher = begin(**OF_ZONES, **more, attribute="barred-nat-b", check_interval="300")
@@ -241,7 +241,7 @@ def test_the_slow_check_looks_here_rehearses_elsewhere_and_can_be_hurried(
     begin: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ec2 = Mock()
-    monkeypatch.setattr(account, "of", lambda settings: ec2)
+    monkeypatch.setattr(drift_scan, "of", lambda settings: ec2)
     watcher = begin(interface_id=ENI, check_interval="300", data_path="/bin/true")
     assert (watcher.check._look, watcher.check._look_from_standby) == (ec2.look, ec2.look_from_standby)
     assert watcher.forwarding._ask_ec2 == watcher.check.hurry
@@ -266,6 +266,6 @@ def test_in_two_zones_they_know_it_by_the_elastic_ip(begin: Begin) -> None:
 def test_the_data_path_is_asked_for_its_counters_and_ec2_for_the_interface(
     begin: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(witness, "connect", lambda settings, interface_id: (settings.region, interface_id))
+    monkeypatch.setattr(eni_witness, "connect", lambda settings, interface_id: (settings.region, interface_id))
     watcher = begin(interface_id=ENI, data_path="/bin/echo")
     assert (watcher.forwarding._count().strip(), watcher.unheard._ask_ec2) == ("counters", ("eu-west-1", ENI))

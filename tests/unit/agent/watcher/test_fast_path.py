@@ -10,9 +10,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from kernel.netlink import EGRESS, INGRESS
-from watcher import fast_path
-from watcher.fast_path import (
+from evernat.kernel.netlink import EGRESS, INGRESS
+from evernat.watcher.checks import fast_path
+from evernat.watcher.checks.fast_path import (
     AGAIN,
     BROKEN,
     INTERVAL,
@@ -337,7 +337,7 @@ def test_rules_that_cannot_be_read_have_not_changed(monkeypatch: pytest.MonkeyPa
 
 def test_a_router_that_takes_long_is_not_told_anything_else(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     thread = Mock()  # it never ends
-    monkeypatch.setattr("watcher.background.threading", Mock(Thread=thread))
+    monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
     for _unused in range(2 * LOOKS):
         world.look(100, 0)
     assert thread.call_count == 1

@@ -15,14 +15,15 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 from recorded import CIB, seen
 
-import ocf
-from command import metrics, trace, troubles
-from kernel import as_client, host, obstacles
-from kernel.as_client import KEPT_BACK, PASSED, STAYED, UNANSWERED, UNTRANSLATED, Segment
-from memory import findings
-from pacemaker.names import Service
-from watcher import forwarding
-from watcher.forwarding import Silence
+from evernat.cli import trace
+from evernat.health import metrics, troubles
+from evernat.kernel import foreign_rules, netconfig, syn_probe
+from evernat.kernel.syn_probe import KEPT_BACK, PASSED, STAYED, UNANSWERED, UNTRANSLATED, Segment
+from evernat.pacemaker import ocf
+from evernat.pacemaker.names import Service
+from evernat.state import findings
+from evernat.watcher.checks import forwarding
+from evernat.watcher.checks.forwarding import Silence
 
 CLIENT, SERVER, OURS = "10.0.2.1", "192.0.2.10", "10.0.1.100"
 
@@ -160,10 +161,10 @@ def test_a_standby_never_looks(world: World) -> None:
 
 # --- a trace ----------------------------------------------------------------------------------------------------------
 
-ARRIVES = Segment(CLIENT, SERVER, as_client.SYN, False)
-LEAVES = Segment(OURS, SERVER, as_client.SYN, True)
-ANSWER = Segment(SERVER, OURS, as_client.SYN | as_client.ACK, False)
-RETURNS = Segment(SERVER, CLIENT, as_client.SYN | as_client.ACK, True)
+ARRIVES = Segment(CLIENT, SERVER, syn_probe.SYN, False)
+LEAVES = Segment(OURS, SERVER, syn_probe.SYN, True)
+ANSWER = Segment(SERVER, OURS, syn_probe.SYN | syn_probe.ACK, False)
+RETURNS = Segment(SERVER, CLIENT, syn_probe.SYN | syn_probe.ACK, True)
 
 
 @pytest.mark.parametrize(
@@ -171,45 +172,48 @@ RETURNS = Segment(SERVER, CLIENT, as_client.SYN | as_client.ACK, True)
     [
         ([], STAYED),
         ([ARRIVES, ARRIVES], STAYED),
-        ([ARRIVES, Segment(CLIENT, SERVER, as_client.SYN, True)], UNTRANSLATED),
+        ([ARRIVES, Segment(CLIENT, SERVER, syn_probe.SYN, True)], UNTRANSLATED),
         ([ARRIVES, LEAVES, ARRIVES, LEAVES], UNANSWERED),
         ([ARRIVES, LEAVES, ANSWER], KEPT_BACK),
         ([ARRIVES, LEAVES, ANSWER, RETURNS], PASSED),
-        ([ARRIVES, LEAVES, Segment(SERVER, CLIENT, as_client.RST | as_client.ACK, True)], PASSED),
+        ([ARRIVES, LEAVES, Segment(SERVER, CLIENT, syn_probe.RST | syn_probe.ACK, True)], PASSED),
     ],
 )
 def test_how_far_a_connection_came(shown: list[Segment], stage: str) -> None:
-    assert as_client.judge(shown, CLIENT) == stage
+    assert syn_probe.judge(shown, CLIENT) == stage
 
 
-def chain(table: str, name: str, hook: int | None = None, drops: bool = False, *leads_to: str) -> obstacles.Chain:
-    made = obstacles.Chain(*table.split(), name, hook, drops)
+def chain(table: str, name: str, hook: int | None = None, drops: bool = False, *leads_to: str) -> foreign_rules.Chain:
+    made = foreign_rules.Chain(*table.split(), name, hook, drops)
     made.leads_to.update(leads_to)
     return made
 
 
 def test_chains_of_others_that_may_drop_are_named() -> None:
-    ours = [chain("ip evernat", "forward", obstacles.FORWARD, True)]
+    ours = [chain("ip evernat", "forward", foreign_rules.FORWARD, True)]
     ufw = [
-        chain("ip filter", "FORWARD", obstacles.FORWARD, False, "ufw-before"),
+        chain("ip filter", "FORWARD", foreign_rules.FORWARD, False, "ufw-before"),
         chain("ip filter", "ufw-before", None, False, "ufw-user", "ufw-before"),
         chain("ip filter", "ufw-user", None, True),
     ]
-    harmless = [chain("inet docker", "nat", obstacles.POSTROUTING), chain("inet other", "input", obstacles.INPUT, True)]
-    assert obstacles.of_others([*ours, *ufw, *harmless], trace.HOOKS) == ["ip filter FORWARD"]
-    assert obstacles.of_others([*ours, *harmless], (obstacles.INPUT,)) == ["inet other input"]
+    harmless = [
+        chain("inet docker", "nat", foreign_rules.POSTROUTING),
+        chain("inet other", "input", foreign_rules.INPUT, True),
+    ]
+    assert foreign_rules.of_others([*ours, *ufw, *harmless], trace.HOOKS) == ["ip filter FORWARD"]
+    assert foreign_rules.of_others([*ours, *harmless], (foreign_rules.INPUT,)) == ["inet other input"]
 
 
 def test_the_pairs_own_chains_in_iptables_tables_are_no_others() -> None:
     """They come first and accept what it needs: a policy DROP behind them, as Docker sets it, does no harm."""
     iptables = [
-        chain("ip filter", "FORWARD", obstacles.FORWARD, True, "evernat-forward"),
+        chain("ip filter", "FORWARD", foreign_rules.FORWARD, True, "evernat-forward"),
         chain("ip filter", "evernat-forward", None, True),
-        chain("ip filter", "INPUT", obstacles.INPUT, True, "evernat-input"),
+        chain("ip filter", "INPUT", foreign_rules.INPUT, True, "evernat-input"),
         chain("ip filter", "evernat-input", None, True),
-        chain("ip raw", "PREROUTING", obstacles.PREROUTING, True, "evernat-prerouting"),
+        chain("ip raw", "PREROUTING", foreign_rules.PREROUTING, True, "evernat-prerouting"),
     ]
-    assert obstacles.of_others(iptables, (*trace.HOOKS, obstacles.INPUT)) == ["ip raw PREROUTING"]
+    assert foreign_rules.of_others(iptables, (*trace.HOOKS, foreign_rules.INPUT)) == ["ip raw PREROUTING"]
 
 
 @pytest.fixture
@@ -218,15 +222,15 @@ def traced(monkeypatch: pytest.MonkeyPatch, settings: Any) -> Any:
 
     def find(stage: str, **found: Any) -> trace.Obstacle | None:
         here = {"faults": [], "link": "ens6", "rules": [], "chains": [], **found}
-        view = host.View(host.netlink.Link(3, "ens6", "02:00:00:00:00:01", True, True), [], [], [], {}, True)
+        view = netconfig.View(netconfig.netlink.Link(3, "ens6", "02:00:00:00:00:01", True, True), [], [], [], {}, True)
         monkeypatch.setattr(trace, "_client", lambda settings: CLIENT)
         monkeypatch.setattr(trace, "_resolve", lambda name, port: here.get("addresses", [SERVER]))
-        monkeypatch.setattr(as_client, "connect", lambda *_unused: stage)
-        monkeypatch.setattr(host, "look", lambda config: view)
-        monkeypatch.setattr(host, "faults", lambda view, config: here["faults"])
-        monkeypatch.setattr(obstacles, "outgoing_link", lambda *_unused: here["link"])
-        monkeypatch.setattr(obstacles, "rules_before", lambda priority: here["rules"])
-        monkeypatch.setattr(obstacles, "droppers", lambda hooks: here["chains"])
+        monkeypatch.setattr(syn_probe, "connect", lambda *_unused: stage)
+        monkeypatch.setattr(netconfig, "look", lambda config: view)
+        monkeypatch.setattr(netconfig, "faults", lambda view, config: here["faults"])
+        monkeypatch.setattr(foreign_rules, "outgoing_link", lambda *_unused: here["link"])
+        monkeypatch.setattr(foreign_rules, "rules_before", lambda priority: here["rules"])
+        monkeypatch.setattr(foreign_rules, "droppers", lambda hooks: here["chains"])
         return trace.find(settings)
 
     return find
@@ -311,7 +315,7 @@ def test_one_connection_that_passes_does_not_speak_for_all(
 ) -> None:
     """A network ACL let in half of the ports, and a trace said that clients reach the internet."""
     stages = iter([PASSED, *[UNANSWERED] * lost, *[PASSED] * 8])
-    monkeypatch.setattr(as_client, "connect", lambda mac, client, server: next(stages))
+    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, server: next(stages))
     monkeypatch.setattr(trace, "_client", lambda settings: CLIENT)
     monkeypatch.setattr(trace, "_resolve", lambda name, port: [SERVER])
     settings = seen().settings

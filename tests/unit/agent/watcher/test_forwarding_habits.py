@@ -9,8 +9,8 @@ from collections.abc import Callable
 
 import pytest
 
-from watcher import forwarding
-from watcher.forwarding import Habit
+from evernat.watcher.checks import forwarding
+from evernat.watcher.checks.forwarding import Habit
 
 EVERY = int(forwarding.INTERVAL)
 MINUTE, HOUR = 60, 3600

@@ -10,10 +10,10 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from deadline import Deadline
-from pacemaker import commands
-from watcher.holder import AGAIN_SECONDS, Holder
-from watcher.holder import write as write_holder
+from evernat.pacemaker import commands
+from evernat.util.deadline import Deadline
+from evernat.watcher.last_holder import AGAIN_SECONDS, Holder
+from evernat.watcher.last_holder import write as write_holder
 
 
 class Written:

@@ -14,21 +14,21 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-import ocf
-from kernel import host
-from pacemaker.names import PATH
-from watcher import internet
-from watcher.agent import AGENT as WATCH
-from watcher.heartbeat import read_beat, write_beat
-from watcher.judge import BARRED, Patience, Verdict, judge
-from watcher.server import Server
+from evernat.kernel import netconfig
+from evernat.pacemaker import ocf
+from evernat.pacemaker.names import PATH
+from evernat.watcher.agent import AGENT as WATCH
+from evernat.watcher.checks import uplink
+from evernat.watcher.decision import BARRED, Patience, Verdict, judge
+from evernat.watcher.heartbeat import read_beat, write_beat
+from evernat.watcher.tcp_probe import Server
 
 HOLDDOWN = 600.0
 
 
-def health(here: bool, rounds: str, now: float = 0.0) -> internet.Health:
+def health(here: bool, rounds: str, now: float = 0.0) -> uplink.Health:
     """A host after some rounds: "+" was answered, "-" was not."""
-    made = internet.Health(HOLDDOWN)
+    made = uplink.Health(HOLDDOWN)
     made.place(here, now)
     for answered in rounds:
         made.count(answered == "+")
@@ -39,19 +39,19 @@ def health(here: bool, rounds: str, now: float = 0.0) -> internet.Health:
     ("here", "rounds", "value"),
     [
         (True, "", None),
-        (True, "+", internet.GOOD),
-        (True, "+----", internet.GOOD),  # not for long enough
-        (True, "+-----", internet.LOST),
-        (True, "+-----+", internet.GOOD),
-        (True, "+----+----", internet.GOOD),
-        (True, "-----", internet.UNKNOWN),  # what never was cannot be lost
+        (True, "+", uplink.GOOD),
+        (True, "+----", uplink.GOOD),  # not for long enough
+        (True, "+-----", uplink.LOST),
+        (True, "+-----+", uplink.GOOD),
+        (True, "+----+----", uplink.GOOD),
+        (True, "-----", uplink.UNKNOWN),  # what never was cannot be lost
         (False, "", None),
-        (False, "++++", internet.UNKNOWN),  # it rises late
-        (False, "+++++", internet.GOOD),
-        (False, "+++++-", internet.LOST),  # and falls at once
-        (False, "+++++-++++", internet.LOST),
-        (False, "+++++-+++++", internet.GOOD),
-        (False, "----------", internet.UNKNOWN),  # a primary link that has no internet is not broken
+        (False, "++++", uplink.UNKNOWN),  # it rises late
+        (False, "+++++", uplink.GOOD),
+        (False, "+++++-", uplink.LOST),  # and falls at once
+        (False, "+++++-++++", uplink.LOST),
+        (False, "+++++-+++++", uplink.GOOD),
+        (False, "----------", uplink.UNKNOWN),  # a primary link that has no internet is not broken
     ],
 )
 def test_what_a_host_makes_of_its_rounds(here: bool, rounds: str, value: int | None) -> None:
@@ -110,7 +110,7 @@ def test_the_judgement_of_a_host_that_gives_up() -> None:
     ],
 )
 def test_the_other_hosts_attribute(output: str, good: bool) -> None:
-    assert internet.is_any_good(output) is good
+    assert uplink.is_any_good(output) is good
 
 
 # two hosts
@@ -126,10 +126,10 @@ class Pair:
         self.ring_is_cut = ring_is_cut
         self.holder = "a"
         self.moves = 0
-        self.healths = {host: internet.Health(HOLDDOWN) for host in "ab"}
+        self.healths = {host: uplink.Health(HOLDDOWN) for host in "ab"}
         self.told: dict[str, list[tuple[float, int]]] = {host: [] for host in "ab"}
         phase = random.Random(seed)
-        self.due = {host: phase.uniform(0, internet.INTERVAL) for host in "ab"}
+        self.due = {host: phase.uniform(0, uplink.INTERVAL) for host in "ab"}
 
     def run(self, seconds: float) -> None:
         step = 0.25
@@ -142,7 +142,7 @@ class Pair:
         health.place(here, now)
         if now < self.due[host]:
             return
-        self.due[host] = now + internet.INTERVAL
+        self.due[host] = now + uplink.INTERVAL
         asks = health.may_give_up(now)
         answered = self.answers(host, here, now)
         health.count(answered)
@@ -156,7 +156,7 @@ class Pair:
 
     def _is_known_good(self, host: str, now: float) -> bool:
         known = (value for at, value in reversed(self.told[host]) if at <= now - self.ATTRIBUTE_SECONDS)
-        return not self.ring_is_cut and next(known, None) == internet.GOOD
+        return not self.ring_is_cut and next(known, None) == uplink.GOOD
 
 
 def moves(answers: Callable[[str, bool, float], bool], seconds: float = 4000.0, **more: Any) -> list[int]:
@@ -229,13 +229,13 @@ class Rounds:
         self.trouble: Exception | None = None
         self.asked_other = 0
         self.attribute = FakeAttribute()
-        self.path = internet.Path(internet.Health(holddown), self._ask, self.attribute, log, lambda: self.now)  # type: ignore[arg-type]
+        self.path = uplink.Path(uplink.Health(holddown), self._ask, self.attribute, log, lambda: self.now)  # type: ignore[arg-type]
 
-    def _ask(self, here: bool, ask_other: bool) -> internet.Round:
+    def _ask(self, here: bool, ask_other: bool) -> uplink.Round:
         self.asked_other += ask_other
         if self.trouble:
             raise self.trouble
-        return internet.Round(here, self.answered, ask_other and self.other_is_good)
+        return uplink.Round(here, self.answered, ask_other and self.other_is_good)
 
     def run(self, rounds: int, here: bool = True) -> bool:
         """Whether it is given up after so many rounds."""
@@ -243,7 +243,7 @@ class Rounds:
             self.path.work(here)
             if self.path._background.thread is not None:
                 self.path._background.thread.join()
-            self.now += internet.INTERVAL
+            self.now += uplink.INTERVAL
         return self.path.work(here)
 
 
@@ -251,7 +251,7 @@ def test_a_holder_gives_up_when_the_other_host_is_fine(log: Recorder) -> None:
     rounds = Rounds(log)
     rounds.run(3)
     rounds.answered, rounds.other_is_good = False, True
-    assert not rounds.run(internet.LOST_ROUNDS - 1)
+    assert not rounds.run(uplink.LOST_ROUNDS - 1)
     assert rounds.asked_other == 0
     assert rounds.run(4)
     assert rounds.asked_other >= 1
@@ -273,17 +273,17 @@ def test_a_holder_keeps_what_nobody_could_serve_better(log: Recorder) -> None:
     rounds.answered = False
     assert not rounds.run(100)
     assert rounds.asked_other > 10
-    assert rounds.attribute.settled == internet.LOST
+    assert rounds.attribute.settled == uplink.LOST
 
 
 def test_a_fault_of_ours_leaves_no_standby_good(log: Recorder) -> None:
     """Its attribute stayed 1 for good, and a holder would have taken it for fine."""
     rounds = Rounds(log)
-    rounds.run(internet.GOOD_ROUNDS, here=False)
-    assert rounds.attribute.settled == internet.GOOD
+    rounds.run(uplink.GOOD_ROUNDS, here=False)
+    assert rounds.attribute.settled == uplink.GOOD
     rounds.trouble = RuntimeError("can't start new thread")
     rounds.run(3, here=False)
-    assert rounds.attribute.settled == internet.LOST
+    assert rounds.attribute.settled == uplink.LOST
     assert [fields["reason"] for _unused, fields in log.lines] == ["RuntimeError: can't start new thread"]
 
 
@@ -292,9 +292,9 @@ def test_targets_that_never_answer_are_told_once_and_move_nothing(log: Recorder,
     rounds = Rounds(log)
     rounds.answered, rounds.other_is_good = False, True
     assert not rounds.run(50, here)
-    assert rounds.attribute.settled == internet.UNKNOWN
+    assert rounds.attribute.settled == uplink.UNKNOWN
     assert rounds.asked_other == 0
-    assert [(level, fields["reason"]) for level, fields in log.lines] == [("warning", internet.MUTE[here])]
+    assert [(level, fields["reason"]) for level, fields in log.lines] == [("warning", uplink.MUTE[here])]
 
 
 def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
@@ -302,7 +302,7 @@ def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
     rounds.answered = False
     rounds.run(20, here=True)
     rounds.run(20, here=False)
-    assert [fields["reason"] for _unused, fields in log.lines] == [internet.MUTE[True], internet.MUTE[False]]
+    assert [fields["reason"] for _unused, fields in log.lines] == [uplink.MUTE[True], uplink.MUTE[False]]
 
 
 def test_while_the_own_attribute_may_still_be_good_nobody_is_asked(log: Recorder) -> None:
@@ -325,11 +325,11 @@ def test_a_round_that_was_asked_elsewhere_does_not_count(log: Recorder) -> None:
 
 
 def test_rounds_that_hang_hold_up_nobody(log: Recorder) -> None:
-    def hang(here: bool, ask_other: bool) -> internet.Round:
+    def hang(here: bool, ask_other: bool) -> uplink.Round:
         time.sleep(30)
-        return internet.Round(here, True, False)
+        return uplink.Round(here, True, False)
 
-    made = internet.Path(internet.Health(0), hang, FakeAttribute(), log)  # type: ignore[arg-type]
+    made = uplink.Path(uplink.Health(0), hang, FakeAttribute(), log)  # type: ignore[arg-type]
     began = time.monotonic()
     for _unused in range(20):
         assert not made.work(True)
@@ -349,11 +349,11 @@ def test_any_target_that_answers_will_do(monkeypatch: pytest.MonkeyPatch) -> Non
     with socket.create_server(("127.0.0.1", 0)) as listener, socket.create_server(("127.0.0.1", 0)) as closed:
         open_way, dead = way_to(listener.getsockname()[1]), way_to(closed.getsockname()[1])
         closed.close()
-        made = internet.Prober("02:00:00:00:00:01", "127.0.0.1", [dead, open_way], dead)
-        assert vars(made.ask(True, False)) == vars(internet.Round(here=True, answered=True))
-        assert internet.Prober("02:00:00:00:00:01", "127.0.0.1", [dead], open_way).ask(True, False).answered is False
+        made = uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [dead, open_way], dead)
+        assert vars(made.ask(True, False)) == vars(uplink.Round(here=True, answered=True))
+        assert uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [dead], open_way).ask(True, False).answered is False
         primary = type("Primary", (), {"ip": "127.0.0.1", "link": "lo"})()
-        monkeypatch.setattr(host, "read_primary", lambda mac: primary)
+        monkeypatch.setattr(netconfig, "read_primary", lambda mac: primary)
         # A standby that cannot reach the EC2 endpoint could not take the ENI.
         assert made.ask(False, False).answered is False
 
@@ -362,11 +362,11 @@ def test_a_host_without_an_address_has_no_answer(monkeypatch: pytest.MonkeyPatch
     """It was no round at all, and a standby that lost its address stayed good."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         way = way_to(listener.getsockname()[1])
-        made = internet.Prober("02:00:00:00:00:01", "127.0.0.1", [way], way)
+        made = uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [way], way)
         primary = type("Primary", (), {"ip": "127.0.0.1", "link": "lo"})()
-        monkeypatch.setattr(host, "read_primary", lambda mac: primary)
+        monkeypatch.setattr(netconfig, "read_primary", lambda mac: primary)
         assert made.ask(False, False).answered is True
-        monkeypatch.setattr(host, "read_primary", lambda mac: None)
+        monkeypatch.setattr(netconfig, "read_primary", lambda mac: None)
         assert made.ask(False, False).answered is False
 
 
@@ -397,18 +397,18 @@ def test_a_target_that_has_moved_is_not_lost(monkeypatch: pytest.MonkeyPatch) ->
         ports[0] = new.getsockname()[1]
         old.close()
         rounds = []
-        for _unused in range(internet.LOST_ROUNDS):
+        for _unused in range(uplink.LOST_ROUNDS):
             rounds.append(round_of())
-            now[0] += internet.INTERVAL
+            now[0] += uplink.INTERVAL
         assert rounds == [False, True, True, True, True]
         assert len(resolved) == 2
 
 
 def test_a_path_that_has_just_come_back_is_not_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(internet, "_query", lambda name: 'name="path" host="nat-b" value="1"')
+    monkeypatch.setattr(uplink, "_query", lambda name: 'name="path" host="nat-b" value="1"')
     with socket.create_server(("127.0.0.1", 0)) as listener:
         way = way_to(listener.getsockname()[1])
-        made = internet.Prober("02:00:00:00:00:01", "127.0.0.1", [way], way)
+        made = uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [way], way)
         assert not made.ask(True, True).other_is_good
     assert made.ask(True, True).other_is_good
     assert not made.ask(True, False).other_is_good
@@ -426,7 +426,7 @@ def test_an_attribute_daemon_that_is_away_tells_of_nobody(monkeypatch: pytest.Mo
         raise failure
 
     monkeypatch.setattr(subprocess, "run", fail)
-    assert internet._query(PATH) == ""
+    assert uplink._query(PATH) == ""
 
 
 # in the agent
@@ -458,36 +458,36 @@ def test_the_heartbeat_carries_all_three_attributes(tmp_path: Any) -> None:
 
 
 def test_what_was_known_of_the_other_path_is_forgotten_when_the_interface_comes() -> None:
-    made = internet.Health(0.0)
+    made = uplink.Health(0.0)
     made.place(False, 0.0)
     for answered in [True] + [False] * 9:
         made.count(answered)
     made.place(True, 1.0)
     assert made.value is None
     mute = []
-    for _unused in range(internet.LOST_ROUNDS):
+    for _unused in range(uplink.LOST_ROUNDS):
         made.count(False)
         mute.append(made.is_mute)
-    assert (made.value, mute) == (internet.UNKNOWN, [False] * 4 + [True])
+    assert (made.value, mute) == (uplink.UNKNOWN, [False] * 4 + [True])
 
 
 def test_the_targets_are_asked_once_in_an_interval_and_the_attribute_is_looked_after_each_time(log: Recorder) -> None:
-    ask, attribute, now = Mock(return_value=internet.Round(True, True)), Mock(), [0.0]
-    path = internet.Path(internet.Health(0.0), ask, attribute, log, lambda: now[0])
+    ask, attribute, now = Mock(return_value=uplink.Round(True, True)), Mock(), [0.0]
+    path = uplink.Path(uplink.Health(0.0), ask, attribute, log, lambda: now[0])
     for now[0] in range(100, 110):
         path.work(True)
         if path._background.thread is not None:
             path._background.thread.join()
-    assert (ask.call_count, attribute.work.call_count) == (10 / internet.INTERVAL, 10)
+    assert (ask.call_count, attribute.work.call_count) == (10 / uplink.INTERVAL, 10)
 
 
 @pytest.mark.parametrize(("value", "is_good"), [(0, False), (1, True)])
 def test_pacemaker_tells_how_the_other_host_is(monkeypatch: pytest.MonkeyPatch, value: int, is_good: bool) -> None:
     attrd, silent = Mock(return_value=(True, f'name="path" host="nat-b" value="{value}"')), Mock()
     silent.answers.return_value = False
-    monkeypatch.setattr(internet, "attrd", attrd)
-    assert internet.Prober("02:00:00:00:00:01", "127.0.0.1", [silent], silent).ask(True, True).other_is_good == is_good
+    monkeypatch.setattr(uplink, "attrd", attrd)
+    assert uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [silent], silent).ask(True, True).other_is_good == is_good
     assert (attrd.call_args.args[0], silent.refresh.call_count) == (["--name", "path", "--query", "--all"], 2)
-    assert attrd.call_args.args[1].left() <= internet.QUERY_SECONDS
+    assert attrd.call_args.args[1].left() <= uplink.QUERY_SECONDS
     attrd.return_value = False, attrd.return_value[1]
-    assert internet._query(PATH) == "", "what a query that failed has printed counts for nothing"
+    assert uplink._query(PATH) == "", "what a query that failed has printed counts for nothing"

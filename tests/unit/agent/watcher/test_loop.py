@@ -11,9 +11,9 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-from module_utils._drift import ELASTIC_IP
-from watcher.judge import BARRED, CLAIMED, FREE, Patience
-from watcher.loop import Watcher
+from _evernat_core.drift import ELASTIC_IP
+from evernat.watcher.decision import BARRED, CLAIMED, FREE, Patience
+from evernat.watcher.loop import Watcher
 
 LOOKS = ("check", "forwarding", "throttling", "fast_path")
 
@@ -88,7 +88,7 @@ def test_a_silent_host_keeps_what_it_claims(claim: str, value: int) -> None:
 @pytest.mark.parametrize("here", [True, None])
 def test_a_round_without_probes_takes_its_time_and_writes(monkeypatch: pytest.MonkeyPatch, here: Any) -> None:
     pauses: list[float] = []
-    monkeypatch.setattr("watcher.loop.pause", pauses.append)
+    monkeypatch.setattr("evernat.watcher.loop.pause", pauses.append)
     loop = watcher()
     loop.probes.is_here.return_value = here
     loop.round(7.0)
@@ -118,7 +118,7 @@ def test_who_has_taken_over_and_lost_it_is_barred_though_its_start_still_runs() 
 
 def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
     clock = Mock()
-    monkeypatch.setattr("watcher.loop.time", clock)
+    monkeypatch.setattr("evernat.watcher.loop.time", clock)
     loop, values = watcher(), []
     loop.probes.is_here.return_value = False
     for clock.monotonic.return_value in (100.0, 101.0, 160.0, 162.0):

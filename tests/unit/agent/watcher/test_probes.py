@@ -11,11 +11,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from eni import watched
-from kernel import host, icmp
-from watcher import probes as module
-from watcher.agent import AGENT
-from watcher.probes import Probes, pause
+from evernat.kernel import icmp, netconfig
+from evernat.watcher import probes as watcher_probes
+from evernat.watcher.agent import AGENT
+from evernat.watcher.modes import eni
+from evernat.watcher.probes import Probes, pause
 
 
 class FakeEcho:
@@ -50,13 +50,13 @@ class FakeEcho:
 @pytest.fixture
 def probes(monkeypatch: pytest.MonkeyPatch) -> Probes:
     primary = type("Primary", (), {"ip": "10.0.1.12", "link": "ens5"})()
-    monkeypatch.setattr(host, "read_primary", {"02:00:00:00:00:01": primary}.get)
+    monkeypatch.setattr(netconfig, "read_primary", {"02:00:00:00:00:01": primary}.get)
     monkeypatch.setattr(icmp, "Echo", FakeEcho)
     monkeypatch.setattr(FakeEcho, "answering", set())
     monkeypatch.setattr(FakeEcho, "unreachable", set())
     monkeypatch.setattr(FakeEcho, "made", [])
     settings: Any = SimpleNamespace(
-        kind=watched, mac_address="02:00:00:00:00:01", private_ip="10.0.1.100", ip_elsewhere="10.0.1.100"
+        kind=eni, mac_address="02:00:00:00:00:01", private_ip="10.0.1.100", ip_elsewhere="10.0.1.100"
     )
     return Probes(settings, ["10.0.1.11", "10.0.1.12"])
 
@@ -98,15 +98,15 @@ def test_one_of_several_other_hosts_is_enough(probes: Probes) -> None:
 
 
 def test_a_host_without_a_primary_link_hears_nobody(probes: Probes, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(host, "read_primary", lambda mac: None)
+    monkeypatch.setattr(netconfig, "read_primary", lambda mac: None)
     assert probes.ask(time.monotonic()) == (False, False)
 
 
 def test_after_an_error_the_kernel_is_asked_by_a_new_socket(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "Netlink", Mock())
+    monkeypatch.setattr(watcher_probes, "Netlink", Mock())
     probes = Probes(Mock(**{"kind.is_here.side_effect": [False, OSError(), True]}))
     assert [probes.is_here() for _unused in range(3)] == [False, None, True]
-    assert module.Netlink.call_count == 2
+    assert watcher_probes.Netlink.call_count == 2
 
 
 @pytest.mark.parametrize(("more", "probed"), [({}, "10.0.1.100"), ({"OCF_RESKEY_peer_ip": "10.0.3.100"}, "10.0.3.100")])
@@ -118,21 +118,21 @@ def test_a_service_in_another_zone_answers_on_another_address(
 
 
 def test_a_round_takes_its_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "time", Mock(monotonic=lambda: 100.0))
+    monkeypatch.setattr(watcher_probes, "time", Mock(monotonic=lambda: 100.0))
     pause(99.0)
     pause(100.5)
-    module.time.sleep.assert_called_once_with(0.5)
+    watcher_probes.time.sleep.assert_called_once_with(0.5)
 
 
 def test_the_primary_link_is_looked_up_now_and_then_and_the_old_sockets_are_closed(
     probes: Probes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(module, "time", Mock(monotonic=lambda: now))
+    monkeypatch.setattr(watcher_probes, "time", Mock(monotonic=lambda: now))
     monkeypatch.setattr(FakeEcho, "close", Mock())
     for now in (100.0, 104.0, 106.0):
         probes.ask(now)
     assert (len(FakeEcho.made), FakeEcho.close.call_count) == (4, 2)
-    monkeypatch.setattr(host, "read_primary", lambda mac: None)
+    monkeypatch.setattr(netconfig, "read_primary", lambda mac: None)
     now = 112.0
     assert probes.ask(now) == (False, False), "it has lost its address"
 

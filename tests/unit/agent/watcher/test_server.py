@@ -11,8 +11,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from aws import addresses
-from watcher.server import REACHABLE_SECONDS, Server
+from evernat.aws import resolver
+from evernat.watcher.tcp_probe import REACHABLE_SECONDS, Server
 
 
 def way_to(port: int) -> tuple[Server, list[float]]:
@@ -57,7 +57,7 @@ def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pyt
 
 
 def test_the_last_good_address_serves_until_the_name_service_answers(monkeypatch: pytest.MonkeyPatch) -> None:
-    addresses.remember("ec2.example", "127.0.0.1")
+    resolver.remember("ec2.example", "127.0.0.1")
     moved = [(socket.AF_INET, (f"127.0.0.{number}", 443)) for number in (2, 3, 4)]
     connect, now = Mock(side_effect=OSError("refused")), [100.0]
     monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=[socket.gaierror(), moved]))

@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from watcher.sharing import Sharing
+from evernat.watcher.partition.dual_active import Sharing
 
 ROUND = 0.1
 

@@ -16,17 +16,19 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-import ocf
-from aws import ec2
-from deadline import Deadline
-from eni import watched
-from memory import findings
-from module_utils import _drift as drift
-from module_utils._call import ApiError
-from module_utils._routes import Gone
-from watcher import account, agent, slow_check
-from watcher.account import Account, Outcome
-from watcher.agent import AGENT as WATCH
+from _evernat_core import drift
+from _evernat_core.api import ApiError
+from _evernat_core.routes import Gone
+from evernat.aws import ec2
+from evernat.pacemaker import ocf
+from evernat.state import findings
+from evernat.util.deadline import Deadline
+from evernat.watcher import agent
+from evernat.watcher.agent import AGENT as WATCH
+from evernat.watcher.checks import drift as checks_drift
+from evernat.watcher.checks import drift_scan
+from evernat.watcher.checks.drift_scan import Account, Outcome
+from evernat.watcher.modes import eni
 
 ENI, HERE, OTHER = "eni-0123456789abcdef0", "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
 TABLE = "rtb-0123456789abcdef0"
@@ -195,7 +197,7 @@ class FakeEc2:
 def account_of(client: FakeEc2, *allowed: str) -> Account:
     connect: Any = lambda: (client, lambda timeout: HERE)  # noqa: E731
     own: Any = SimpleNamespace(interface_id=ENI)
-    return Account(WANTED, allowed, connect, partial(watched.rehearse, own))
+    return Account(WANTED, allowed, connect, partial(eni.rehearse, own))
 
 
 def test_a_look_is_five_filtered_calls() -> None:
@@ -344,7 +346,7 @@ def test_a_repair_is_told_though_ec2_is_silent_after_it() -> None:
     client = FakeEc2(DescribeNetworkInterfaces=INTERFACE.replace("<sourceDestCheck>false", "<sourceDestCheck>true"))
 
     def ask(parameters: dict[str, str], timeout: float) -> Any:
-        assert 0 < timeout <= account.CHECK_SECONDS
+        assert 0 < timeout <= drift_scan.CHECK_SECONDS
         if "ModifyNetworkInterfaceAttribute" in client.actions():
             raise ApiError("Timeout", "no answer")
         return FakeEc2.ask(client, parameters, timeout)
@@ -409,7 +411,7 @@ class Looks:
         self.now = 1000.0
         self.looks = self.rehearsals = 0
         self.rehearsal = Outcome([])
-        self.check = slow_check.Check(
+        self.check = checks_drift.Check(
             ENI,
             300,
             self._look,
@@ -507,10 +509,10 @@ def test_rights_that_are_lacking_are_a_note_and_no_finding(looks: Looks, log: Re
     looks.outcome = Outcome([], lacking="this host's role may not call ec2:DescribeNetworkAcls")
     looks.run(600)
     assert looks.told() == looks.trouble() == []
-    assert findings.read(ENI, slow_check.RIGHTS) == [looks.outcome.lacking]
+    assert findings.read(ENI, checks_drift.RIGHTS) == [looks.outcome.lacking]
     assert len(log.lines) == 1
     looks.check.close()
-    assert findings.read(ENI, slow_check.RIGHTS) == []
+    assert findings.read(ENI, checks_drift.RIGHTS) == []
 
 
 def test_a_takeover_that_ec2_did_not_answer_for_is_rehearsed_again_soon(looks: Looks) -> None:
@@ -629,7 +631,7 @@ def test_a_look_that_hangs_holds_up_no_round(monkeypatch: pytest.MonkeyPatch, tm
         time.sleep(30)
         return Outcome([])
 
-    check = slow_check.Check(ENI, 0, hang, hang, log, share=lambda low, high: 0.0)  # type: ignore[arg-type]
+    check = checks_drift.Check(ENI, 0, hang, hang, log, share=lambda low, high: 0.0)  # type: ignore[arg-type]
     began = time.monotonic()
     for _unused in range(20):
         check.work(True)
@@ -727,7 +729,7 @@ def test_validate_asks_for_the_rights_of_a_check_that_is_on(
             rehearsals.append(1)
             raise ApiError("UnauthorizedOperation", "ec2:DescribeRouteTables")
 
-    monkeypatch.setattr(account, "of", lambda settings: Denied())
+    monkeypatch.setattr(drift_scan, "of", lambda settings: Denied())
     environ = {"OCF_CHECK_LEVEL": str(level)}
     call = ocf.Call("validate-all", environ, settings_of(check_interval=interval), Deadline(5), log)  # type: ignore[arg-type]
     if asked:

@@ -9,14 +9,14 @@ from xml.etree import ElementTree
 
 import pytest
 
-from aws.described import described
-from eni import watched
-from module_utils import _drift as drift
-from module_utils._call import ApiError
-from watcher.account import Account
-from watcher.before import MEANT_SECONDS, Before
-from watcher.surroundings import HostsOwn, Reader, Surroundings
-from watcher.talkers import Talkers
+from _evernat_core import drift
+from _evernat_core.api import ApiError
+from evernat.aws.boto_format import described
+from evernat.watcher.checks.drift_scan import Account
+from evernat.watcher.checks.silent_clients import Talkers
+from evernat.watcher.checks.subnet_baseline import MEANT_SECONDS, Before
+from evernat.watcher.checks.vpc_path import HostsOwn, Reader, Surroundings
+from evernat.watcher.modes import eni
 
 from .test_slow_check import ENI, HERE, INTERFACE, TABLE, FakeEc2
 
@@ -103,7 +103,7 @@ SOUND: dict[str, Any] = {
 def account_of(**answers: Any) -> Account:
     connect: Any = lambda: (FakeEc2(**{**SOUND, **answers}), lambda timeout: HERE)  # noqa: E731
     expected = drift.Expected(ENI, "10.0.1.100", tables=[TABLE])
-    return Account(expected, (), connect, watched.rehearse, surroundings=Surroundings(lambda: CLIENTS))  # type: ignore[arg-type]
+    return Account(expected, (), connect, eni.rehearse, surroundings=Surroundings(lambda: CLIENTS))  # type: ignore[arg-type]
 
 
 def told(**answers: Any) -> list[str]:

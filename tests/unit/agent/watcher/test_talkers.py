@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from watcher.talkers import Talkers, judge
+from evernat.watcher.checks.silent_clients import Talkers, judge
 
 
 def test_who_talked_is_missed_once_nobody_begins_a_connection() -> None:

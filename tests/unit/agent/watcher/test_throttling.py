@@ -12,54 +12,54 @@ from unittest.mock import Mock
 import pytest
 from recorded import seen
 
-from command import metrics, troubles
-from kernel import allowances
-from memory import throttled
-from watcher import throttling
+from evernat.health import metrics, troubles
+from evernat.kernel import ena_counters
+from evernat.state import throttling as state_throttling
+from evernat.watcher.checks import throttling
 
 DOCS = Path(__file__).resolve().parents[4] / "docs"
 
 
 def link(packets: int, **held_back: int) -> dict[str, int]:
-    return {**dict.fromkeys(allowances.REASONS, 0), **held_back, "packets": packets}
+    return {**dict.fromkeys(ena_counters.REASONS, 0), **held_back, "packets": packets}
 
 
 def test_the_drivers_counters_are_found_by_their_names() -> None:
     names = ("tx_timeout", "bw_in_allowance_exceeded", "conntrack_allowance_available", "pps_allowance_exceeded")
     packed = b"".join(struct.pack("32s", name.encode()) for name in names)
-    assert allowances.parse(packed, struct.pack("=4Q", 9, 1, 5, 1 << 40), 4) == {"bw_in": 1, "pps": 1 << 40}
-    assert allowances.parse(b"", b"", 0) == {}
+    assert ena_counters.parse(packed, struct.pack("=4Q", 9, 1, 5, 1 << 40), 4) == {"bw_in": 1, "pps": 1 << 40}
+    assert ena_counters.parse(b"", b"", 0) == {}
 
 
 def test_links_of_other_drivers_have_none() -> None:
     """This machine's: they answer, and none of them is AWS's."""
-    assert throttled.advance(None, {}, 1.0) is None
-    assert all("packets" in counters for counters in allowances.read().values())
+    assert state_throttling.advance(None, {}, 1.0) is None
+    assert all("packets" in counters for counters in ena_counters.read().values())
 
 
 def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) -> None:
     clock, packets = [5000.0], [0]
     monkeypatch.setattr(throttling.time, "monotonic", lambda: clock[0])
     read = Mock(side_effect=lambda: {2: link(0, bw_out=packets[0])})
-    monkeypatch.setattr(allowances, "read", read)
+    monkeypatch.setattr(ena_counters, "read", read)
     for _unused in range(5):
         throttling.look()
         throttling.look()  # another service's watcher
-        clock[0] += throttled.INTERVAL - 0.01  # a thread may begin late, and the next one in time
+        clock[0] += state_throttling.INTERVAL - 0.01  # a thread may begin late, and the next one in time
         packets[0] += 100
-    state = throttled.recall()
+    state = state_throttling.recall()
     assert state is not None
     assert (state.totals["bw_out"], state.lately(clock[0])) == (400, ["bw_out"])
     assert read.call_count == 5
-    Path(throttled.FILE).write_text('{"at": 1}')
-    assert throttled.recall() is None
+    Path(state_throttling.FILE).write_text('{"at": 1}')
+    assert state_throttling.recall() is None
 
 
 @pytest.mark.parametrize("reading", [OSError("no such device"), {}])
 def test_a_reading_that_brings_nothing_leaves_nothing(monkeypatch: pytest.MonkeyPatch, reading: object) -> None:
-    monkeypatch.setattr(allowances, "read", Mock(side_effect=[reading]))
+    monkeypatch.setattr(ena_counters, "read", Mock(side_effect=[reading]))
     throttling.look()
-    assert not Path(throttled.FILE).exists()
+    assert not Path(state_throttling.FILE).exists()
 
 
 def test_the_watcher_reads_beside_its_loop() -> None:

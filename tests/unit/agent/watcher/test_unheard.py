@@ -11,12 +11,12 @@ from xml.etree import ElementTree
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from eni import witness
-from eni.witness import AILING, NOBODY, OFF, OURS, RUNS, Sight
-from module_utils._call import DENIED, ApiError
-from module_utils._eni_plan import Attachment, Interface
-from watcher.judge import BARRED, UNHEARD, Patience, judge
-from watcher.unheard import FIRST_SECONDS, FREE_SECONDS, Unheard
+from _evernat_core.api import DENIED, ApiError
+from _evernat_core.eni_plan import Attachment, Interface
+from evernat.watcher.decision import BARRED, UNHEARD, Patience, judge
+from evernat.watcher.partition import eni_witness
+from evernat.watcher.partition.eni_witness import AILING, NOBODY, OFF, OURS, RUNS, Sight
+from evernat.watcher.partition.hold_off import FIRST_SECONDS, FREE_SECONDS, Unheard
 
 ROUND = 0.1
 OURS_ID, OTHERS_ID = "i-0a", "i-0b"
@@ -200,7 +200,7 @@ STATUS = """<DescribeInstanceStatusResponse xmlns="http://ec2.amazonaws.com/doc/
 )
 def test_what_an_instances_status_means(state: str, system: str, instance: str, meaning: str) -> None:
     answer = ElementTree.fromstring(STATUS.format(state=state, system=system, instance=instance))
-    assert witness.read_state(answer) == meaning
+    assert eni_witness.read_state(answer) == meaning
 
 
 class FakeEc2:
@@ -234,7 +234,7 @@ class FakeEc2:
 )
 def test_who_has_the_interface(holder: str, status: Any, who: str) -> None:
     client: Any = FakeEc2(holder, status)
-    assert witness.look(client, "eni-1", OURS_ID).who == who
+    assert eni_witness.look(client, "eni-1", OURS_ID).who == who
 
 
 @pytest.mark.parametrize(("sees", "warnings"), [(RUNS, [0, 1, 2]), (OURS, [0, 0, 0])])

@@ -13,8 +13,8 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_pair
 from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, agents_key, unserved
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from settings_of_a_user import inside, module

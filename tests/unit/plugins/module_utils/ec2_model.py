@@ -15,14 +15,14 @@ import itertools
 from dataclasses import dataclass, field
 from typing import Any, Callable, Optional, Protocol
 
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
-from ansible_collections.evernat.aws.plugins.module_utils._eni_move import (
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move import (
     ATTACH,
     DESCRIBE,
     DETACH,
     READ_HOLDS,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import Attachment, Interface
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
 ENI = "eni-1"
 FULL = "AttachmentLimitExceeded"

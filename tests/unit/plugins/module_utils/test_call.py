@@ -7,7 +7,7 @@ from __future__ import annotations
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, CallTime, ask_again
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, CallTime, ask_again
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 KINDS = {

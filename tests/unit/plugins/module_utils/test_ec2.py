@@ -12,8 +12,7 @@ from unittest import mock
 import botocore.exceptions
 import botocore.parsers
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import (
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import (
     Ec2,
     Iam,
     connect_by,
@@ -21,8 +20,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._ec2 import (
     to_interface,
     to_result,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._eni_move import move
-from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import Wanted
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move import move
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Wanted
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
     ENI,
     A,

@@ -9,8 +9,8 @@ import random
 from typing import Any, Callable, Optional
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError, MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._eni_move import (
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move import (
     ATTACH,
     DESCRIBE,
     DETACH,
@@ -19,7 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._eni_move import (
     Outcome,
     move,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import Attachment, Wanted
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Wanted
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import (
     ENI,
     FULL,

@@ -8,9 +8,14 @@ from __future__ import annotations
 from typing import Any, Optional
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
-from ansible_collections.evernat.aws.plugins.module_utils._eni_move import ATTACH, DETACH, MoveError, predict
-from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import (
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move import (
+    ATTACH,
+    DETACH,
+    MoveError,
+    predict,
+)
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import (
     Attach,
     Attachment,
     Detach,

@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils import _firewalls as firewalls
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls
 
 ANY, VPC, CLIENTS = "0.0.0.0/0", "10.0.0.0/16", ["10.0.2.0/24"]
 TCP, UDP, ALL = "6", "17", "-1"

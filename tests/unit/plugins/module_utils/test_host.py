@@ -10,9 +10,9 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2
-from ansible_collections.evernat.aws.plugins.module_utils._host import launch, launched, start
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused, Step, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, Step, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import launch, launched, start
 from ansible_collections.evernat.aws.plugins.modules import nat_host
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock

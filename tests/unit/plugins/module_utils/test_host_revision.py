@@ -9,7 +9,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._host_revision import files, revision, settings
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision, settings
 from ansible_collections.evernat.aws.plugins.modules import nat_host_revision
 from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import Module
 

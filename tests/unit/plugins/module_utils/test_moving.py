@@ -9,9 +9,9 @@ import random
 from typing import Any, Optional
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, Failure
-from ansible_collections.evernat.aws.plugins.module_utils._eni_plan import Wanted
-from ansible_collections.evernat.aws.plugins.module_utils._moving import run, to_wanted
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Wanted
+from ansible_collections.evernat.aws.plugins.module_utils._impl.eni_move import run, to_wanted
 from ansible_collections.evernat.aws.plugins.modules import eni_move
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
     ENI,

@@ -9,8 +9,8 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils import _drift, _pairs
-from ansible_collections.evernat.aws.plugins.module_utils import _pair_troubles as troubles
+from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_health, pair_info
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift
 
 ENI = "eni-1"
 PAIR: dict[str, Any] = {
@@ -61,9 +61,9 @@ Change = Callable[[dict[str, Any], dict[str, Any], dict[str, Any]], None]
 
 
 def test_a_pair_as_it_should_be_has_none() -> None:
-    assert troubles.find(PAIR, SEEN, EXPECTED) == []
-    assert troubles.find(PAIR, SEEN, {}) == []
-    assert troubles.find(PAIR, SEEN, {"elastic_ips": ["eipalloc-1"]}) == []
+    assert pair_health.find(PAIR, SEEN, EXPECTED) == []
+    assert pair_health.find(PAIR, SEEN, {}) == []
+    assert pair_health.find(PAIR, SEEN, {"elastic_ips": ["eipalloc-1"]}) == []
 
 
 CHANGES: dict[str, tuple[Change, str, str]] = {
@@ -163,13 +163,13 @@ def test_each_trouble_has_its_kind_and_words(name: str) -> None:
     change, kind, words = CHANGES[name]
     pair, seen, expected = (copy.deepcopy(each) for each in (PAIR, SEEN, EXPECTED))
     change(pair, seen, expected)
-    found = troubles.find(pair, seen, expected)
+    found = pair_health.find(pair, seen, expected)
     assert [each["kind"] for each in found if words in each["text"]] == [kind], found
 
 
 def test_each_trouble_of_the_interface_is_told_once() -> None:
     seen = {**SEEN, "interfaces": [{**each, "SourceDestCheck": True} for each in reversed(SEEN["interfaces"])]}
-    found = troubles.find({**PAIR, "source_dest_check": True, "delete_on_termination": True}, seen, {})
+    found = pair_health.find({**PAIR, "source_dest_check": True, "delete_on_termination": True}, seen, {})
     assert [each["kind"] for each in found] == ["cut-off", "drift", "cut-off"]
     assert found[-1]["text"].endswith(" by eni-a")
 
@@ -185,9 +185,9 @@ def test_in_two_zones_a_route_to_a_lost_hosts_interface_cuts_its_clients_off(sta
     }
     seen = copy.deepcopy(SEEN)
     seen["tables"][0]["Routes"][0]["State"] = state
-    assert [each["kind"] for each in troubles.find(pair, seen, EXPECTED)] == kinds
-    checked = troubles.find({**pair, "source_dest_check": True}, SEEN, {"elastic_ips": ["eipalloc-1"]})
-    assert checked == [{"kind": "cut-off", "text": _drift.CHECK_IS_ON}]
+    assert [each["kind"] for each in pair_health.find(pair, seen, EXPECTED)] == kinds
+    checked = pair_health.find({**pair, "source_dest_check": True}, SEEN, {"elastic_ips": ["eipalloc-1"]})
+    assert checked == [{"kind": "cut-off", "text": drift.CHECK_IS_ON}]
 
 
 def test_in_two_zones_each_subnet_needs_its_way_out() -> None:
@@ -195,29 +195,33 @@ def test_in_two_zones_each_subnet_needs_its_way_out() -> None:
     seen = copy.deepcopy(SEEN)
     seen["interfaces"][0]["SubnetId"] = "subnet-2"
     seen["tables"][1].update(Associations=[{"Main": True}], Routes=[])
-    first, second = troubles.find({**PAIR, "eni_id": None, "services": services, "routes": []}, seen, {})
+    first, second = pair_health.find({**PAIR, "eni_id": None, "services": services, "routes": []}, seen, {})
     assert ("subnet-1," in first["text"], "subnet-2," in second["text"]) == (True, True)
 
 
 def test_the_groups_are_read_only_if_something_is_expected_of_them() -> None:
     expected = [{}, {"client_cidrs": ["10.0.2.0/24"]}, {"untracked_flows": False}]
-    assert [troubles.judges_groups(each) for each in expected] == [False, True, True]
+    assert [pair_health.judges_groups(each) for each in expected] == [False, True, True]
 
 
 def test_a_host_that_finds_no_elastic_ip_knows_that_its_clients_are_cut_off() -> None:
-    shown = _drift.Seen(False, "eni-attach-1", "i-a", False, "", (), {})
-    (finding,) = _drift.compare(_drift.Expected(ENI, "10.0.1.100", "eipalloc-1"), shown, "i-a")
+    shown = drift.Seen(False, "eni-attach-1", "i-a", False, "", (), {})
+    (finding,) = drift.compare(drift.Expected(ENI, "10.0.1.100", "eipalloc-1"), shown, "i-a")
     assert finding.cuts_off
 
 
 def test_an_attachment_that_is_not_the_hosts_own_hides_no_other_finding() -> None:
-    shown = _drift.Seen(True, "", "i-b", False, "", (), {})
-    found = _drift.compare(_drift.Expected(ENI, "10.0.1.100", ""), shown, "i-a")
-    assert [each.kind for each in found] == [_drift.ATTACHMENT, _drift.SOURCE_DEST_CHECK]
+    shown = drift.Seen(True, "", "i-b", False, "", (), {})
+    found = drift.compare(drift.Expected(ENI, "10.0.1.100", ""), shown, "i-a")
+    assert [each.kind for each in found] == [drift.ATTACHMENT, drift.SOURCE_DEST_CHECK]
 
 
 def instance(name: str, state: str = "running", pair: str = "nat") -> dict[str, Any]:
-    return {"InstanceId": name, "State": {"Name": state}, "Tags": _pairs.as_list({_pairs.TAG: pair, "Name": name})}
+    return {
+        "InstanceId": name,
+        "State": {"Name": state},
+        "Tags": pair_info.as_list({pair_info.TAG: pair, "Name": name}),
+    }
 
 
 def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool = False) -> dict[str, Any]:
@@ -228,7 +232,7 @@ def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool =
         "Attachment": {"InstanceId": holder},
         "SourceDestCheck": is_checked,
         "PrivateIpAddresses": [{"PrivateIpAddress": "10.0.1.100", "Association": association}],
-        "TagSet": _pairs.as_list({_pairs.TAG: "nat"}),
+        "TagSet": pair_info.as_list({pair_info.TAG: "nat"}),
     }
 
 
@@ -239,12 +243,12 @@ def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool =
 )
 def test_a_pair_is_told_with_its_own_hosts_and_routes(others: list[Any], kinds: list[str]) -> None:
     """The clients of rtb-2 are led to a NAT gateway."""
-    interfaces = next(iter(_pairs.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()))
+    interfaces = next(iter(pair_info.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()))
     instances = [instance("i-b"), instance("i-a"), instance("i-old", "terminated"), instance("i-c", pair="other")]
     elsewhere = {"RouteTableId": "rtb-2", "Routes": [{"DestinationCidrBlock": "0.0.0.0/0", "NatGatewayId": "nat-1"}]}
     of_ipv6 = {"RouteTableId": "rtb-3", "Routes": [{"DestinationIpv6CidrBlock": "::/0", "NetworkInterfaceId": ENI}]}
     tables = [{**table, "VpcId": "vpc-1"} for table in (SEEN["tables"][0], elsewhere, of_ipv6)]
-    pair = _pairs.judged(interfaces, instances, tables, [], {"route_table_ids": ["rtb-1", "rtb-2"]})
+    pair = pair_info.judged(interfaces, instances, tables, [], {"route_table_ids": ["rtb-1", "rtb-2"]})
     assert {host["name"]: host["is_holder"] for host in pair["hosts"]} == {"i-a": True, "i-b": False}
     assert [host["name"] for host in pair["hosts"]] == ["i-a", "i-b"]
     assert [route["route_table_id"] for route in pair["routes"]] == ["rtb-1"]
@@ -253,4 +257,4 @@ def test_a_pair_is_told_with_its_own_hosts_and_routes(others: list[Any], kinds: 
 
 def test_a_hosts_first_interface_is_known_by_its_index_and_not_by_its_place() -> None:
     listed = [{"Attachment": {"DeviceIndex": index}} for index in (1, 0)]
-    assert _pairs.primary_interface({"NetworkInterfaces": listed}) == listed[1]
+    assert pair_info.primary_interface({"NetworkInterfaces": listed}) == listed[1]

@@ -9,7 +9,7 @@ import subprocess
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._questions import TIMEOUT, ask
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import TIMEOUT, ask
 
 STATUS = {"host": "nat-a", "commands": {}, "status": {"argv": ["evernat"], "environment": {"B": "b"}}, "patience": 0}
 SERVES = subprocess.CompletedProcess([], 0, '{"holder": "nat-a"}', "")

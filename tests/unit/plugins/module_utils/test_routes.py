@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
-from ansible_collections.evernat.aws.plugins.module_utils import _routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes as core_routes
 
 LOCAL = {"DestinationCidrBlock": "10.0.0.0/16", "GatewayId": "local", "State": "active", "Origin": "CreateRouteTable"}
 OURS = {"NetworkInterfaceId": "eni-1", "InstanceId": "i-1", "InstanceOwnerId": "1", "State": "active"}
@@ -36,17 +36,17 @@ def default(route: dict[str, Any]) -> dict[str, Any]:
 )
 def test_a_static_route_wins_over_a_propagated_one(routes: list[dict[str, Any]], led: str) -> None:
     for order in itertools.permutations(routes):
-        assert _routes.led_to(order).startswith(led)
-        assert bool(_routes.led_to(order)) == bool(led)
-        assert _routes.led_to([camel_dict_to_snake_dict(each) for each in order]) == _routes.led_to(order)
+        assert core_routes.led_to(order).startswith(led)
+        assert bool(core_routes.led_to(order)) == bool(led)
+        assert core_routes.led_to([camel_dict_to_snake_dict(each) for each in order]) == core_routes.led_to(order)
 
 
 def test_a_target_that_is_gone_leads_nowhere() -> None:
     gone = copy.deepcopy(default(OURS))
-    assert not _routes.leads_nowhere(_routes.led_to([gone]))
+    assert not core_routes.leads_nowhere(core_routes.led_to([gone]))
     gone["State"] = "blackhole"
-    assert _routes.leads_nowhere(_routes.led_to([gone]))
-    assert _routes.leads_nowhere("")
+    assert core_routes.leads_nowhere(core_routes.led_to([gone]))
+    assert core_routes.leads_nowhere("")
 
 
 def test_further_routes_to_an_interface_are_found() -> None:
@@ -54,7 +54,7 @@ def test_further_routes_to_an_interface_are_found() -> None:
     to_all = {**OURS, "DestinationIpv6CidrBlock": "::/0"}
     to_list = {**OURS, "DestinationPrefixListId": "pl-1"}
     to_another = {**to_data, "NetworkInterfaceId": "eni-2"}
-    found = _routes.further([LOCAL, default(OURS), to_data, to_all, to_list, to_another], ["eni-1"])
+    found = core_routes.further([LOCAL, default(OURS), to_data, to_all, to_list, to_another], ["eni-1"])
     assert found == [("10.0.3.0/24", "eni-1"), ("::/0", "eni-1"), ("pl-1", "eni-1")]
 
 
@@ -74,7 +74,7 @@ def test_further_routes_to_an_interface_are_found() -> None:
     ],
 )
 def test_what_keeps_a_nat_off_the_internet(routes: list[dict[str, Any]], said: str) -> None:
-    told = _routes.keeps_off_the_internet(routes)
+    told = core_routes.keeps_off_the_internet(routes)
     assert (told.startswith(said), bool(told)) == (True, bool(said))
 
 
@@ -102,17 +102,19 @@ def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
 )
 def test_the_closest_route_decides_whether_clients_outside_get_answers(routes: list[dict[str, Any]], said: str) -> None:
     table = [LOCAL, to("0.0.0.0/0", "igw-1"), {"DestinationIpv6CidrBlock": "::/0"}, *routes]
-    told = _routes.no_way_back(_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", table)
+    told = core_routes.no_way_back(core_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", table)
     assert (said in told, bool(told)) == (True, bool(said))
 
 
 def test_clients_that_no_route_matches_get_no_answers() -> None:
-    assert "has no route back" in _routes.no_way_back(
-        _routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", [LOCAL]
+    assert "has no route back" in core_routes.no_way_back(
+        core_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", [LOCAL]
     )
 
 
 @pytest.mark.parametrize("yes", [True, "true"], ids=["boto3", "a host"])
 def test_a_subnet_without_a_table_of_its_own_has_the_main_one(yes: Any) -> None:
     main = {"Associations": [{"Main": yes}]}
-    assert _routes.table_of("subnet-1", [main, {"Associations": [{"SubnetId": "subnet-2", "Main": "false"}]}]) is main
+    assert (
+        core_routes.table_of("subnet-1", [main, {"Associations": [{"SubnetId": "subnet-2", "Main": "false"}]}]) is main
+    )

@@ -9,8 +9,8 @@ import random
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Ec2, Failure
-from ansible_collections.evernat.aws.plugins.module_utils._sourcedest import run
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
+from ansible_collections.evernat.aws.plugins.module_utils._impl.sourcedest import run
 from ansible_collections.evernat.aws.plugins.modules import nat_sourcedest
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
     ENI,

@@ -10,9 +10,8 @@ import threading
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._addresses import complete
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Api
-from ansible_collections.evernat.aws.plugins.module_utils._steps import (
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     ANY,
     Denied,
     Plan,
@@ -24,6 +23,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._steps import (
     together,
     told,
 )
+from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import complete
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Callable
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._trial_ages import CHANGES, measure
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import CHANGES, measure
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils import _trial_questions
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._impl import trial_questions
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 TAGS = {"evernat:trial": "nat", "team": "network"}
@@ -67,7 +67,7 @@ class Ec2:
 
 def asked_of(ec2: Any) -> dict[str, Any]:
     clock = VirtualClock()
-    return _trial_questions.run(ec2, clock, clock.now() + 600, "subnet-1", TAGS)
+    return trial_questions.run(ec2, clock, clock.now() + 600, "subnet-1", TAGS)
 
 
 def test_each_question_gets_what_ec2_has_answered() -> None:
@@ -115,6 +115,6 @@ def test_only_what_ec2_does_not_know_yet_is_asked_again_and_not_for_ever(code: s
     ec2: Any = Ec2("associate_address", code)
     clock = VirtualClock()
     began = clock.now()
-    told = _trial_questions.run(ec2, clock, began + 600, "subnet-1", TAGS)
+    told = trial_questions.run(ec2, clock, began + 600, "subnet-1", TAGS)
     assert code in told["answers"][-1]["seen"]
     assert clock.now() - began == pytest.approx(seconds, abs=1)

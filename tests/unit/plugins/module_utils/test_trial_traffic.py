@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any, Optional
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._trial_traffic import run
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import run
 
 SEEN = "198.51.100.7:4000"
 

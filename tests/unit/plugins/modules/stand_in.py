@@ -10,7 +10,7 @@ from unittest import mock
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.evernat.aws.plugins.module_utils import _ec2
+from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 
@@ -34,7 +34,7 @@ class Module:
             return self
 
         own = mock.patch.multiple(module, create=True, AnsibleModule=make, AnsibleAWSModule=make)
-        shared = mock.patch.multiple(_ec2, AnsibleAWSModule=make, MonotonicClock=VirtualClock)
+        shared = mock.patch.multiple(client, AnsibleAWSModule=make, MonotonicClock=VirtualClock)
         with own, shared, pytest.raises(SystemExit) as ended:
             module.main()
         return dict(ended.value.args[0])

@@ -12,7 +12,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._ec2 import Iam
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Iam
 from ansible_collections.evernat.aws.plugins.modules import nat_pair_info
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import refusal
 from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import AwsModule

@@ -7,9 +7,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._call import ApiError
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._access import problem
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.plugin_utils._credentials import problem
 
 NO_REGION = Refused("The evernat.aws.nat_pair plugin requires a region and none was found")
 NO_CREDENTIALS = ApiError("NoCredentialsError", "Unable to locate credentials")

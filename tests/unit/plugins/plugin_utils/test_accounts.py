@@ -8,15 +8,15 @@ import copy
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._pairs import exactly
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Step, texts
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import further_policies
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import place
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plans import plan as plan_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.preflight import problems
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removable import Found
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removal import remove_rest
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step, texts
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import exactly
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.preflight import problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import place
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import plan as plan_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import remove_rest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import managed_policies
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found
 from pair_in_aws import ACCOUNT, FOUND, PLACE, WANTED, address, instance, tags
 from test_plan import account
 
@@ -246,18 +246,18 @@ def test_subnets_without_ipv4_do_no_harm(shown: dict[str, str]) -> None:
 
 
 def test_a_policy_that_is_no_longer_named_is_detached_and_those_of_others_stay() -> None:
-    first = further_policies.plan([SSM, OWN], {"role": {}})
+    first = managed_policies.plan([SSM, OWN], {"role": {}})
     assert (first.attached, first.ends) == ([SSM, OWN], False)
     role = {"role": {"Tags": tags("x") + [{"Key": key, "Value": value} for key, value in first.tags.items()]}}
-    again = further_policies.plan([SSM, OWN], {**role, "managed": [SSM, OWN, "arn:others"]})
+    again = managed_policies.plan([SSM, OWN], {**role, "managed": [SSM, OWN, "arn:others"]})
     assert (again.attached, again.ends, again.tags) == ([SSM, OWN, "arn:others"], False, first.tags)
-    less = further_policies.plan([SSM], {**role, "managed": [SSM, OWN, "arn:others"]})
+    less = managed_policies.plan([SSM], {**role, "managed": [SSM, OWN, "arn:others"]})
     assert (less.attached, less.ends) == ([SSM, "arn:others"], True)
-    assert further_policies.plan([], {**role, "managed": [SSM]}) == ([], True, {further_policies.TAG: ""})
+    assert managed_policies.plan([], {**role, "managed": [SSM]}) == ([], True, {managed_policies.TAG: ""})
 
 
 def test_a_role_of_an_earlier_release_without_further_policies_gets_no_tag() -> None:
-    assert further_policies.plan([], {"role": {"Tags": []}, "managed": [SSM]}) == ([SSM], False, {})
+    assert managed_policies.plan([], {"role": {"Tags": []}, "managed": [SSM]}) == ([SSM], False, {})
 
 
 def test_rules_that_go_are_named() -> None:

@@ -14,11 +14,11 @@ from unittest import mock
 import pytest
 from ansible_collections.amazon.aws.plugins.module_utils import botocore
 from ansible_collections.evernat.aws.plugins.action.nat_pair_removal import ActionModule
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils import _aws
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.plugin_utils import _aws_action
 
 KEYS = {"AWS_ACCESS_KEY_ID": "AKIAEVERNATOPERATOR0", "AWS_SECRET_ACCESS_KEY": "x"}
-LEAVE_TERMINAL = _aws._leave_terminal
+LEAVE_TERMINAL = _aws_action._leave_terminal
 
 
 @pytest.fixture(autouse=True)
@@ -29,10 +29,10 @@ def _own_environment(monkeypatch: pytest.MonkeyPatch) -> None:
         if not name.lower().endswith("_proxy") and not name.startswith("AWS_")
     }
     monkeypatch.setattr(os, "environ", kept)
-    monkeypatch.setattr(_aws, "_leave_terminal", lambda: None)
+    monkeypatch.setattr(_aws_action, "_leave_terminal", lambda: None)
 
 
-def action(arguments: dict[str, Any], environment: dict[str, str]) -> _aws.AwsAction:
+def action(arguments: dict[str, Any], environment: dict[str, str]) -> _aws_action.AwsAction:
     """As Ansible makes it for a task."""
     made = object.__new__(ActionModule)
     made._task = SimpleNamespace(args=arguments, environment=[environment])
@@ -84,7 +84,7 @@ def test_without_a_region_the_credentials_are_judged_all_the_same() -> None:
 def test_a_missing_boto3_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(botocore, "HAS_BOTO3", False)
     with pytest.raises(Refused, match=r"has no boto3\. Install it there: .* -m pip install boto3"):
-        _aws.reach({})
+        _aws_action.reach({})
 
 
 @pytest.mark.parametrize(("system", "expected"), [({"https": "http://proxy:3128"}, "https_proxy"), ({}, "no_proxy")])
@@ -96,8 +96,8 @@ def test_a_mac_is_asked_for_its_proxies_by_another_process(
         return SimpleNamespace(stdout=json.dumps(system) if system else "")
 
     monkeypatch.setattr(subprocess, "run", run)
-    monkeypatch.setattr(_aws.sys, "platform", "darwin")
-    _aws._keep_from_system_proxies()
+    monkeypatch.setattr(_aws_action.sys, "platform", "darwin")
+    _aws_action._keep_from_system_proxies()
     assert [name for name in os.environ if name.endswith("_proxy")] == [expected]
 
 
@@ -108,11 +108,11 @@ def test_a_mac_is_asked_for_its_proxies_by_another_process(
 def test_only_a_mac_without_a_proxy_of_the_users_gets_the_systems(
     monkeypatch: pytest.MonkeyPatch, platform: str, own: dict[str, str], proxy: str | None
 ) -> None:
-    monkeypatch.setattr(_aws, "PROXIES", """print('{"https": "system"}')""")
-    monkeypatch.setattr(_aws, "sys", SimpleNamespace(platform=platform, executable=_aws.sys.executable))
-    monkeypatch.setattr(_aws, "PROXIES_SECONDS", None)
+    monkeypatch.setattr(_aws_action, "PROXIES", """print('{"https": "system"}')""")
+    monkeypatch.setattr(_aws_action, "sys", SimpleNamespace(platform=platform, executable=_aws_action.sys.executable))
+    monkeypatch.setattr(_aws_action, "PROXIES_SECONDS", None)
     os.environ.update(own)
-    _aws.reach({})
+    _aws_action.reach({})
     assert os.environ.get("https_proxy") == proxy
 
 
@@ -120,7 +120,7 @@ def test_only_a_mac_without_a_proxy_of_the_users_gets_the_systems(
 def test_a_failure_is_told_as_it_is_unless_aws_answers_nothing(
     monkeypatch: pytest.MonkeyPatch, problem: str, told: str
 ) -> None:
-    monkeypatch.setattr(_aws._access, "problem", lambda apis: problem)
+    monkeypatch.setattr(_aws_action._access, "problem", lambda apis: problem)
     made = action({}, KEYS)
     made._apis = {"ec2": None}
     assert made.plainly(Refused("the call failed")) == told
@@ -138,18 +138,18 @@ def test_a_failure_before_aws_is_reached_is_told_as_it_is() -> None:
 
 
 def test_a_process_that_has_left_its_terminal_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_aws, "sys", SimpleNamespace())
+    monkeypatch.setattr(_aws_action, "sys", SimpleNamespace())
     monkeypatch.setattr(os, "setsid", mock.Mock(side_effect=PermissionError))
     LEAVE_TERMINAL()
-    with _aws.sys.stdin as keyboard:
+    with _aws_action.sys.stdin as keyboard:
         assert keyboard.read() == ""
 
 
 def test_boto3_finds_no_terminal_at_which_to_wait_for_a_code(monkeypatch: pytest.MonkeyPatch) -> None:
     left = []
-    monkeypatch.setattr(_aws, "_leave_terminal", LEAVE_TERMINAL)
-    monkeypatch.setattr(_aws, "sys", SimpleNamespace(platform="linux"))
+    monkeypatch.setattr(_aws_action, "_leave_terminal", LEAVE_TERMINAL)
+    monkeypatch.setattr(_aws_action, "sys", SimpleNamespace(platform="linux"))
     monkeypatch.setattr(os, "setsid", lambda: left.append("the terminal"))
-    _aws.reach({})
-    with _aws.sys.stdin as keyboard:
+    _aws_action.reach({})
+    with _aws_action.sys.stdin as keyboard:
         assert (left, keyboard.read()) == (["the terminal"], "")

@@ -7,8 +7,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.spot import hosts as hosts_of_spot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.spot import hosts as hosts_of_spot
 from pair_in_aws import WANTED
 
 MANY = [{"name": name, "subnet_id": f"subnet-{name}", "route_table_ids": [f"rtb-{name}"]} for name in "abcdefghi"]
@@ -42,7 +42,7 @@ def own_network(**changes: Any) -> dict[str, Any]:
     ],
 )
 def test_what_can_be_made_has_no_problem(changes: dict[str, Any]) -> None:
-    assert description.problems({**WANTED, **changes}) == []
+    assert variables.problems({**WANTED, **changes}) == []
 
 
 CASES: dict[str, tuple[dict[str, Any], str]] = {
@@ -163,30 +163,30 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
 @pytest.mark.parametrize("case", CASES)
 def test_is_told_in_one_sentence(case: str) -> None:
     changes, sentence = CASES[case]
-    (problem,) = description.problems({**WANTED, **changes})
+    (problem,) = variables.problems({**WANTED, **changes})
     assert sentence in problem
 
 
 def test_one_mistake_hides_no_other() -> None:
     wrong = {**own_network(cidr="10.7.0.0"), "admin_cidrs": ["192.0.2.0"], "eni_ip": "soon", "eni_ip_count": 0}
-    named = [each.split()[0].strip(":") for each in description.problems({**WANTED, **wrong})]
+    named = [each.split()[0].strip(":") for each in variables.problems({**WANTED, **wrong})]
     assert named == [f"provision_{name}" for name in ("admin_cidrs", "network", "eni_ip", "eni_ip_count")]
 
 
 @pytest.mark.parametrize("place", [{"subnet_id": "subnet-a"}, {"subnet_tags": {"Name": "a"}}, {"eni_ip": "10.0.1.7"}])
 def test_one_word_of_its_place_is_enough_to_look_for_a_pair(place: dict[str, Any]) -> None:
-    assert description.identity({"name": "nat", "hosts": [], **place}) == []
+    assert variables.identity({"name": "nat", "hosts": [], **place}) == []
 
 
 def test_what_pairs_share_is_named() -> None:
     one, other = {"name": "nat", "route_table_ids": ["rtb-1"]}, {"name": "nat", "route_table_ids": ["rtb-1", "rtb-2"]}
-    assert description.shared({"a": one, "b": other}) == [
+    assert variables.shared({"a": one, "b": other}) == [
         "provision_name is the same for several of a, b: nat. Each pair needs its own.",
         "provision_route_table_ids is the same for several of a, b: rtb-1. Each pair needs its own.",
     ]
-    assert description.shared({"a": one, "b": {"name": "other", "route_table_ids": ["rtb-2"]}}) == []
-    assert description.shared({pair: {"route_table_tags": {"tier": "clients"}} for pair in "ab"})
-    assert ": rtb-1, rtb-2. " in description.shared({"a": other, "b": other})[1]
+    assert variables.shared({"a": one, "b": {"name": "other", "route_table_ids": ["rtb-2"]}}) == []
+    assert variables.shared({pair: {"route_table_tags": {"tier": "clients"}} for pair in "ab"})
+    assert ": rtb-1, rtb-2. " in variables.shared({"a": other, "b": other})[1]
 
 
 @pytest.mark.parametrize(
@@ -194,8 +194,8 @@ def test_what_pairs_share_is_named() -> None:
     [("My NAT", "my-nat"), ("sg-nat", "nat"), ("Zürich_1", "zurich-1"), ("2nd", "nd"), ("", "nat"), ("暴尖", "nat")],
 )
 def test_a_name_that_would_do_is_told(text: str, name: str) -> None:
-    assert description.usable_name(text) == name
-    assert description.PAIR_NAME.fullmatch(name)
+    assert variables.usable_name(text) == name
+    assert variables.PAIR_NAME.fullmatch(name)
 
 
 def test_ids_regions_and_addresses_may_be_written_as_people_copy_them() -> None:
@@ -207,7 +207,7 @@ def test_ids_regions_and_addresses_may_be_written_as_people_copy_them() -> None:
         "admin_cidrs": ["192.0.2.50", "198.51.100.0"],
         "hosts": [{"name": "a", "subnet_id": "subnet - 01234567"}],
     }
-    assert description.cleaned(copied) == {
+    assert variables.cleaned(copied) == {
         "region": "eu-west-1",
         "subnet_id": "subnet-0123456789abcdef0",
         "route_table_ids": ["rtb-01234567", "rtb-01234568"],

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import existing
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
 from pair_in_aws import FOUND, WANTED
 from test_pair import in_a_ring, in_two_zones
 

@@ -6,8 +6,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._steps import walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.groups import FULL, OWN_GROUP, Group, Rule, plan
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.security_groups import (
+    FULL,
+    OWN_GROUP,
+    Group,
+    Rule,
+    plan,
+)
 
 RULES = [Rule("clients", "-1", None, None, ["10.0.2.0/24", "10.0.3.0/24"]), Rule("echo", "icmp", 8, -1, OWN_GROUP)]
 KNOWN, GONE = ({"CidrIp": f"10.0.{number}.0/24", "Description": "clients"} for number in (2, 9))

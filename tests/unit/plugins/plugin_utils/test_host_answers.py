@@ -11,8 +11,8 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils import _questions
-from ansible_collections.evernat.aws.plugins.plugin_utils._host import Verdict, judge, rehearsal, summary
+from ansible_collections.evernat.aws.plugins.module_utils._impl import host_verify
+from ansible_collections.evernat.aws.plugins.plugin_utils._host_health import Verdict, judge, rehearsal, summary
 
 URL = "https://checkip.example.com"
 QUESTIONS: dict[str, Any] = {
@@ -133,7 +133,7 @@ def test_in_two_zones_it_says_whose_clients_it_serves(holder: str, part: str) ->
     services = [{"name": name, "holder": holder} for name in ("nat-a", "nat-b")]
     verdict = judged(status=status(services=services, holder=None))
     assert verdict.fine[0] == f"serves {part}, and could take over the others."
-    assert _questions.serves({"services": services}, "nat-a") is (holder == "nat-a")
+    assert host_verify.serves({"services": services}, "nat-a") is (holder == "nat-a")
 
 
 def test_an_agent_is_asked_as_by_pacemaker() -> None:
@@ -153,7 +153,7 @@ def shell(line: str, **more: Any) -> dict[str, Any]:
 
 def ask(**questions: Any) -> tuple[dict[str, Any], list[float]]:
     pauses: list[float] = []
-    return _questions.ask({"commands": {}, "host": "nat-a", "patience": 3.0, **questions}, pauses.append), pauses
+    return host_verify.ask({"commands": {}, "host": "nat-a", "patience": 3.0, **questions}, pauses.append), pauses
 
 
 def test_all_commands_are_asked_and_a_missing_one_is_an_answer() -> None:
@@ -216,7 +216,7 @@ def test_the_url_is_asked_from_the_pairs_address(code: int, told: dict[str, Any]
 
 def test_it_runs_with_what_a_host_has() -> None:
     """Python's standard library alone."""
-    lines = Path(_questions.__file__).read_text(encoding="utf-8").splitlines()
+    lines = Path(host_verify.__file__).read_text(encoding="utf-8").splitlines()
     named = {line.split()[1].partition(".")[0] for line in lines if line.startswith(("import ", "from "))}
     assert named - {"__future__"} <= set(sys.stdlib_module_names)
 

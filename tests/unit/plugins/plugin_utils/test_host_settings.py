@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._host_settings import (
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import (
     _nodes,
     judge_cluster,
     judge_monitoring,

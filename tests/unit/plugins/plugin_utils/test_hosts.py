@@ -7,8 +7,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import hosts
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import instances
 from pair_in_aws import FOUND, PLACE, instance
 from test_plan import account
 
@@ -32,13 +32,13 @@ def with_network(**limits: Any) -> dict[str, Any]:
     ],
 )
 def test_each_obstacle_is_one_sentence(place: dict[str, Any], wanted: dict[str, Any], said: str) -> None:
-    (problem,) = hosts.problems(account(place=place, **wanted))
+    (problem,) = instances.problems(account(place=place, **wanted))
     assert said in problem
 
 
 def test_a_type_at_its_limits_will_do() -> None:
     place = with_network(MaximumNetworkInterfaces=2, Ipv4AddressesPerInterface=2)
-    assert list(hosts.problems(account(place=place, eni_ip_count=2))) == []
+    assert list(instances.problems(account(place=place, eni_ip_count=2))) == []
 
 
 def played(plan: Any, *answers: Any) -> tuple[list[Any], Any]:
@@ -60,11 +60,11 @@ def group(capacity: int, *states: str) -> dict[str, Any]:
 
 
 @pytest.fixture
-def made() -> hosts.Hosts:
-    return hosts.Hosts(account(), "", has_public_address=True)
+def made() -> instances.Hosts:
+    return instances.Hosts(account(), "", has_public_address=True)
 
 
-def test_an_empty_group_is_told_to_start_the_lost_host(made: hosts.Hosts) -> None:
+def test_an_empty_group_is_told_to_start_the_lost_host(made: instances.Hosts) -> None:
     (_asked, told, waits), started = played(
         made._by_group("start", "nat-a"), group(0, "Terminating"), {}, group(1, "Pending")
     )
@@ -76,7 +76,7 @@ def test_an_empty_group_is_told_to_start_the_lost_host(made: hosts.Hosts) -> Non
     assert (waits.seconds, started) == (300, ["i-Pending"])
 
 
-def test_a_group_that_starts_no_host_is_asked_why(made: hosts.Hosts) -> None:
+def test_a_group_that_starts_no_host_is_asked_why(made: instances.Hosts) -> None:
     why = {"Activities": [{"StatusMessage": "No capacity."}]}
     _steps, told = played(made._by_group("start", "nat-a"), group(1), group(1), why)
     assert told.startswith("The Auto Scaling group nat-a has not started the host: No capacity. If it can't")
@@ -101,7 +101,7 @@ def listed(**of_b: Any) -> dict[str, Any]:
     ],
 )
 def test_a_new_host_that_does_not_run_is_named(
-    made: hosts.Hosts, of_b: dict[str, Any], is_over: bool, said: str
+    made: instances.Hosts, of_b: dict[str, Any], is_over: bool, said: str
 ) -> None:
     (waits,), told = played(made.wait(["i-b"]), listed(**of_b))
     assert (waits.until(listed(**of_b)), waits.until(listed())) == (is_over, True)
@@ -110,12 +110,12 @@ def test_a_new_host_that_does_not_run_is_named(
 
 def test_the_disk_that_is_encrypted_is_the_images_own() -> None:
     images = [{**each, "RootDeviceName": "/dev/sda1"} for each in PLACE["images"]]
-    made = hosts.Hosts(account(place={"images": images}), "", has_public_address=True)
+    made = instances.Hosts(account(place={"images": images}), "", has_public_address=True)
     assert made._options("nat-a", "subnet-public", "sg-1", is_rehearsal=False)["encrypted_device"] == "/dev/sda1"
 
 
 @pytest.mark.parametrize(("state", "is_started"), [("running", False), ("stopping", True), ("stopped", True)])
 def test_a_host_that_is_stopped_or_about_to_be_is_started(state: str, is_started: bool) -> None:
     found = [{**each, "State": {"Name": state}} for each in FOUND["instances"]]
-    steps = hosts.Hosts(account(place={"instances": found}), "", has_public_address=True).change()
+    steps = instances.Hosts(account(place={"instances": found}), "", has_public_address=True).change()
     assert any(step.operation == "start_instances" for step in steps) == is_started

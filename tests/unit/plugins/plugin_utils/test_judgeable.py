@@ -5,11 +5,11 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import description, preflight
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.account import Account, Controller
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import place
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import preflight, variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import place
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
 from pair_in_aws import PLACE, WANTED
 from test_description import CASES, own_network
 
@@ -34,10 +34,10 @@ ABSENT = (
 @pytest.mark.parametrize("case", [*CASES, *MORE])
 def test_a_mistake_is_told_once_and_the_rest_is_judged(case: str) -> None:
     wanted = {**WANTED, **(MORE.get(case) or CASES[case][0]), "instance_type": "t3.smal"}
-    problems = description.problems(wanted)
-    known = description.judgeable(wanted, _names.doubted(problems))
+    problems = variables.problems(wanted)
+    known = variables.judgeable(wanted, _typos.doubted(problems))
     assert place(known)["InstanceTypes"] == [{"instance-type": "t3.smal"}]
     refused, _warned = preflight.problems(Account(read(known, {**PLACE, "types": []}), Controller("192.0.2.50")))
-    more = [each for each in _names.beyond(problems, refused) if not each.startswith(ABSENT)]
+    more = [each for each in _typos.beyond(problems, refused) if not each.startswith(ABSENT)]
     assert problems
     assert more == ["There is no instance type t3.smal (provision_instance_type) in eu-west-1."]

@@ -9,9 +9,9 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.lost_hosts import _carry_out, _has_elastic_ip
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.replacement import Host
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.replacement import _carry_out, _has_elastic_ip
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import Host
 from pair_in_aws import ACCOUNT, instance
 
 

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils import _names
-from ansible_collections.evernat.aws.plugins.plugin_utils._names import beyond, judge_groups, judge_names, misspelled
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._typos import beyond, judge_groups, judge_names, misspelled
 
-ROLES = Path(_names.__file__).parents[2] / "roles"
+ROLES = Path(_typos.__file__).parents[2] / "roles"
 
 KNOWN = {
     "provision_instance_type": {"type": "str"},
@@ -65,7 +65,7 @@ def test_a_slip_is_told_with_what_is_meant_and_a_variable_of_ones_own_with_a_war
     ],
 )
 def test_what_only_looks_like_ours_is_left_alone(name: str, value: Any) -> None:
-    slips, warnings = judge_names({name: value}, KNOWN, _names.HANDED)
+    slips, warnings = judge_names({name: value}, KNOWN, _typos.HANDED)
     assert slips == {}
     assert all(each.startswith(f"{name} is no variable of evernat.aws") for each in warnings)
 
@@ -89,7 +89,7 @@ def test_what_the_hosts_are_told_is_declared() -> None:
         for role in ("router", "cluster")
     ]
     declared = {name for spec in specs for entry in spec.values() for name in entry["options"]}
-    assert declared | {*_names.PLAYBOOKS} >= _names.HANDED
+    assert declared | {*_typos.PLAYBOOKS} >= _typos.HANDED
 
 
 def test_a_variable_is_complained_of_once() -> None:

@@ -7,8 +7,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.groups import merged_cidrs
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.network import problems as network_problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import problems as network_problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.security_groups import merged_cidrs
 
 CLIENTS = ["10.0.2.0/24"]
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 from unittest.mock import Mock
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import own_network
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import vpc
 
 
 def test_a_gateway_that_a_failed_run_has_left_is_attached_and_no_second_one_made() -> None:
     pair = Mock(found={"gateways": [{"InternetGatewayId": "igw-1", "Attachments": []}]})
-    assert [(step.operation, step.parameters) for step in own_network._gateway(pair, "vpc-1", {})] == [
+    assert [(step.operation, step.parameters) for step in vpc._gateway(pair, "vpc-1", {})] == [
         ("attach_internet_gateway", {"InternetGatewayId": "igw-1", "VpcId": "vpc-1"})
     ]

@@ -9,8 +9,8 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.facts import Pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from pair_in_aws import FOUND, OTHER, WANTED, address, instance, interface, subnet, table, tags
 
 Change = Callable[[dict[str, Any], dict[str, Any]], Any]

@@ -8,11 +8,11 @@ import copy
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Refused, texts
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.account import Account, Controller
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.kinds import read
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plans import plan as plan_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.preflight import problems
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, texts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.preflight import problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import plan as plan_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
 from pair_in_aws import ACCOUNT, FOUND, PLACE, WANTED, address, tags
 
 FIRST_RUN = [

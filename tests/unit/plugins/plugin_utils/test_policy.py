@@ -8,7 +8,7 @@ import json
 from collections.abc import Callable, Sequence
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy
 
 from lab.aws.policy import is_allowed
 
@@ -32,8 +32,8 @@ def document(fencing: str, groups: Sequence[str] = (), **more: object) -> dict[s
         "cloudwatch_namespace": "",
         **more,
     }
-    objects = policy.Objects([INTERFACE], ["eipalloc-1"], ["rtb-1"], groups)
-    return policy.to_move_interface(wanted, objects.named(ARN))
+    objects = iam_policy.Objects([INTERFACE], ["eipalloc-1"], ["rtb-1"], groups)
+    return iam_policy.to_move_interface(wanted, objects.named(ARN))
 
 
 def test_metrics_go_into_one_namespace() -> None:
@@ -114,8 +114,8 @@ def test_a_host_that_is_stopped_stays_and_touches_no_other_group() -> None:
 def test_a_policy_that_iam_gives_back_in_another_order_is_the_same() -> None:
     told = json.loads(json.dumps(document("aws"), sort_keys=True))
     told["Statement"][0]["Action"].reverse()
-    assert policy.is_same(document("aws"), told)
-    assert not policy.is_same(document("none"), told)
+    assert iam_policy.is_same(document("aws"), told)
+    assert not iam_policy.is_same(document("none"), told)
 
 
 @pytest.mark.parametrize(

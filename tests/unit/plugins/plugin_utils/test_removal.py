@@ -9,8 +9,8 @@ from typing import Any, Optional
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removable import Found
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.removal import _of_iam, obstacles, remove_rest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import _of_iam, obstacles, remove_rest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found
 
 TAGS = [{"Key": "evernat:pair", "Value": "nat"}]
 ENI = {"NetworkInterfaceId": "eni-1", "VpcId": "vpc-1", "PrivateIpAddress": "10.0.1.100", "TagSet": TAGS, "Groups": []}

@@ -10,8 +10,14 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._steps import Plan, Step, Unfinished, texts
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.replacement import Host, Wanted, keep, larger, let_go
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, Unfinished, texts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
+    Host,
+    Wanted,
+    keep,
+    larger,
+    let_go,
+)
 
 WANTED = Wanted("nat", "t3.small", ["t3.medium"], {"CostCenter": "4711"})
 FIRST = {

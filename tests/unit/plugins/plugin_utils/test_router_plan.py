@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import parts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
 from test_pair import in_a_ring, look
 
@@ -29,7 +29,7 @@ SHARED: dict[str, Any] = {
 
 def in_ring(host: str) -> dict[str, Any]:
     """The settings of one of three hosts."""
-    told = parts.variables(look(in_a_ring).document(), host)
+    told = host_vars.variables(look(in_a_ring).document(), host)
     of_router = {name.removeprefix("router_"): value for name, value in told.items() if name.startswith("router_")}
     return {**SHARED, **of_router}
 
@@ -101,7 +101,7 @@ def test_clients_that_a_neighbour_serves_are_led_through_the_tunnel() -> None:
 def test_marks_and_tunnel_addresses_follow_the_node_ids() -> None:
     document = look(in_a_ring).document()
     nodes = [{**node, "node_id": node_id} for node, node_id in zip(document["nodes"], (4, 2, 7))]
-    variables = parts.variables({**document, "nodes": nodes}, "nat-a")
+    variables = host_vars.variables({**document, "nodes": nodes}, "nat-a")
     found = plan({**SHARED, **{name.removeprefix("router_"): value for name, value in variables.items()}})
     assert [service["mark"] for service in variables["cluster_services"]] == [73, 71, 76]
     assert (found["node_id"], found["tunnel"]["mac"]) == (4, "02:45:00:00:00:04")

@@ -7,7 +7,7 @@ from __future__ import annotations
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.services_plan import ServicesPlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.per_zone import ServicesPlan
 
 ATTACH = ("attach_network_interface", {"NetworkInterfaceId": "eni-a", "InstanceId": "i-a", "DeviceIndex": 1})
 DETACH = ("detach_network_interface", {"AttachmentId": "eni-attach-1"})

@@ -9,7 +9,7 @@ from collections import UserString
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings import Misread, read, read_all, remains
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_types import Misread, read, read_all, remains
 
 TEXT = {"type": "str", "default": ""}
 NUMBER = {"type": "int", "default": 7}

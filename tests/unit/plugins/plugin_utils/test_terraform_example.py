@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair import groups, policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, security_groups
 from pair_in_aws import WANTED
 
 INVENTORY = Path(__file__).resolve().parents[4] / "playbooks" / "inventory"
@@ -16,14 +16,14 @@ EXAMPLE = (INVENTORY / "existing.tf").read_text()
 
 
 def test_the_hosts_have_the_rights_that_site_gives_them() -> None:
-    objects = policy.Objects(["eni-1"], ["eipalloc-1"], ["rtb-1"])
-    statements = policy.to_move_interface(WANTED, objects)["Statement"]
+    objects = iam_policy.Objects(["eni-1"], ["eipalloc-1"], ["rtb-1"])
+    statements = iam_policy.to_move_interface(WANTED, objects)["Statement"]
     assert {*re.findall(r"ec2:\w+", EXAMPLE)} == {action for each in statements for action in each["Action"]}
 
 
 def test_the_hosts_may_reach_each_other_by_the_same_ports() -> None:
     (ports,) = re.findall(r"for_each = \[(5405, \d+)\]", EXAMPLE)
-    udp = [rule.first for rule in groups.of_hosts(WANTED, ["192.0.2.50/32"]) if rule.protocol == "udp"]
+    udp = [rule.first for rule in security_groups.of_hosts(WANTED, ["192.0.2.50/32"]) if rule.protocol == "udp"]
     assert [int(port) for port in ports.split(",")] == udp
 
 

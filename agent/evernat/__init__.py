@@ -1,0 +1,3 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The program that runs on the NAT instances. See agent/README.md for its layers."""

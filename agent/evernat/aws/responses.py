@@ -1,0 +1,88 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""EC2's answers: XML turned into interfaces, attachments and errors."""
+
+from __future__ import annotations
+
+from xml.etree import ElementTree
+
+from _evernat_core.api import ApiError, answered
+from _evernat_core.eni_plan import Attachment, Interface
+from evernat.aws.http_client import Answer, seconds_since_epoch
+from evernat.util import parsers
+from evernat.util.log import one_line
+
+
+def parse(answer: Answer) -> ElementTree.Element:
+    try:
+        text = answer.body.decode()  # EC2 speaks UTF-8; what the text itself says of its encoding is not believed
+        if "<!DOCTYPE" in text:
+            raise ValueError("entities, which could be endless, are declared there alone")
+        root = ElementTree.fromstring(text)
+    except (ElementTree.ParseError, ValueError):
+        raise ApiError("BadAnswer", f"EC2 answered HTTP {answer.status} and no XML") from None
+    if answer.status == 200:
+        return root
+    request_id = _text(root, "{*}RequestID") or _text(root, "{*}RequestId")
+    code = one_line(_text(root, ".//{*}Error/{*}Code"))
+    if not code:
+        raise ApiError("BadAnswer", f"EC2 answered HTTP {answer.status} without an error code", request_id)
+    raise answered(answer.status, code, essence(_text(root, ".//{*}Error/{*}Message")), request_id)
+
+
+def essence(message: str) -> str:
+    """A denial's action and resource without all that stands round them: Pacemaker shows the beginning of a line."""
+    _unused, found, rest = message.partition("is not authorized to perform: ")
+    words = rest.split()
+    if not found or not words:
+        return message
+    resource = words[3] if words[1:3] == ["on", "resource:"] and len(words) > 3 else ""
+    return f"this host's role may not do {words[0]}" + (f" on {resource}" if resource else "")
+
+
+def read_interface(item: ElementTree.Element) -> Interface:
+    attached = item.find("{*}attachment")
+    check = _text(item, "{*}sourceDestCheck")
+    return Interface(
+        interface_id=required(item, "networkInterfaceId"),
+        status=required(item, "status"),
+        attachment=None if attached is None or not _text(attached, "{*}attachmentId") else _attachment(attached),
+        mac_address=_text(item, "{*}macAddress").lower(),
+        private_ip=_text(item, "{*}privateIpAddress"),
+        subnet_id=_text(item, "{*}subnetId"),
+        availability_zone=_text(item, "{*}availabilityZone"),
+        source_dest_check=check == "true" if check else None,
+        requester_managed=_text(item, "{*}requesterManaged") == "true",
+    )
+
+
+def _attachment(element: ElementTree.Element) -> Attachment:
+    return Attachment(
+        attachment_id=required(element, "attachmentId"),
+        instance_id=_text(element, "{*}instanceId") or "unknown",  # of another account: no instance id is shown
+        device_index=_device_index(_text(element, "{*}deviceIndex") or "0"),
+        status=required(element, "status"),
+        delete_on_termination=_text(element, "{*}deleteOnTermination") == "true",
+    )
+
+
+def _device_index(text: str) -> int:
+    index = parsers.number(text)
+    if index is None:
+        raise ApiError("BadAnswer", f"EC2 showed {text[:40]!r} for a device index")
+    return index
+
+
+def attach_time(item: ElementTree.Element) -> float | None:
+    return seconds_since_epoch(_text(item, "{*}attachment/{*}attachTime")[:19], "%Y-%m-%dT%H:%M:%S")
+
+
+def _text(element: ElementTree.Element, path: str) -> str:
+    return (element.findtext(path) or "").strip()
+
+
+def required(element: ElementTree.Element, name: str) -> str:
+    text = _text(element, "{*}" + name)
+    if not text:
+        raise ApiError("BadAnswer", f"EC2's answer has no {name}")
+    return text

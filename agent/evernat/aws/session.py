@@ -1,0 +1,41 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Connections to AWS, with the rights of this host's role. One is for one thread."""
+
+from __future__ import annotations
+
+from evernat.aws import ec2
+from evernat.aws.endpoint import aws_endpoint, ec2_endpoint
+from evernat.aws.http_client import HttpServer
+from evernat.aws.imds import Metadata
+
+CONNECT_SECONDS = 3.0
+# Beside EC2: what each is called in messages, and the version of its API.
+SERVICES = {
+    "autoscaling": ("Auto Scaling", "2011-01-01"),
+    "cloudformation": ("CloudFormation", "2010-05-15"),
+    "monitoring": ("CloudWatch", "2010-08-01"),
+    "sns": ("SNS", "2010-03-31"),
+}
+
+
+def to_ec2(
+    region: str,
+    endpoint: str | None = None,
+    metadata: Metadata | None = None,
+    private_ip: str = "",
+    mac: str = "",
+    is_urgent: bool = False,
+) -> ec2.Ec2:
+    """private_ip, mac: as Ec2 has them. is_urgent: connect now, while the metadata service is asked."""
+    server = HttpServer(ec2_endpoint(endpoint, region), "the EC2 endpoint")
+    if is_urgent:
+        server.open_early(CONNECT_SECONDS)
+    return ec2.Ec2(region, server, (metadata or Metadata()).credentials, private_ip=private_ip, mac=mac)
+
+
+def to_service(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
+    """Another of AWS's Query APIs, by its name in SERVICES."""
+    what, version = SERVICES[name]
+    server = HttpServer(aws_endpoint(name, region), what)
+    return ec2.Ec2(region, server, (metadata or Metadata()).credentials, service=name, version=version)

@@ -1,0 +1,138 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `evernat measure` does for a service: it takes the Elastic IP off this host, and puts it back."""
+
+from __future__ import annotations
+
+import socket
+import time
+from typing import TYPE_CHECKING, Callable
+
+from _evernat_core.api import ApiError
+from evernat.aws.endpoint import address_of, ec2_endpoint
+from evernat.aws.imds import Metadata
+from evernat.cli.measure.command import CALL_SECONDS, LOOK_AGAIN, Refused
+from evernat.resources.eip.association import associate, default_route
+from evernat.resources.eip.dependencies import connect
+
+if TYPE_CHECKING:
+    from evernat.resources.eip.client import Client
+    from evernat.resources.eip.settings import Settings
+
+
+OFF_SECONDS, ON_SECONDS = 20.0, 120.0  # until packets stop, and come again
+PACKET_SECONDS = 0.1  # for a connection to EC2
+BACK_SECONDS = 120.0  # for EC2 to answer, until the Elastic IP is back
+AGAIN_SECONDS = 1.0
+STEPS = {
+    "call": "of the association, until EC2 answers",
+    "off": "from EC2's answer until packets stop",
+    "on": "from EC2's answer until packets go again",
+    "route": "to write a route table, until EC2 answers",
+}
+
+
+class Subject:
+    """A service that this host serves. Its calls raise ApiError or Refused."""
+
+    steps = STEPS
+
+    def __init__(
+        self,
+        name: str,
+        settings: Settings,
+        client: Client | None = None,
+        flows: Callable[[], bool] | None = None,
+        now: Callable[[], float] = time.monotonic,
+        sleep: Callable[[float], None] = time.sleep,
+    ) -> None:
+        self.name = name
+        self.settings = settings
+        self.client = client or connect(settings.region, settings.endpoint, settings.allocation_id)
+        self.instance_type = "" if client else Metadata().item("instance-type", CALL_SECONDS)
+        self._flows = flows or self._reaches_ec2
+        self._now = now
+        self._sleep = sleep
+
+    @property
+    def what(self) -> str:
+        return f"take {self.settings.public_ip} off and put it back"
+
+    def rehearse(self) -> None:
+        """Whether EC2 would let this host do it."""
+        settings = self.settings
+        calls = [
+            {"Action": "DisassociateAddress", "AssociationId": self._association()},
+            associate(settings.allocation_id, settings.interface_id, settings.private_ip),
+            *(default_route("ReplaceRoute", table, settings.interface_id) for table in settings.route_tables or ()),
+        ]
+        for call in calls:
+            self.client.ec2.rehearse(call, CALL_SECONDS)
+
+    def move_off_and_on(self) -> dict[str, float]:
+        """One run: the seconds of each of `steps`."""
+        settings = self.settings
+        self.client.disassociate(self._association(), CALL_SECONDS)
+        off = self._until(False, OFF_SECONDS)
+        called = self._now()
+        self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
+        call = self._now() - called
+        on = self._until(True, ON_SECONDS)
+        called = self._now()
+        self._put_routes()
+        route = (self._now() - called) / len(settings.route_tables) if settings.route_tables else 0.0
+        return {"call": call, "off": off, "on": on, "route": route}
+
+    def bring_back(self) -> None:
+        """Whatever has happened: the Elastic IP and the routes lead here, unless another host has them."""
+        settings = self.settings
+        end = self._now() + BACK_SECONDS
+        while True:
+            try:
+                seen = self.client.describe(CALL_SECONDS)
+                if not seen.association_id:
+                    self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
+                elif not seen.leads_to(settings.interface_id, settings.private_ip):
+                    raise Refused(f"another host has taken the Elastic IP: {seen}")
+                self._put_routes()
+                return
+            except ApiError:
+                if self._now() >= end:
+                    raise
+            self._sleep(AGAIN_SECONDS)
+
+    def _association(self) -> str:
+        seen = self.client.describe(CALL_SECONDS)
+        if not seen.leads_to(self.settings.interface_id, self.settings.private_ip):
+            raise Refused(f"EC2 does not show the Elastic IP on this host: {seen}")
+        return seen.association_id
+
+    def _put_routes(self) -> None:
+        for table in self.settings.route_tables or ():
+            self.client.put_route(table, self.settings.interface_id, CALL_SECONDS)
+
+    def _until(self, flows: bool, seconds: float) -> float:
+        """Seconds until packets go, or stop: half-way between the last look at which they did not, and the next."""
+        began = before = self._now()
+        while True:
+            looked = self._now()
+            if self._flows() == flows:
+                return (before + looked) / 2 - began
+            before = looked
+            self._sleep(LOOK_AGAIN)
+            if looked - began > seconds:
+                raise Refused(
+                    f"no packet came back within {seconds:.0f} s"
+                    if flows
+                    else f"packets still reach EC2 {seconds:.0f} s later: they take another way, as to a VPC endpoint"
+                )
+
+    def _reaches_ec2(self) -> bool:
+        """From the address to which the Elastic IP leads."""
+        settings = self.settings
+        server = address_of(ec2_endpoint(settings.endpoint, settings.region))
+        try:
+            socket.create_connection(server, PACKET_SECONDS, (str(settings.private_ip), 0)).close()
+        except OSError:
+            return False
+        return True

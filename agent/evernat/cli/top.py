@@ -1,0 +1,280 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`evernat top`: which clients and which destinations have the most traffic on this host.
+
+The kernel counts what each connection carries. So two readings of its table, and what it tells of the connections that
+end between them, are all of the clients' traffic.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import socket
+import sys
+import time
+
+from evernat.cli import usage
+from evernat.health import snapshot
+from evernat.kernel import conntrack, data_path
+from evernat.util.parsers import number, words
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping, Sequence
+    from typing import Any
+
+    from evernat.kernel.conntrack import Connection
+    from evernat.pacemaker.names import Service
+    from evernat.resources.settings import Settings
+
+
+DONE, FAILED = 0, 3  # exit codes, as those of `evernat status`
+SECONDS, SECONDS_MAX = 5, 86400
+COUNT = 10
+USAGE = f"""usage: evernat top [--seconds N] [--by bytes|packets|connections] [--count N] [--json]
+  Show the clients and the destinations with the most traffic on this host.
+  --seconds N    look for so long ({SECONDS}); Ctrl-C ends it early
+  --by WHAT      what the largest have most of (bytes)
+  --count N      how many to show ({COUNT})
+It needs root.
+"""
+UNCOUNTED = "{} connections are not counted: they began before this host counted bytes (nf_conntrack_acct)."
+INCOMPLETE = "The kernel did not tell of each connection that ended: some of their traffic is missing."
+COLUMNS = ("download", "upload", "packets", "open", "new", "so far")
+UNITS = ("Mbit/s", "Mbit/s", "a second", "", "a second", "MB")
+
+
+class Options:
+    def __init__(self) -> None:
+        self.seconds = SECONDS
+        self.count = COUNT
+        self.by = "bytes"
+        self.as_json = False
+
+
+class Share:
+    """What a client or a destination had of the traffic. sent, received: bytes, as the client sees it.
+
+    connections: open at the end. new: begun meanwhile. so_far: bytes of the open ones since each of them began.
+    """
+
+    def __init__(self) -> None:
+        self.sent = self.received = self.packets = self.connections = self.new = self.so_far = 0
+
+    @property
+    def bytes(self) -> int:
+        return self.sent + self.received
+
+
+class Traffic:
+    """All clients' traffic between two readings of the table.
+
+    service_of: the service of a client's address; None if it is no client that this host serves.
+    """
+
+    def __init__(self, before: Iterable[Connection], service_of: Callable[[bytes], str | None]) -> None:
+        self.clients: dict[bytes, Share] = {}
+        self.destinations: dict[bytes, Share] = {}
+        self.all = Share()
+        self.uncounted = 0
+        self.missed = 0  # connections that went, and nothing was heard of their end
+        self.services: dict[bytes, str | None] = {}
+        self._service_of = service_of
+        self._before = {
+            key: (which, carried) for key, which, client, _unused, carried in before if self._is_client(client)
+        }
+        self._ended: dict[bytes, bytes] = {}
+
+    def _is_client(self, address: bytes) -> bool:
+        if address not in self.services:
+            self.services[address] = self._service_of(address)
+        return self.services[address] is not None
+
+    def end(self, ended: Iterable[Connection], is_early: bool = False) -> None:
+        """Connections that ended. is_early: while the first reading went on, which may have missed an old one."""
+        for key, which, client, server, carried in ended:
+            if self._is_client(client) and not (is_early and key not in self._before):
+                self._add(key, which, client, server, carried, 0)
+                self._before.pop(key, None)
+                self._ended[key] = which
+
+    def close(self, after: Iterable[Connection]) -> None:
+        """Those that are open at the end. One may have ended while they were read."""
+        self.missed = len(self._before)
+        for key, which, client, server, carried in after:
+            if self._is_client(client) and self._ended.get(key) != which:
+                self._add(key, which, client, server, carried, 1)
+                self.missed -= key in self._before
+
+    def _add(
+        self,
+        key: bytes,
+        which: bytes,
+        client: bytes,
+        server: bytes,
+        carried: tuple[int, int, int, int] | None,
+        is_open: int,
+    ) -> None:
+        known, before = self._before.get(key, (b"", None))
+        is_new = known != which
+        if carried is None:
+            self.uncounted += 1
+            carried = (0, 0, 0, 0)
+        packets_out, sent, packets_in, received = carried
+        packets, so_far = packets_out + packets_in, sent + received
+        if before is not None and not is_new:
+            sent, received, packets = sent - before[1], received - before[3], packets - before[0] - before[2]
+        for share in (
+            self.clients.get(client) or self.clients.setdefault(client, Share()),
+            self.destinations.get(server) or self.destinations.setdefault(server, Share()),
+            self.all,
+        ):
+            share.sent += sent
+            share.received += received
+            share.packets += packets
+            share.new += is_new
+            if is_open:
+                share.connections += 1
+                share.so_far += so_far
+
+
+def main(arguments: Sequence[str]) -> int:
+    options = _options(arguments)
+    if options is None:
+        return usage.help_or_problem(arguments, USAGE)
+    if os.geteuid() != 0:
+        sys.stderr.write("Only root may ask the kernel for its connections. Run: sudo evernat top\n")
+        return FAILED
+    try:
+        networks = networks_of(snapshot.settings_here())
+        if not networks and not options.as_json:
+            print("This host serves no clients. Run it on the active host.")
+            return DONE
+        wanted = options.seconds if networks else 0
+        traffic, seconds, is_whole = look(wanted, lambda address: service_of(address, networks))
+    except OSError as error:
+        sys.stderr.write(f"evernat top: this host's connections could not be read: {error}\n")
+        return FAILED
+    except KeyboardInterrupt:  # before there is anything to show
+        return FAILED
+    if options.as_json:
+        print(json.dumps(as_data(traffic, seconds, is_whole, options), indent=2))
+    else:
+        print("\n".join(as_text(traffic, seconds, is_whole, options)))
+    return DONE
+
+
+def _options(arguments: Sequence[str]) -> Options | None:
+    """None for wrong ones."""
+    options = Options()
+    left = words(arguments)
+    while left:
+        name = left.pop(0)
+        if name == "--json":
+            options.as_json = True
+        elif name == "--seconds" and left:
+            options.seconds = number(left.pop(0)) or 0
+        elif name == "--count" and left:
+            options.count = number(left.pop(0)) or 0
+        elif name == "--by" and left:
+            options.by = left.pop(0)
+        else:
+            return None
+    is_known = options.by in ("bytes", "packets", "connections")
+    return options if 0 < options.seconds <= SECONDS_MAX and options.count > 0 and is_known else None
+
+
+def look(seconds: float, service_of: Callable[[bytes], str | None]) -> tuple[Traffic, float, bool]:
+    """The traffic, the seconds that it took, and whether all of it was heard. Raises OSError.
+
+    Each reading goes through the table in the same order. So a connection is read about as late in the second one.
+    """
+    with conntrack.Ends() as ends:
+        began = time.monotonic()
+        before = conntrack.dump()
+        early = ends.hear()
+        traffic = Traffic(_read(before), service_of)
+        with contextlib.suppress(KeyboardInterrupt):
+            ends.hear(max(0.0, began + seconds - time.monotonic()))
+        ended = time.monotonic()
+        after = conntrack.dump()
+        ends.hear()
+        traffic.end(_read(ends.pieces[:early]), is_early=True)
+        traffic.end(_read(ends.pieces[early:]))
+        traffic.close(_read(after))
+        return traffic, ended - began, not (ends.lost or traffic.missed)
+
+
+def _read(pieces: Iterable[bytes]) -> Iterable[Connection]:
+    return (each for piece in pieces for each in conntrack.read(piece))
+
+
+def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[tuple[int, int, str]]:
+    """First and last address of the networks whose clients are served, and their service. Raises OSError."""
+    found = []
+    for service, settings in served:
+        told = data_path.DataPath(settings.data_path, settings.service_id).tell("clients")
+        if not told:
+            raise OSError(f"{settings.data_path} does not tell the clients' networks")
+        for network, served_by in (line.split() for line in told if len(line.split()) == 2):
+            if not service.name or served_by == settings.private_ip:
+                address, _unused, prefix = network.partition("/")
+                first = int.from_bytes(socket.inet_aton(address), "big")
+                found.append((first, first | (1 << 32 - int(prefix or 32)) - 1, service.name))
+    return found
+
+
+def service_of(address: bytes, networks: Sequence[tuple[int, int, str]]) -> str | None:
+    """Clients that two services name are the last one's, as for the rules."""
+    value = int.from_bytes(address, "big")
+    return next((name for first, last, name in reversed(networks) if first <= value <= last), None)
+
+
+def largest(shares: Mapping[bytes, Share], options: Options) -> list[tuple[bytes, Share]]:
+    return sorted(shares.items(), key=lambda each: (-getattr(each[1], options.by), each[0]))[: options.count]
+
+
+def as_data(traffic: Traffic, seconds: float, is_whole: bool, options: Options) -> dict[str, Any]:
+    """For JSON: numbers of the whole time, in bytes."""
+
+    def rows(shares: Mapping[bytes, Share]) -> list[dict[str, Any]]:
+        return [{"address": socket.inet_ntoa(address), **vars(share)} for address, share in largest(shares, options)]
+
+    clients = rows(traffic.clients)
+    for each in clients:
+        each["service"] = traffic.services[socket.inet_aton(each["address"])] or None
+    return {
+        "seconds": round(seconds, 3),
+        "all": vars(traffic.all),
+        "clients": clients,
+        "destinations": rows(traffic.destinations),
+        "uncounted": traffic.uncounted,
+        "whole": is_whole,
+    }
+
+
+def as_text(traffic: Traffic, seconds: float, is_whole: bool, options: Options) -> Iterable[str]:
+    several = len({name for name in traffic.services.values() if name is not None}) > 1
+    for title, shares in (("client", traffic.clients), ("destination", traffic.destinations)):
+        yield f"{title:28}" + "".join(f"{name:>12}" for name in COLUMNS)
+        yield f"{'':28}" + "".join(f"{name:>12}" for name in UNITS)
+        for address, share in largest(shares, options):
+            name = socket.inet_ntoa(address)
+            if several and shares is traffic.clients:
+                name = f"{name} ({traffic.services[address]})"
+            yield _row(name, share, seconds)
+        yield _row(f"all {len(shares)}", traffic.all, seconds)
+        yield ""
+    yield f"Seen for {seconds:.1f} s. 'so far': what the open connections have carried since they began."
+    if traffic.uncounted:
+        yield UNCOUNTED.format(traffic.uncounted)
+    if not is_whole:
+        yield INCOMPLETE
+
+
+def _row(name: str, share: Share, seconds: float) -> str:
+    download, upload = share.received * 8e-6 / seconds, share.sent * 8e-6 / seconds
+    rates = f"{download:12.2f}{upload:12.2f}{share.packets / seconds:12.0f}"
+    return f"{name:28}{rates}{share.connections:12}{share.new / seconds:12.1f}{share.so_far / 1e6:12.1f}"

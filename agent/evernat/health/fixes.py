@@ -1,0 +1,88 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Fixes that depend on the tool that built the cluster (managed.py). No I/O.
+
+Each table has a text for every tool. `configure` changes nothing in AWS, and no other playbook finds its clusters.
+"""
+
+from __future__ import annotations
+
+from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
+
+SITE_DEPLOY = "run ansible-playbook evernat.aws.site -e @pair.yml"
+SITE_VERIFY = "run ansible-playbook evernat.aws.verify -e @pair.yml"
+SITE_UPGRADE = "run ansible-playbook evernat.aws.upgrade -e @pair.yml"
+RUN_CONFIGURE = "run ansible-playbook -i INVENTORY evernat.aws.configure"
+RUN_VERIFY = "run ansible-playbook -i INVENTORY evernat.aws.verify"
+RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
+INVENTORY = "INVENTORY is the module's output inventory"
+SWITCH_OVER = "run evernat move --from {host}"
+REVERT = "revert the change in AWS with the tool that created the resource"
+APPLY = "run terraform apply, which corrects the change in AWS"
+TOP = "evernat top --by connections shows which clients use it"
+SIZES = "docs/planning.md#instance-sizing"
+
+# These replace the fixes in troubles.KINDS, which are those for `site`.
+OF_KIND = {
+    SITE: {},
+    CONFIGURE: {
+        "cut-off": REVERT,
+        "drift": f"{REVERT}; if the change is intended, update the inventory and {RUN_CONFIGURE}",
+        "crowded": f"raise nf_conntrack_max in router_conntrack, then {RUN_CONFIGURE}; {TOP}",
+        "throttled": f"change to a larger instance type, one instance at a time: see {SIZES}",
+        "ec2": f"{RUN_CONFIGURE}: its verification names the missing IAM permission, or why EC2 does not answer",
+        "rights": "add the permission to the instances' IAM role",
+        "fencing": f"{RUN_CONFIGURE}, which verifies that the nodes may fence each other",
+        "updates": f"{SWITCH_OVER}, then upgrade the packages on {{host}} and reboot it",
+        "reboot": f"{SWITCH_OVER}, then reboot {{host}}; wait until it has rejoined before you reboot another node",
+        "fast-path": f"{SWITCH_OVER}, then upgrade the kernel on {{host}} and reboot it, which retries the fast path",
+    },
+    TERRAFORM: {
+        "cut-off": APPLY,
+        "drift": APPLY,
+        "crowded": f"raise nf_conntrack_max in router_conntrack of the input settings, then run terraform apply; {TOP}",
+        "throttled": f"set larger instance_types, then run terraform apply: see {SIZES}",
+        "ec2": f"if an IAM permission is missing, run terraform apply; otherwise {RUN_VERIFY}. {INVENTORY}",
+        "rights": "run terraform apply, which restores the instances' IAM permissions",
+        "fencing": f"{RUN_VERIFY}, which checks that the nodes may fence each other. {INVENTORY}",
+        "updates": f"{RUN_UPGRADE}, which installs them with one switchover. {INVENTORY}",
+        "reboot": "set a newer image_id, then run terraform apply, which replaces the instances one at a time;"
+        f" or {RUN_UPGRADE}. {INVENTORY}",
+        "fast-path": "set a newer image_id, then run terraform apply: each new instance retries the fast path",
+    },
+}
+# For a change in AWS to a resource that the tool does not manage, such as a network ACL.
+NOT_MANAGED = {
+    SITE: "change that back in AWS: it isn't the pair's, so the playbook site leaves it alone",
+    CONFIGURE: REVERT,
+    TERRAFORM: "revert the change in AWS: the Terraform module does not manage that resource",
+}
+# {} is the next larger instance type.
+LARGER_TYPE = {
+    SITE: f"take provision_instance_type: {{}}, or another one of {SIZES}",
+    CONFIGURE: f"change the instance type to {{}} or another one of {SIZES}, one instance at a time",
+    TERRAFORM: f"set instance_types to {{}} or another one of {SIZES}, then run terraform apply",
+}
+UNTRACKED_FLOWS = "set untracked_flows = true, so that security groups do not track client connections; if it is set"
+# For nodes whose configuration is from an earlier release.
+RECONFIGURE = {
+    SITE: SITE_DEPLOY,
+    CONFIGURE: RUN_CONFIGURE,
+    TERRAFORM: "run terraform apply",
+}
+# {} names the role variables.
+SET_VARIABLES = {
+    SITE: "Set {} in pair.yml, and run site.",
+    CONFIGURE: f"Set {{}} in the inventory, then {RUN_CONFIGURE}.",
+    TERRAFORM: "Set {} in the module's input settings, then run terraform apply.",
+}
+CHECK_AWS = {
+    SITE: "ansible-playbook evernat.aws.verify -e @pair.yml checks the Elastic IP and the clients' routes",
+    CONFIGURE: "evernat status reports drift of the Elastic IP and the clients' routes",
+    TERRAFORM: "terraform plan reports drift of the Elastic IP and the clients' routes",
+}
+RESTART_LATER = {
+    SITE: "The playbook upgrade does it.",
+    CONFIGURE: "Restart it after evernat move.",
+    TERRAFORM: "The playbook upgrade does it.",
+}

@@ -1,0 +1,156 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A connection that is begun the way a client's is: its packets arrive by the interface's link, and are forwarded.
+
+What this host asks itself takes another way through the kernel, and rules for forwarded packets do not meet it. So a
+TUN device hands a SYN to the interface's link, as if it had arrived there. What leaves and what comes back is read from
+the link. The device goes with the file that holds it, whatever happens to this process. It is no TAP device, because
+udev gives these another MAC at any moment, and the kernel drops what is for the one before.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import fcntl
+import os
+import random
+import socket
+import struct
+import time
+
+from evernat.kernel.icmp import checksum
+from evernat.kernel.netconfig import find_link
+from evernat.kernel.netlink import Netlink
+from evernat.util.process import run
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from evernat.kernel.netlink import Link
+
+
+# How far it came: not off this host, off it with the client's own address, to no answer, to one that did not leave
+# this host, or there and back.
+STAYED, UNTRANSLATED, UNANSWERED, KEPT_BACK, PASSED = "stayed", "untranslated", "unanswered", "kept back", "passed"
+
+SENT_AT = 0.0, 1.0, 2.0  # seconds, as TCP sends a SYN again
+SECONDS = 3.5
+TC_SECONDS = 5.0
+PORTS = 32768, 60999
+DEVICE = "/dev/net/tun"
+# Not `e...`: Debian has systemd-networkd configure such links, and with that it removes others' routing rules.
+NAME = b"nat-try%d"
+TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
+SO_ATTACH_FILTER, ETH_P_ALL = 26, 3
+SYN, RST, ACK = 0x02, 0x04, 0x10
+
+
+class CannotTry(Exception):
+    """This host lacks what it takes, which says nothing about its clients."""
+
+
+class Segment:
+    """A TCP segment without data. leaves: this host has sent it by the link."""
+
+    def __init__(self, source: str, destination: str, flags: int, leaves: bool) -> None:
+        self.source = source
+        self.destination = destination
+        self.flags = flags
+        self.leaves = leaves
+
+
+def judge(seen: Iterable[Segment], client: str) -> str:
+    """How far a client's SYN and its answer came, by what the link showed of them. A refusal is an answer too."""
+    stage = STAYED
+    for each in seen:
+        if each.flags & ACK:
+            if each.leaves and each.destination == client:
+                return PASSED
+            stage = KEPT_BACK
+        elif each.leaves and stage == STAYED:
+            stage = UNTRANSLATED if each.source == client else UNANSWERED
+    return stage
+
+
+def connect(mac: str, client: str, server: tuple[str, int]) -> str:
+    """How far a connection of `client` to the server comes. Ends it again. Raises CannotTry."""
+    sequence, port = random.getrandbits(32), random.randint(*PORTS)
+    seen: list[Segment] = []
+    try:
+        with Netlink() as kernel, _watch(sequence) as wire:
+            link = find_link(mac, kernel.links())
+            if link is None:
+                raise CannotTry(f"no link has the MAC {mac}")
+            wire.bind((link.name, ETH_P_ALL))
+            file = os.open(DEVICE, os.O_RDWR | os.O_CLOEXEC)
+            try:
+                _lead_to(kernel, link, file)
+                began = time.monotonic()
+                for at in SENT_AT:
+                    os.write(file, packet(client, server, port, sequence, SYN))
+                    later = [moment for moment in (*SENT_AT, SECONDS) if moment > at]
+                    seen += _read(wire, client, began + later[0])
+                    if judge(seen, client) == PASSED:
+                        break
+                os.write(file, packet(client, server, port, sequence + 1, RST))
+            finally:
+                os.close(file)
+    except OSError as error:
+        raise CannotTry(str(error)) from error
+    return judge(seen, client)
+
+
+def _lead_to(kernel: Netlink, link: Link, file: int) -> None:
+    """Make a device whose packets arrive by the link. Raises OSError, CannotTry."""
+    made = fcntl.ioctl(file, TUNSETIFF, struct.pack("16sH22x", NAME, IFF_TUN | IFF_NO_PI))
+    name = made[:16].rstrip(b"\0").decode()
+    kernel.set_link(next(each.index for each in kernel.links() if each.name == name), up=True)
+    every = "protocol ip prio 1 u32 match u32 0 0"
+    commands = f"""qdisc add dev {name} clsact
+        filter add dev {name} ingress {every} action mirred ingress redirect dev {link.name}
+    """
+    done = run(["tc", "-batch", "-"], TC_SECONDS, commands)
+    if done.returncode != 0:
+        raise CannotTry(f"tc: {done.stderr.strip()}")
+
+
+def _watch(sequence: int) -> socket.socket:
+    """A socket that shows the SYN with this number, and its answer: no address translation changes the numbers.
+
+    The kernel leaves out the rest, because the link may carry a million packets a second.
+    """
+    load, equal, take = 0x20, 0x15, 0x06  # of the kernel's packet filter: offsets behind an IP header of 20 bytes
+    program = [
+        (load, 0, 0, 24), (equal, 2, 0, sequence),
+        (load, 0, 0, 28), (equal, 0, 1, (sequence + 1) % 2**32),
+        (take, 0, 0, 128), (take, 0, 0, 0),
+    ]  # fmt: skip
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in program))
+    wire = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC, 0)  # deaf until it is bound
+    wire.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HL", len(program), ctypes.addressof(code)))
+    return wire
+
+
+def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
+    """What the link shows until then, or until the client has its answer."""
+    found: list[Segment] = []
+    while not found or judge(found[-1:], client) != PASSED:
+        wire.settimeout(max(0.001, until - time.monotonic()))
+        try:
+            data, where = wire.recvfrom(128)
+        except socket.timeout:
+            break
+        if len(data) >= 40 and data[9] == socket.IPPROTO_TCP:
+            source, destination = socket.inet_ntoa(data[12:16]), socket.inet_ntoa(data[16:20])
+            found.append(Segment(source, destination, data[33], where[2] == socket.PACKET_OUTGOING))
+    return found
+
+
+def packet(client: str, server: tuple[str, int], port: int, sequence: int, flags: int) -> bytes:
+    """An IPv4 packet with a TCP segment."""
+    ends = socket.inet_aton(client) + socket.inet_aton(server[0])
+    tcp = struct.pack("!HHIIBBHHH", port, server[1], sequence % 2**32, 0, 5 << 4, flags, 64240, 0, 0)
+    total = checksum(ends + struct.pack("!HH", socket.IPPROTO_TCP, len(tcp)) + tcp)
+    ip = struct.pack("!BBHHHBBH", 0x45, 0, 20 + len(tcp), 0, 0, 64, socket.IPPROTO_TCP, 0) + ends
+    return ip[:10] + struct.pack("!H", checksum(ip)) + ip[12:] + tcp[:16] + struct.pack("!H", total) + tcp[18:]

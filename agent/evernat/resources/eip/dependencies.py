@@ -1,0 +1,33 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What start works with, beside what the agent eni has: the Elastic IP in EC2. Tests put their own in its place."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Callable
+
+from evernat.aws import session
+from evernat.replication import conntrackd
+from evernat.replication.commit import Commit
+from evernat.resources import dependencies as resources_dependencies
+from evernat.resources.eip.client import Client
+
+if TYPE_CHECKING:
+    from _evernat_core.api import CallTime
+    from evernat.resources.eip.settings import Settings
+
+
+class Tools(resources_dependencies.Tools):
+    def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
+        super().__init__(settings, answers)
+        self.elastic_ip = Client(self.ec2, settings.allocation_id)
+        self.connect: Callable[[], Client] = lambda: connect(settings.region, settings.endpoint, settings.allocation_id)
+        self.commit = lambda: Commit(
+            conntrackd.runner(settings.link), service=settings.service_id, data_path=settings.data_path
+        )
+        self.ask_conntrackd = lambda options: conntrackd.run_in_background(options, settings.link)
+
+
+def connect(region: str, endpoint: str | None, allocation_id: str, call_time: CallTime | None = None) -> Client:
+    """A connection of its own: one is for one thread. call_time: as the client has it."""
+    return Client(session.to_ec2(region, endpoint, is_urgent=True), allocation_id, call_time)

@@ -1,0 +1,35 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Level 10 of validate-all: is this host prepared, and may its role move the Elastic IP and the routes?"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from _evernat_core.api import ApiError
+from evernat.kernel import netconfig
+from evernat.pacemaker import ocf
+from evernat.pacemaker.ocf import Call, Failure
+from evernat.resources.eip import dry_run
+from evernat.resources.eip.dependencies import Tools
+
+if TYPE_CHECKING:
+    from evernat.resources.eip.settings import Settings
+
+
+def validate(call: Call, tools: Tools | None = None) -> int:
+    """Changes nothing (DryRun). Returns 0, or raises Failure."""
+    settings: Settings = call.settings
+    tools = tools or Tools(settings)
+    try:
+        missing = netconfig.missing_for_start(settings.link_config())
+        if missing:
+            raise Failure("; ".join(missing))
+        seen = tools.elastic_ip.describe(call.deadline.left())
+        calls = dry_run.calls(seen, settings.interface_id, settings.private_ip, settings.route_tables or ())
+        refused = dry_run.refused(tools.elastic_ip.ec2, calls, call.deadline.left())
+        if refused:
+            raise Failure(dry_run.told(refused))
+    except (ApiError, netconfig.HostError) as error:
+        raise Failure(str(error)) from error
+    return ocf.OCF_SUCCESS

@@ -1,0 +1,130 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The service is an Elastic Network Interface (ENI): address, MAC, Elastic IP and routes come along with it.
+
+What to detach, attach or force is decided by the engine (_eni_move.py) alone.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from _evernat_core.api import ApiError
+from _evernat_core.eni_move import MoveError, move
+from _evernat_core.eni_plan import Wanted
+from evernat.kernel import netconfig
+from evernat.pacemaker.ocf import Failure
+from evernat.resources.dependencies import LOOK_SECONDS
+from evernat.resources.guard import HolderGuard
+from evernat.resources.mover import Mover, insist
+from evernat.state import failed_starts
+from evernat.util.deadline import Deadline
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from _evernat_core.eni_move import Outcome
+    from evernat.pacemaker.ocf import Call
+    from evernat.resources.dependencies import Tools
+    from evernat.resources.eni.settings import Settings
+
+OWN_ID_SECONDS = 20.0
+LINK_SECONDS = 10.0  # of the first start; see failed_starts.patience. AWS publishes no time for the link
+
+
+class Interface(Mover):
+    phases = ("describe", "detach", "attach", "link", "connections", "configure")
+    moved = "attached"
+    undone = "detached again"
+
+    def __init__(self, call: Call, tools: Tools) -> None:
+        super().__init__(call, tools)
+        self._settings: Settings = call.settings
+        self._last_error = ""
+        self._outcome: Outcome | None = None
+
+    def is_ours(self) -> bool:
+        try:
+            own_id = self._find_own_id(Deadline(LOOK_SECONDS, self._tools.clock.now))
+            held = self._tools.client.describe(self._settings.interface_id, LOOK_SECONDS).held
+        except (ApiError, Failure) as error:
+            self._log("warning", reason=f"the link is here, but EC2 could not be asked: {error}")
+            return True
+        return held is not None and held.instance_id == own_id and held.status != "detaching"
+
+    def take(self, fenced: bool, until: Deadline) -> Outcome:
+        own_id = self._find_own_id(until.part(OWN_ID_SECONDS))
+        wanted = Wanted(
+            interface_id=self._settings.interface_id,
+            instance_id=own_id,
+            used_indexes=frozenset(range(1, self._settings.device_index)),
+            force="always" if fenced else "on_timeout",
+            detach_grace=float(self._settings.detach_grace),
+            wait=False,  # the link in this kernel is what counts, not the API's `attached`
+        )
+        end = self._tools.clock.now() + until.left()
+        guard = HolderGuard(
+            own_id,
+            float(self._settings.holddown),
+            self._tools.answers,
+            self._tools.client.attached_for,
+            fenced,
+            self._tools.clock,
+            end,
+        )
+        clock, client = self._tools.clock, self._tools.client
+        # Where another host is there, Pacemaker has stopped the interface on it before it starts it here.
+        is_free = not (fenced or self.failed) and self._tools.sees_others()
+
+        def move_it() -> Outcome:
+            may_be_free = is_free and not self._last_error
+            return move(client, clock, wanted, end, self._log_event, guard, is_free=may_be_free)
+
+        self._outcome = insist(move_it, self.failed, self._log, clock, self._explain)
+        return self._outcome
+
+    def wait_until_here(self, until: Deadline) -> bool:
+        """For LINK_SECONDS at first, and on while EC2 itself has not done its part."""
+        while until.left() > 0:
+            patience = until.part(failed_starts.patience(LINK_SECONDS, self.failed))
+            if netconfig.wait_for_link(self._settings.mac_address, patience) is not None:
+                return True
+            if not self._is_attaching(until):
+                break
+        return False
+
+    def give_back(self, deadline: Deadline) -> None:
+        """Never by Force; does not wait for the end."""
+        own_id = self.instance_id or self._tools.instance_id(min(LOOK_SECONDS, deadline.left()))
+        wanted = Wanted(self._settings.interface_id, None, from_instance_id=own_id, force="never", wait=False)
+        move(self._tools.client, self._tools.clock, wanted, self._tools.clock.now() + deadline.left(), self._log_event)
+
+    def log_fields(self) -> dict[str, object]:
+        outcome = self._outcome
+        held = outcome.interface.held if outcome else None
+        return {"attachment": held and held.attachment_id, "forced": str(bool(outcome and outcome.forced)).lower()}
+
+    def _is_attaching(self, until: Deadline) -> bool:
+        """Whether EC2 itself has not done its part yet. Where it cannot be asked, it could not take the ENI back."""
+        try:
+            seen = self._tools.client.describe(self._settings.interface_id, min(LOOK_SECONDS, until.left()))
+        except ApiError:
+            return True
+        return seen.held is not None and seen.held.instance_id == self.instance_id and seen.held.status == "attaching"
+
+    def _log_event(self, event: Mapping[str, Any]) -> None:
+        """Writes are always logged, all else for debugging."""
+        if event["event"] == "call" and event["result"] != "ok":
+            self._last_error = f"{event['action']} answered {event['result']}"
+        is_write = event["event"] == "decision" and event["step"] in ("detach", "attach")
+        fields = {"call" if key == "action" else key: value for key, value in event.items()}
+        self._log("notice" if is_write else "debug", **fields)
+
+    def _explain(self, error: MoveError) -> str:
+        """Who has the ENI comes first: Pacemaker cuts a long reason off, and a denial of EC2's is long.
+
+        Then the API's last error where the engine's own words leave it out, and those.
+        """
+        seen = f"{error.last_seen}: " if error.last_seen is not None else ""
+        known = not self._last_error or self._last_error.split()[-1] in error.reason
+        return f"{seen}{error.reason}" if known else f"{seen}{self._last_error}; {error.reason}"

@@ -1,0 +1,53 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Level 10 of validate-all: is this host prepared, and may its role attach and detach?"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from _evernat_core.api import ApiError
+from evernat.aws import ec2
+from evernat.kernel import netconfig
+from evernat.pacemaker import ocf
+from evernat.pacemaker.ocf import Call, Failure
+from evernat.resources.dependencies import Tools
+
+if TYPE_CHECKING:
+    from _evernat_core.eni_plan import Interface
+    from evernat.resources.eni.settings import Settings
+
+
+def validate(call: Call, tools: Tools | None = None) -> int:
+    """Changes nothing (DryRun). Returns 0, or raises Failure."""
+    tools = tools or Tools(call.settings)
+    interface_id = call.settings.interface_id
+    try:
+        missing = netconfig.missing_for_start(call.settings.link_config())
+        if missing:
+            raise Failure("; ".join(missing))
+        instance_id = tools.instance_id(call.deadline.left())
+        interface = tools.client.describe(interface_id, call.deadline.left())
+        _check_interface(interface, call.settings)
+        ec2.permitted(
+            lambda: tools.client.may_attach(interface_id, instance_id, call.settings.device_index, call.deadline.left())
+        )
+        held = interface.held
+        if held is not None:
+            ec2.permitted(lambda: tools.client.may_detach(held.attachment_id, call.deadline.left()))
+    except (ApiError, netconfig.HostError) as error:
+        raise Failure(str(error)) from error
+    return ocf.OCF_SUCCESS
+
+
+def _check_interface(interface: Interface, settings: Settings) -> None:
+    for name, given, seen in (
+        ("mac_address", settings.mac_address, interface.mac_address),
+        ("private_ip", settings.private_ip, interface.private_ip),
+    ):
+        if seen and seen != given:
+            raise Failure(f"parameter {name} is {given}, but {interface.interface_id} has {seen}")
+    if interface.source_dest_check:
+        raise Failure(f"the source/destination check of {interface.interface_id} is on: EC2 drops what it forwards")
+    if interface.held is not None and interface.held.delete_on_termination:
+        raise Failure(f"{interface.interface_id} would be deleted with the instance that holds it")

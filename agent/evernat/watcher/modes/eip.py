@@ -1,0 +1,88 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the watcher does for an Elastic IP. Each host has an interface of its own for it, and that one stays."""
+
+from __future__ import annotations
+
+import time
+
+from evernat.util.deadline import Deadline
+from evernat.util.lock import Lock, is_locked
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from _evernat_core.drift import Finding
+    from evernat.aws.ec2 import Ec2
+    from evernat.kernel.netlink import Netlink
+    from evernat.pacemaker.ocf import Call
+    from evernat.replication.follower import Follower
+    from evernat.watcher.partition.claims import Claims
+    from evernat.watcher.partition.dual_active import Sharing
+    from evernat.watcher.settings import Settings
+
+RIGHTS = "rights"  # the kind of a finding
+
+
+def service_id(settings: Settings) -> str | None:
+    return settings.elastic_ip
+
+
+def is_here(settings: Settings, kernel: Netlink) -> bool:
+    return any(address.ip == settings.private_ip for address in kernel.addresses())
+
+
+def has_interface(mac: str) -> bool:
+    """Whether this host's own interface is attached, serving or not."""
+    from evernat.kernel.netconfig import find_link
+    from evernat.kernel.netlink import Netlink
+
+    with Netlink() as kernel:
+        return find_link(mac, kernel.links()) is not None
+
+
+def rehearse(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
+    """As for an interface. A host that can't write tags can take over, and one without its own interface can't."""
+    from _evernat_core.api import DENIED, ApiError
+    from _evernat_core.drift import Finding
+    from evernat.resources.eip import dry_run
+    from evernat.resources.eip.association import STRANGER
+    from evernat.resources.eip.client import Client
+
+    if not has_interface(settings.mac_address):
+        raise ApiError("NotAttached", f"{settings.interface_id}, this host's interface for the clients, is not here")
+    end = time.monotonic() + timeout
+    seen = Client(client, str(settings.elastic_ip)).describe(timeout)
+    if seen.is_elsewhere((settings.private_ip, settings.ip_elsewhere)):
+        raise ApiError("NotOurs", f"{seen}: {STRANGER}")
+    calls = dry_run.calls(seen, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
+    refused = dry_run.refused(client, calls, end - time.monotonic())
+    grave = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAGS)]
+    if grave:
+        raise ApiError(DENIED if DENIED in grave else "Refused", dry_run.told(refused))
+    return [Finding(RIGHTS, f"{dry_run.NO_TAGS}: {dry_run.told(refused)}")] if refused else []
+
+
+def parts(call: Call) -> tuple[Follower, Claims, Sharing | None]:
+    """The replica's follower, and what two hosts need that may both serve for a moment."""
+    from evernat.replication.follower import OneOfSeveral
+    from evernat.resources.eip import mirror
+    from evernat.watcher.partition.claims import Claims
+    from evernat.watcher.partition.dual_active import Sharing
+    from evernat.watcher.partition.eip_witness import Witness
+
+    settings = call.settings
+
+    def is_starting() -> bool:
+        return is_locked(settings.service_id)
+
+    def alone() -> Lock:
+        return Lock(settings.service_id, Deadline(0.0))
+
+    follower = OneOfSeveral(settings.service_id, settings.public_ip, alone, link=settings.link)
+    claims = Claims(Witness(settings), is_starting, call.log)
+    # The CIB of an earlier release has no mark for the watcher.
+    return (
+        follower,
+        claims,
+        Sharing(lambda begins: mirror.mirror(settings.mark, begins), call.log) if settings.mark else None,
+    )

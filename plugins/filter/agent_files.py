@@ -1,0 +1,59 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""The filter `evernat.aws.agent_files`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, Callable
+
+DOCUMENTATION = r"""
+name: agent_files
+short_description: Collect the source files of the program that runs on the NAT instances
+version_added: 0.4.0
+author:
+  - evernat.aws contributors (!UNKNOWN)
+description:
+  - Reads the package C(evernat), and the package C(_evernat_core) that it shares with the modules.
+  - PRIVATE to the collection. It may change in any release.
+options:
+  _input:
+    description: The content of other files to install, by absolute path.
+    type: dict
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: List the files
+  ansible.builtin.debug:
+    msg: "{{ {} | evernat.aws.agent_files | list }}"
+"""
+
+RETURN = r"""
+_value:
+  description: The content of each source file by its path in the library directory, followed by the input.
+  type: dict
+"""
+
+ROOT = Path(__file__).resolve().parents[2]
+SOURCES = ((ROOT / "agent", "**/*.py"), (ROOT / "plugins" / "module_utils", "_evernat_core/*.py"))
+
+
+def agent_files(others: Mapping[str, str]) -> dict[str, str]:
+    """Return the files in a fixed order, because their hash names the library's version."""
+    sources = {
+        file.relative_to(directory).as_posix(): file.read_text("utf-8")
+        for directory, pattern in SOURCES
+        for file in sorted(directory.glob(pattern))
+    }
+    return {**sources, **others}
+
+
+class FilterModule:
+    """The entry point for ansible-core."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        """Return this file's filters by name."""
+        return {"agent_files": agent_files}

@@ -1,0 +1,91 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Separate the resources of Terraform clusters from those of the role provision. No I/O. PRIVATE to the collection.
+
+Both tools tag their resources with the cluster's name, so a lookup by that tag returns both. Each such lookup passes
+its result through `split`. The Terraform module also sets the tag evernat:owner, but its first version did not: those
+resources are recognized by their descriptions and generated names.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    HOST_TAG,
+    LIVING,
+    OWNER_TAG,
+    TAG,
+    primary_interface,
+    tags_of,
+)
+
+Raw = Mapping[str, Any]
+Resources = dict[str, list[Any]]
+
+UNTAGGED = "terraform"  # the owner of a cluster that the module's first version created
+GENERATED = "[0-9a-f]{26}"  # the suffix that Terraform appends to a name_prefix
+
+
+def owner_of(resource: Raw) -> str:
+    """Return the Terraform owner that the resource itself shows, or an empty string."""
+    tags = tags_of(resource)
+    if OWNER_TAG in tags:
+        return tags[OWNER_TAG] or UNTAGGED
+    name = re.escape(tags.get(TAG) or tags.get(HOST_TAG, ""))
+    profile = (resource.get("IamInstanceProfile") or {}).get("Arn", "").rpartition("/")[2]
+    own_name = resource.get("AutoScalingGroupName") or resource.get("LaunchTemplateName") or profile
+    is_generated = re.fullmatch(f"{name}(-[a-h])?-{GENERATED}", own_name)
+    descriptions = f"Hosts of {name}|Clients of {name}(-[a-h])?|Host {name}-[a-h]"
+    is_described = re.fullmatch(descriptions, resource.get("Description") or "")
+    return UNTAGGED if name and (is_generated or is_described) else ""
+
+
+def owners_by_interface(resources: Iterable[Raw]) -> dict[str, str]:
+    """Return the owner of each Terraform ENI among the resources, by ID."""
+    interfaces = (each for each in resources if "NetworkInterfaceId" in each and "AllocationId" not in each)
+    return {each["NetworkInterfaceId"]: owner for each in interfaces if (owner := owner_of(each))}
+
+
+def attribute(resource: Raw, interface_owners: Mapping[str, str]) -> str:
+    """Return the Terraform owner of a resource, or an empty string.
+
+    An instance belongs to the owner of its primary ENI: it lacks the tag if it is older than an upgrade of the module.
+    An Elastic IP belongs to the owner of the ENI that uses it, whoever allocated it.
+    """
+    interface = primary_interface(resource) or resource
+    return interface_owners.get(interface.get("NetworkInterfaceId", "")) or owner_of(resource)
+
+
+def split(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
+    """Return the resources that are not Terraform's, and those that are. Both have the keys of `found`."""
+    owners = owners_by_interface(each for resources in found.values() for each in resources)
+    own: Resources = {kind: [] for kind in found}
+    terraform: Resources = {kind: [] for kind in found}
+    for kind, resources in found.items():
+        for each in resources:
+            (terraform if attribute(each, owners) else own)[kind].append(each)
+    return own, terraform
+
+
+def cluster_owners(terraform: Mapping[str, Sequence[Raw]], name: str) -> list[str]:
+    """Return the owners of the Terraform clusters with this name. EC2 lists terminated instances for another hour."""
+    resources = [each for some in terraform.values() for each in some]
+    owners = owners_by_interface(resources)
+    named = [each for each in resources if name in (tags_of(each).get(TAG), tags_of(each).get(HOST_TAG))]
+    living = [each for each in named if not _is_instance(each) or each["State"]["Name"] in LIVING]
+    # A cluster of another name may use an Elastic IP that has this name.
+    return sorted({owner_of(each) if "AllocationId" in each else attribute(each, owners) for each in living} - {""})
+
+
+def described(name: str, owners: Sequence[str]) -> str:
+    """Return the start of a sentence that reports Terraform clusters with this name."""
+    tagged = [f"{OWNER_TAG}={each}" for each in owners if each != UNTAGGED]
+    return f"A Terraform cluster named {name} exists in this region" + (f" ({', '.join(tagged)})" if tagged else "")
+
+
+def _is_instance(resource: Raw) -> bool:
+    return "InstanceId" in resource and isinstance(resource.get("State"), Mapping)

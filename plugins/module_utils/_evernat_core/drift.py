@@ -1,0 +1,215 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""What somebody may have changed in AWS behind a pair's back. This module util is PRIVATE to the collection.
+
+`compare()` turns what was expected and what was read into findings, each with the call that would put it right;
+`calls()` picks those that are allowed. No I/O. The hosts' slow check and the module nat_pair_info both judge by it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Optional
+
+from . import routes as _routes
+from .routes import Gone, Raw, leads_nowhere
+
+SOURCE_DEST_CHECK, DELETE_ON_TERMINATION = "source_dest_check", "delete_on_termination"
+ELASTIC_IP, ROUTE = "elastic_ip", "route"
+REPAIRABLE = (SOURCE_DEST_CHECK, DELETE_ON_TERMINATION, ELASTIC_IP, ROUTE)
+ATTACHMENT, SECURITY_GROUPS, NETWORK_ACL, WAY_OUT = "attachment", "security_groups", "network_acl", "way_out"
+DEFAULT_ROUTE = _routes.EVERYWHERE
+CHECK_IS_ON = "the source/dest check is on: EC2 drops packets that are forwarded"
+NO_ELASTIC_IP = "the interface has no Elastic IP"
+CUT_OFF = "cut-off"  # the trouble: the clients are without NAT for that
+# What earlier releases wrote without that word.
+CUTS_OFF = re.compile(r"the source/dest check is on|the interface has no Elastic IP|0\.0\.0\.0/0 of \S+ is missing")
+
+
+# What the playbook `site` leaves alone, because it isn't the pair's.
+YOURS = re.compile(
+    r"the network ACL acl-|the route table of |are outside of vpc-|VPC Block Public Access"
+    r"|whose clients used the pair|the clients fell silent"
+)
+
+
+class Expected:
+    """What is expected of the ENI. Empty groups, tables or elastic_ip: not looked at."""
+
+    def __init__(
+        self,
+        interface_id: str,
+        private_ip: str,
+        elastic_ip: str = "",
+        groups: Iterable[str] = (),
+        tables: Iterable[str] = (),
+        may_create_routes: bool = True,
+    ) -> None:
+        self.interface_id = interface_id
+        self.private_ip = private_ip
+        self.elastic_ip = elastic_ip  # its allocation id
+        self.groups = frozenset(groups)
+        self.tables = tuple(tables)
+        self.may_create_routes = may_create_routes  # False: a missing route is reported, but not repaired
+
+
+class Seen:
+    """What EC2 showed. An empty instance_id: attached to nobody; an empty elastic_ip: none.
+
+    routes: the tables that were found, each with where its default route leads (`_routes.led_to`).
+    """
+
+    def __init__(
+        self,
+        source_dest_check: bool,
+        attachment_id: str,
+        instance_id: str,
+        delete_on_termination: bool,
+        elastic_ip: str,
+        groups: Iterable[str],
+        routes: Mapping[str, str],
+        vpc_id: str = "",
+        subnet_id: str = "",
+        tables: Sequence[Raw] = (),
+    ) -> None:
+        self.source_dest_check = source_dest_check
+        self.attachment_id = attachment_id
+        self.instance_id = instance_id
+        self.delete_on_termination = delete_on_termination
+        self.elastic_ip = elastic_ip
+        self.groups = frozenset(groups)
+        self.routes = routes
+        self.vpc_id = vpc_id
+        self.subnet_id = subnet_id
+        self.tables = tables  # of the VPC
+
+
+class Finding:
+    """One thing that is not as expected. repair: the parameters of the call that puts it right, None if none does.
+
+    cuts_off: the clients are without NAT for it. The reason begins with that word then, wherever it is written down.
+    """
+
+    def __init__(
+        self, kind: str, text: str, repair: Optional[Mapping[str, str]] = None, cuts_off: bool = False
+    ) -> None:
+        self.kind = kind
+        self.text = text
+        self.repair = repair
+        self.cuts_off = cuts_off
+
+    @property
+    def reason(self) -> str:
+        return f"{CUT_OFF}: {self.text}" if self.cuts_off else self.text
+
+
+def compare(expected: Expected, seen: Seen, here: str) -> list[Finding]:
+    """The findings; here: the id of this instance, which has the ENI's link."""
+    found = []
+    if seen.instance_id != here:
+        where = f"attached to {seen.instance_id}" if seen.instance_id else "attached to nobody"
+        found.append(Finding(ATTACHMENT, f"EC2 shows the interface {where}, and its link is on {here}"))
+    if seen.source_dest_check:
+        repair = _modify(expected, {"SourceDestCheck.Value": "false"})
+        found.append(Finding(SOURCE_DEST_CHECK, CHECK_IS_ON, repair, cuts_off=True))
+    if seen.delete_on_termination:
+        changed = {"Attachment.AttachmentId": seen.attachment_id, "Attachment.DeleteOnTermination": "false"}
+        reason = "DeleteOnTermination is on: the interface would be deleted with this instance"
+        found.append(Finding(DELETE_ON_TERMINATION, reason, _modify(expected, changed)))
+    if expected.elastic_ip and seen.elastic_ip != expected.elastic_ip:
+        found.append(_elastic_ip(expected, seen.elastic_ip))
+    if expected.groups and seen.groups != expected.groups:
+        reason = f"the security groups are {_names(seen.groups)}, and should be {_names(expected.groups)}"
+        found.append(Finding(SECURITY_GROUPS, reason))
+    found += [finding for table in expected.tables for finding in _route(expected, seen, table)]
+    return found
+
+
+def _modify(expected: Expected, changed: Mapping[str, str]) -> dict[str, str]:
+    return {"Action": "ModifyNetworkInterfaceAttribute", "NetworkInterfaceId": expected.interface_id, **changed}
+
+
+def _elastic_ip(expected: Expected, other: str) -> Finding:
+    if other:  # somebody's choice: to undo it would take an address away
+        return Finding(ELASTIC_IP, f"the Elastic IP is {other}, and should be {expected.elastic_ip}")
+    repair = {
+        "Action": "AssociateAddress",
+        "AllocationId": expected.elastic_ip,
+        "NetworkInterfaceId": expected.interface_id,
+        "PrivateIpAddress": expected.private_ip,
+        "AllowReassociation": "false",
+    }
+    return Finding(ELASTIC_IP, f"{NO_ELASTIC_IP}, and should have {expected.elastic_ip}", repair, cuts_off=True)
+
+
+def _route(expected: Expected, seen: Seen, table: str) -> list[Finding]:
+    if table not in seen.routes:
+        return [Finding(ROUTE, f"the route table {table} is gone")]
+    led_to = seen.routes[table]
+    if led_to == expected.interface_id:
+        return []
+    repair = {
+        "Action": "ReplaceRoute" if led_to else "CreateRoute",
+        "RouteTableId": table,
+        "DestinationCidrBlock": DEFAULT_ROUTE,
+        "NetworkInterfaceId": expected.interface_id,
+    }
+    # An internet gateway lets nobody out who has no public address.
+    is_cut = leads_nowhere(led_to) or led_to.startswith("igw-")
+    text = f"{way_of(table, led_to)}, and should lead to the interface"
+    return [Finding(ROUTE, text, repair if led_to or expected.may_create_routes else None, cuts_off=is_cut)]
+
+
+def way_of(table: str, led_to: str) -> str:
+    """Where a table's default route leads, in a sentence."""
+    where = f"leads to {led_to}" if led_to else "is missing"
+    return f"{DEFAULT_ROUTE} of {table} {where}{', which is gone' if isinstance(led_to, Gone) else ''}"
+
+
+def way_out(subnet_id: str, tables: Sequence[Raw], is_of_site: bool = True) -> Iterator[Finding]:
+    """Whether the pair's subnet has lost its route to the internet.
+
+    is_of_site: `site` takes no subnet whose route leads to another NAT or a firewall. Who made the pair's objects may.
+    """
+    table = _routes.table_of(subnet_id, tables)
+    routes = _routes.field(table, "Routes") or ()
+    problem = _routes.keeps_off_the_internet(routes) if table else ""
+    if problem and (is_of_site or leads_nowhere(_routes.led_to(routes))):
+        name = _routes.field(table, "RouteTableId")
+        yield Finding(WAY_OUT, f"{name}, the route table of the pair's {subnet_id}, {problem}", cuts_off=True)
+
+
+def further_routes(tables: Iterable[Raw], clients: Sequence[str], interfaces: Sequence[str]) -> Iterator[Finding]:
+    """Other routes of the clients' tables to the pair: whoever took over a host could listen to traffic in the VPC."""
+    for table in tables:
+        name = _routes.field(table, "RouteTableId")
+        if name in clients:
+            for destination, interface in _routes.further(_routes.field(table, "Routes") or (), interfaces):
+                text = f"{destination} of {name} leads to {interface} of the pair: delete the route unless it is yours"
+                yield Finding(ROUTE, text)
+
+
+def _names(identifiers: Iterable[str]) -> str:
+    return ", ".join(sorted(identifiers)) or "none"
+
+
+def reasons(found: Iterable[Finding]) -> list[str]:
+    """To be written down: what cuts the clients off comes first, as Pacemaker keeps only the beginning."""
+    return [finding.reason for finding in sorted(found, key=lambda finding: not finding.cuts_off)]
+
+
+def cuts_off(written: str) -> bool:
+    """Whether the clients are without NAT for what was written down: one reason, or several in a line."""
+    return f"{CUT_OFF}: " in written or CUTS_OFF.search(written) is not None
+
+
+def is_yours(written: str) -> bool:
+    """Whether the user has to put right what was written down, because `site` doesn't."""
+    return YOURS.search(written) is not None
+
+
+def calls(found: Iterable[Finding], allowed: Sequence[str]) -> list[tuple[Mapping[str, str], str]]:
+    """The calls that put right what may be put right, and why."""
+    return [(each.repair, each.reason) for each in found if each.repair is not None and each.kind in allowed]

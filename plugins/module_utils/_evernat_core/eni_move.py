@@ -1,0 +1,465 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Move an Elastic Network Interface (ENI) between EC2 instances. This module util is PRIVATE to the collection.
+
+One source for the Ansible module and for the OCF agent: standard library only, Python 3.9 or later.
+
+`move()` reads, plans (_eni_plan.py) and carries out one step at a time until the wanted state is reached, the plan
+refuses, or the deadline passes. Each write follows a fresh read, so an error or a lost reply never leads to a blind
+repeat. Only a write that EC2 was too busy for is soon sent again by the same read, because it has changed nothing.
+`predict()` is the plan for check mode. All times are seconds on the clock's own monotonic scale.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Mapping
+from typing import Any, Callable, NamedTuple, Optional, Protocol, Union
+
+from .api import DENIED, LOST, ApiError, CallTime, Clock, backoff
+from .eni_plan import SETTLE, Attach, Attachment, Detach, Done, Facts, Interface, Refuse, Step, Wait, Wanted, plan
+
+# A read after a write comes at most a twentieth of the time waited so far too late. EC2 refills 20 filtered describes a
+# second per account and region (bucket 100): a wait of 20 s costs about 65, never more than 10 in a second.
+POLL_SHARE = 1 / 20
+POLL_MIN, POLL_MAX = 0.1, 1.0  # from the start of one read to the start of the next
+POLL_JITTER = 0.1
+READ_HOLDS = 30.0  # seconds for which writes follow one read, while EC2 is too busy for them
+PAUSE_MAX = 1.0  # seconds before a call that has failed is made again: clients may have no NAT meanwhile
+
+DESCRIBE = "DescribeNetworkInterfaces"
+ATTACH = "AttachNetworkInterface"
+DETACH = "DetachNetworkInterface"
+
+
+class Client(Protocol):
+    """EC2. Each call is given the seconds it may take, and raises ApiError."""
+
+    def describe(self, interface_id: str, timeout: float) -> Interface:
+        """The interface as EC2 has it now."""
+
+    def attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> str:
+        """Attach a free interface; returns the attachment's id."""
+
+    def detach(self, attachment_id: str, force: bool, timeout: float) -> None:
+        """End an attachment."""
+
+
+class Action(NamedTuple):
+    """A write: `result` is "ok", "predicted" or the code of its error."""
+
+    action: str
+    result: str
+    instance_id: str
+    attachment_id: Optional[str] = None
+    device_index: Optional[int] = None
+    force: Optional[bool] = None
+
+    @property
+    def may_have_acted(self) -> bool:
+        return self.result in LOST or self.result in ("ok", "predicted")
+
+
+class Outcome(NamedTuple):
+    """A move that reached its end.
+
+    interface: the last read; before: the first.
+    duration, phases: seconds; a phase is "describe" (until the first answer), "detach" or "attach".
+    """
+
+    interface: Interface
+    before: Interface
+    actions: tuple[Action, ...]
+    duration: float
+    phases: Mapping[str, float]
+
+    @property
+    def previous_instance_id(self) -> Optional[str]:
+        return self.before.holder
+
+    @property
+    def forced(self) -> bool:
+        return any(action.force and action.may_have_acted for action in self.actions)
+
+    @property
+    def changed(self) -> bool:
+        return self.before.holder != self.interface.holder or any(action.may_have_acted for action in self.actions)
+
+
+class MoveError(Exception):
+    """The wanted state was not reached.
+
+    code: EC2's, or Timeout, LostRace, NotHeldBy, HolderAlive, IndexTaken.
+    last_seen: the last read, None if there was none; actions, phases, duration as in Outcome.
+    """
+
+    def __init__(
+        self,
+        reason: str,
+        code: str,
+        last_seen: Optional[Interface] = None,
+        actions: tuple[Action, ...] = (),
+        duration: float = 0.0,
+        phases: Optional[Mapping[str, float]] = None,
+    ) -> None:
+        super().__init__(reason if last_seen is None else f"{reason}. Last seen: {last_seen}.")
+        self.reason = reason
+        self.code = code
+        self.last_seen = last_seen
+        self.actions = actions
+        self.duration = duration
+        self.phases = dict(phases or {})
+
+
+def predict(interface: Interface, wanted: Wanted) -> tuple[Interface, tuple[Action, ...]]:
+    """What a move would come to if all went well: the interface afterwards, and the writes. Raises MoveError."""
+    actions: list[Action] = []
+    facts = Facts(saw_from=wanted.from_instance_id is not None and wanted.from_instance_id == interface.holder)
+    while True:
+        step = plan(interface, wanted._replace(wait=True), facts)
+        held = interface.held
+        if isinstance(step, Refuse):
+            raise MoveError(step.reason, step.code, interface)
+        if isinstance(step, Attach):
+            actions.append(
+                Action(ATTACH, "predicted", str(wanted.instance_id), device_index=step.device_index, force=None)
+            )
+            new = Attachment("", str(wanted.instance_id), step.device_index, "attached")
+            interface = interface._replace(status="in-use", attachment=new)
+        elif isinstance(step, Detach) and held is not None:
+            actions.append(
+                Action(DETACH, "predicted", held.instance_id, step.attachment_id, held.device_index, step.force)
+            )
+            interface = interface._replace(status="available", attachment=None)
+        elif isinstance(step, Wait) and held is not None and held.status == "attaching":
+            interface = interface._replace(status="in-use", attachment=held._replace(status="attached"))
+        elif isinstance(step, Wait):
+            interface = interface._replace(status="available", attachment=None)
+        else:
+            return interface, tuple(actions)
+
+
+def move(
+    client: Client,
+    clock: Clock,
+    wanted: Wanted,
+    deadline: float,
+    on_event: Optional[Callable[[dict[str, Any]], None]] = None,
+    may_take: Optional[Callable[[Attachment], Union[bool, str]]] = None,
+    call_timeout: float = 3.0,
+    rng: Optional[random.Random] = None,
+    seen: Optional[Interface] = None,
+    is_free: bool = False,
+) -> Outcome:
+    """Bring the interface to the wanted state, or raise MoveError; ends by `deadline` (on the clock's scale).
+
+    may_take is asked before each detach, with the attachment to be ended: True, or a reason (or False) why not.
+    call_timeout caps the seconds of one call; a slow EC2 is given more (CallTime). on_event gets a dict for every call
+    and every decision.
+    seen is a read that the caller has decided by: an attachment newer than that one is not ended.
+    is_free: it should be free, so the attach comes before the first read. EC2 refuses that if somebody has it.
+    """
+    mover = _Mover(client, clock, wanted, deadline, on_event, may_take, call_timeout, rng or random.Random())
+    if is_free:
+        mover.attach_unread()
+    return mover.run(seen)
+
+
+class _Mover:
+    def __init__(
+        self,
+        client: Client,
+        clock: Clock,
+        wanted: Wanted,
+        deadline: float,
+        on_event: Optional[Callable[[dict[str, Any]], None]],
+        may_take: Optional[Callable[[Attachment], Union[bool, str]]],
+        call_timeout: float,
+        rng: random.Random,
+    ) -> None:
+        self.client = client
+        self.clock = clock
+        self.wanted = wanted
+        self.deadline = deadline
+        self.on_event = on_event or (lambda event: None)
+        self.may_take = may_take or (lambda attachment: True)
+        self.call_time = CallTime(call_timeout)
+        self.rng = rng
+        self.start = clock.now()
+        self.facts = Facts()
+        self.first: Optional[Interface] = None
+        self.last: Optional[Interface] = None
+        self.actions: list[Action] = []
+        self.errors: dict[str, int] = {}  # per action, in a row
+        self.waiting_for = f"the first answer to {DESCRIBE}"
+        self.write_at = self.start
+        self.read_at = self.start  # when the last read was sent
+        self.throttled = False
+        self.begun: Optional[Interface] = None  # the end of a move that does not wait, should EC2 not show it
+        self.basis: Optional[Interface] = None  # of a write that EC2 was too busy for: the read that it followed
+        self.first_at: Optional[float] = None
+        self.detach_began: Optional[float] = None
+        self.attach_began: Optional[float] = None
+
+    def attach_unread(self) -> None:
+        free = Interface(self.wanted.interface_id, "available")
+        step = plan(free, self.wanted, self._now_facts())
+        if isinstance(step, Attach):
+            self._event("decision", step="attach", state=f"{free}, as nobody should have it", **_plain(step))
+            self._attach(free, step)
+
+    def run(self, seen: Optional[Interface]) -> Outcome:
+        if seen is not None:
+            self.first = self.last = seen
+            self._learn(seen)
+        while True:
+            interface = self._look()
+            if interface is None:
+                continue
+            step = plan(interface, self.wanted, self._now_facts())
+            self._event("decision", step=type(step).__name__.lower(), state=str(interface), **_plain(step))
+            if isinstance(step, Done):
+                return self._outcome(interface)
+            if isinstance(step, Refuse):
+                spent = f" after waiting for {self.waiting_for}" if step.code == "Timeout" else ""
+                raise self._error(step.reason + spent, step.code)
+            if isinstance(step, Wait):
+                self.waiting_for = f"{interface.interface_id}: {step.why}"
+                self._pause(self._poll_delay(), step.until)
+            elif isinstance(step, Detach):
+                self._detach(interface, step)
+            else:
+                self._attach(interface, step)
+
+    def _look(self) -> Optional[Interface]:
+        """What to decide by: a read, or the last one once more. None after an error that another read may cure."""
+        basis, self.basis = self.basis, None
+        if basis is not None and self.clock.now() < self.read_at + READ_HOLDS:
+            return basis
+        interface = self._read()
+        if interface is not None:
+            self._learn(interface)
+        return interface
+
+    def _read(self) -> Optional[Interface]:
+        """One read; None after an error that another read may cure."""
+        self.read_at = self.clock.now()
+        try:
+            interface = self._call(DESCRIBE, lambda left: self.client.describe(self.wanted.interface_id, left))
+        except ApiError as error:
+            if not (error.lost or error.busy):
+                raise self._error(_refused(DESCRIBE, error), error.code) from error
+            if self.begun is not None:
+                return self.begun
+            self._back_off(DESCRIBE, error)
+            return None
+        self._note(interface)
+        return interface
+
+    def _note(self, interface: Interface) -> None:
+        if self.first is None:
+            self.first = interface
+        if self.first_at is None:
+            self.first_at = self.clock.now()
+        self.last = interface
+
+    def _detach(self, interface: Interface, step: Detach) -> None:
+        held = interface.held
+        if held is None or held.attachment_id != step.attachment_id:
+            raise AssertionError("a detach names the attachment that was just read")
+        answer = self.may_take(held)
+        if answer is not True:
+            why = answer if isinstance(answer, str) else "the holder must not be detached"
+            raise self._error(f"{interface.interface_id} stays with {held.instance_id}: {why}", "HolderAlive")
+        if self.detach_began is None:
+            self.detach_began = self.clock.now()
+        action = Action(DETACH, "", held.instance_id, held.attachment_id, held.device_index, step.force)
+        try:
+            self._call(DETACH, lambda left: self.client.detach(step.attachment_id, step.force, left))
+        except ApiError as error:
+            # Denied after EC2 took its detach: then it may be over, and only old reads still show it.
+            over = error.code == DENIED and held.attachment_id in self.facts.detaching_since
+            if step.force and (error.lost or over):
+                self._note_force(held.attachment_id, lost=True)
+            self.basis = interface if error.busy else None
+            self._failed(action, error, curable=over)
+            return
+        self._accepted(action)
+        self._begin_grace(held.attachment_id)
+        if step.force:
+            self._note_force(held.attachment_id, lost=False)
+
+    def _note_force(self, attachment_id: str, lost: bool) -> None:
+        fates = {key: at for key, at in self.facts.force_lost.items() if key != attachment_id}
+        if lost:
+            fates[attachment_id] = self.clock.now()
+        self._know(forced=self.facts.forced | {attachment_id}, force_lost=fates)
+
+    def _attach(self, interface: Interface, step: Attach) -> None:
+        instance_id = str(self.wanted.instance_id)
+        if self.attach_began is None:
+            self.attach_began = self.clock.now()
+        action = Action(ATTACH, "", instance_id, None, step.device_index)
+        try:
+            attachment_id = self._call(
+                ATTACH,
+                lambda left: self.client.attach(interface.interface_id, instance_id, step.device_index, left),
+            )
+        except ApiError as error:
+            self.basis = interface if error.busy else None
+            self._attach_failed(action, step, error)
+            return
+        self._accepted(action._replace(attachment_id=attachment_id))
+        self._know(attach_accepted_at=self.clock.now(), attach_lost_at=None)
+        if self.first is None:
+            self.first, self.first_at = interface, self.start
+        if not self.wanted.wait:
+            attachment = Attachment(attachment_id, instance_id, step.device_index, "attaching")
+            self.begun = interface._replace(status="in-use", attachment=attachment)
+
+    def _attach_failed(self, action: Action, step: Attach, error: ApiError) -> None:
+        now, lost_at = self.clock.now(), self.facts.attach_lost_at
+        # An attach of ours whose reply was lost may be what takes the index or fills the instance.
+        perhaps_ours = lost_at is not None and now < lost_at + SETTLE
+        if error.lost:
+            self._know(attach_lost_at=now)
+        if error.stale:
+            self._know(gone=frozenset())  # the answer that showed it free was the old one
+        if error.index_taken and not perhaps_ours:
+            self._index_taken(action, step, error)
+            return
+        full = error.index_taken or error.code == "AttachmentLimitExceeded"
+        self._failed(action, error, curable=full and perhaps_ours)
+
+    def _index_taken(self, action: Action, step: Attach, error: ApiError) -> None:
+        self._record(action, error.code)
+        self._know(taken_indexes=self.facts.taken_indexes | {step.device_index})
+        if self.wanted.device_index is not None:
+            reason = f"device index {step.device_index} of {self.wanted.instance_id} is taken"
+            raise self._error(reason, "IndexTaken") from error
+
+    def _accepted(self, action: Action) -> None:
+        self.write_at = self.clock.now()
+        self._record(action, "ok")
+
+    def _failed(self, action: Action, error: ApiError, curable: bool = False) -> None:
+        """Note a write that failed; the loop reads again before it writes again."""
+        self._record(action, error.code)
+        if error.lost or error.busy or error.stale or curable:
+            self._back_off(action.action, error)
+            return
+        raise self._error(_refused(action.action, error), error.code) from error
+
+    def _record(self, action: Action, result: str) -> None:
+        self.actions.append(action._replace(result=result))
+
+    def _learn(self, interface: Interface) -> None:
+        """Keep what this read tells beyond the present state."""
+        held = interface.held
+        if self.facts.aimed_id is None:
+            self._know(aimed_id=held.attachment_id if held else "")
+        if held is None:
+            self._know(gone=self.facts.gone | set(self.facts.detaching_since), seen_id=None, seen_reads=0)
+            return
+        if held.instance_id == self.wanted.from_instance_id:
+            self._know(saw_from=True)
+        if held.status == "detaching" and held.attachment_id not in self.facts.detaching_since:
+            self._begin_grace(held.attachment_id)
+        in_a_row = self.facts.seen_reads if held.attachment_id == self.facts.seen_id else 0
+        self._know(seen_id=held.attachment_id, seen_reads=in_a_row + 1)
+
+    def _begin_grace(self, attachment_id: str) -> None:
+        now = self.clock.now()
+        self._know(detaching_since={attachment_id: now, **self.facts.detaching_since})
+        if self.detach_began is None:
+            self.detach_began = now
+
+    def _know(self, **changes: Any) -> None:
+        self.facts = self.facts._replace(**changes)
+
+    def _now_facts(self) -> Facts:
+        now = self.clock.now()
+        return self.facts._replace(now=now, left=self.deadline - now)
+
+    def _call(self, action: str, call: Callable[[float], Any]) -> Any:
+        began = self.clock.now()
+        left = self.deadline - began
+        if left <= 0:
+            raise self._timeout()
+        try:
+            answer = call(min(self.call_time.seconds, left))
+        except ApiError as error:
+            self._event(
+                "call",
+                action=action,
+                result=error.code,
+                message=error.message,
+                request_id=error.request_id,
+                seconds=self.clock.now() - began,
+            )
+            self.call_time.failed(error)
+            raise
+        took = self.clock.now() - began
+        self.call_time.answered(took)
+        self._event("call", action=action, result="ok", seconds=took)
+        self.errors[action] = 0
+        return answer
+
+    def _back_off(self, action: str, error: ApiError) -> None:
+        times = self.errors[action] = self.errors.get(action, 0) + 1
+        self.throttled = self.throttled or error.busy
+        self.waiting_for = f"{action} to succeed, which answered {error}"
+        if error.stale and times == 1:
+            return  # the cure is a read, now
+        self._pause(backoff(times, self.rng, most=PAUSE_MAX), None)
+
+    def _poll_delay(self) -> float:
+        """Until the next read is due; a read that took longer than its interval is followed at once."""
+        now = self.clock.now()
+        waited = POLL_MAX / POLL_SHARE if self.throttled else now - self.write_at
+        interval = min(POLL_MAX, max(POLL_MIN, waited * POLL_SHARE))
+        interval *= self.rng.uniform(1.0, 1.0 + POLL_JITTER)
+        return max(0.0, self.read_at + interval - now)
+
+    def _pause(self, seconds: float, until: Optional[float]) -> None:
+        now = self.clock.now()
+        if until is not None:
+            seconds = min(seconds, max(0.0, until - now))
+        left = self.deadline - now
+        if left <= 0:
+            raise self._timeout()
+        self.clock.sleep(min(seconds, left))
+
+    def _timeout(self) -> MoveError:
+        spent = self.clock.now() - self.start
+        return self._error(f"gave up after {spent:.1f} s, waiting for {self.waiting_for}", "Timeout")
+
+    def _error(self, reason: str, code: str) -> MoveError:
+        spent = self.clock.now() - self.start
+        return MoveError(reason, code, self.last, tuple(self.actions), spent, self._phases())
+
+    def _outcome(self, interface: Interface) -> Outcome:
+        spent = self.clock.now() - self.start
+        return Outcome(interface, self.first or interface, tuple(self.actions), spent, self._phases())
+
+    def _phases(self) -> dict[str, float]:
+        now = self.clock.now()
+        phases = {"describe": (now if self.first_at is None else self.first_at) - self.start}
+        if self.detach_began is not None:
+            phases["detach"] = (now if self.attach_began is None else self.attach_began) - self.detach_began
+        if self.attach_began is not None:
+            phases["attach"] = now - self.attach_began
+        return phases
+
+    def _event(self, kind: str, **values: Any) -> None:
+        self.on_event({"event": kind, "at": self.clock.now() - self.start, **values})
+
+
+def _refused(action: str, error: ApiError) -> str:
+    request = f" (request {error.request_id})" if error.request_id else ""
+    return f"{action} was refused: {error}{request}"
+
+
+def _plain(step: Step) -> dict[str, Any]:
+    return {key: value for key, value in step._asdict().items() if value is not None}

@@ -1,0 +1,247 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""What keeps a pair from being made in an account, all at once and before the first write. PRIVATE to the collection.
+
+No I/O: a pair is judged by what AWS has told. Each problem is one sentence or two.
+
+Those of a kind of object are in its own module.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
+from ansible_collections.evernat.aws.plugins.filter.public_subnet_problem import public_subnet_problem
+from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, reachability
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import KINDS
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_living, tagged, written
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import is_public
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
+    elastic_ips,
+    iam_role,
+    instances,
+    key_pair,
+    routes,
+    security_groups,
+)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
+
+SHOWN = 5  # of many subnets
+
+
+def problems(account: Account) -> tuple[list[str], list[str]]:
+    """What keeps the pair from being made, and what else is to be known."""
+    conflicts = terraform.conflicts(account.pair)
+    if conflicts:
+        return conflicts, []
+    refused, warned = [*_names(account), *(_kind(account) or account.pair.fixed())], account.pair.without_effect()
+    unclear = [*_zone(account)] if account.pair.wanted["network"] else [*_place(account)]
+    refused += [*unclear, *_leaving(account)]
+    is_placed = account.pair.subnet_id and account.pair.route_table_ids
+    if is_placed and not account.pair.wanted["network"] and not unclear:
+        around, told = _network(account)
+        refused += [*routes.problems(account), *around, *_room(account)]
+        warned += told
+    if account.missing or not account.pair.wanted["admin_cidrs"]:
+        login, told = _login(account)
+        refused += login
+        warned += told
+    admins, clients = account.admin_cidrs, account.pair.client_cidrs
+    refused += security_groups.problems(account.pair.wanted, admins, clients, account.served)
+    refused += [*elastic_ips.problems(account), *instances.problems(account)]
+    warned += instances.warnings(account)
+    if account.missing:
+        refused += key_pair.problems(account)
+    return refused, warned
+
+
+def _leaving(account: Account) -> Iterator[str]:
+    """A host hands its clients over to the next one, which has to stay until the hosts know of the change."""
+    leaving = [name for name in account.pair.absent_names if name in account.pair.leaving]
+    if len(leaving) > 1:
+        yield (
+            f"provision_hosts: {' and '.join(leaving)} would leave in one run, and clients could be left without a"
+            f" host. Make only {leaving[-1]} absent, run site, and then go on with the host before it."
+        )
+
+
+def _zone(account: Account) -> Iterator[str]:
+    zone = account.pair.wanted["network"]["zone"]
+    zones = [each["ZoneName"] for each in account.pair.found["zones"] if each["State"] == "available"]
+    if zone not in zones:
+        yield (
+            f"There is no availability zone {zone} (provision_network.zone) in {account.region}; choose one of"
+            f" {', '.join(zones)}."
+        )
+
+
+def _names(account: Account) -> Iterator[str]:
+    pair, found = account.pair, account.pair.found
+    things = [
+        *((each["RoleName"], each) for each in [found["role"]["role"]] if each),
+        *((each["GroupId"], each) for each in (account.hosts_group, account.interface_group) if each),
+        *((each["VpcId"], each) for each in found["named_vpcs"] if pair.wanted["network"]),
+    ]
+    for name, thing in things:
+        if pair_info.pair_of(thing) != pair.name:
+            yield (
+                f"{name} has a name that this pair needs, but not the tag {pair_info.TAG}={pair.name}; choose another"
+                " provision_name."
+            )
+    yield from iam_role.problems(account)
+    yield from pair.strangers()
+    living = [each for each in found["instances"] if is_living(each)]
+    of_hosts = [each for each in pair.interfaces if name_of(each) in (*pair.host_names, *pair.absent_names)]
+    shared = len(pair.interfaces) - len(of_hosts)
+    kinds = (living, pair.own, of_hosts)
+    if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):
+        yield (
+            f"More than one object has the tag {pair_info.TAG}={pair.name}, so it is not clear which is the pair's."
+            f" Remove the tag from the others. Instances: {', '.join(each['InstanceId'] for each in living)};"
+            f" interfaces: {', '.join(pair.interface_ids)};"
+            f" Elastic IPs: {', '.join(each['PublicIp'] for each in pair.own)}."
+        )
+
+
+def _kind(account: Account) -> list[str]:
+    strange = [each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.is_of_kind(each)]
+    other = next(kind for kind in KINDS if not isinstance(account.pair, kind))
+    return strange and [
+        f"The pair {account.pair.name} exists, and {other.description} ({', '.join(strange)}). {other.advice}"
+        " provision_hosts, or run the teardown first."
+    ]
+
+
+def _place(account: Account) -> Iterator[str]:
+    """Whether the VPC, the subnets and the route tables that were named are there."""
+    pair, wanted = account.pair, account.pair.wanted
+    if wanted["vpc_tags"]:
+        yield from _tagged(
+            account, "vpc_tags", [each["VpcId"] for each in tagged(pair.found["vpcs"], wanted["vpc_tags"])]
+        )
+    if wanted["vpc_id"] and wanted["vpc_id"] not in [each["VpcId"] for each in pair.found["vpcs"]]:
+        yield f"There is no VPC {wanted['vpc_id']} (provision_vpc_id) in {account.region}."
+    if wanted["subnet_tags"]:
+        subnets = pair.vpc["subnets"] if pair.vpc_id else pair.found["subnets"]
+        yield from _tagged(
+            account, "subnet_tags", [each["SubnetId"] for each in tagged(subnets, wanted["subnet_tags"])]
+        )
+    places = {each["SubnetId"]: each["VpcId"] for each in pair.found["subnets"]}
+    with_ipv4 = [each["SubnetId"] for each in pair.found["subnets"] if each.get("CidrBlock")]
+    for subnet in pair.subnet_ids:
+        if subnet not in places:
+            name = "provision_subnet_id" if subnet == wanted["subnet_id"] else "provision_hosts"
+            yield f"There is no subnet {subnet} ({name}) in {account.region}."
+        elif pair.vpc_id not in ("", places[subnet]):
+            yield f"Subnet {subnet} belongs to {places[subnet]}, not to {pair.vpc_id} (provision_vpc_id)."
+        elif subnet not in with_ipv4:
+            yield f"Subnet {subnet} has IPv6 alone, and the pair is for IPv4. Choose a public subnet with IPv4."
+    if not pair.vpc["vpcs"]:
+        return
+    tables = [each["RouteTableId"] for each in pair.vpc["tables"]]
+    if wanted["route_table_tags"]:
+        yield from _tagged(account, "route_table_tags", pair.route_table_ids)
+    for table in pair.route_table_ids:
+        if table not in tables and not pair.owner:  # of another account's VPC, not all are seen
+            yield f"There is no route table {table} (provision_route_table_ids) in {pair.vpc_id}."
+
+
+def _tagged(account: Account, option: str, ids: Sequence[str]) -> Iterator[str]:
+    is_many = option == "route_table_tags"
+    if not (len(ids) == 1 or (ids and is_many)):
+        yield (
+            f"provision_{option}: {written(account.pair.wanted[option])} must be on"
+            f" {'one at least' if is_many else 'exactly one'} in {account.pair.vpc_id or account.region}, and is on"
+            f" {', '.join(ids) or 'none'}."
+        )
+
+
+def _network(account: Account) -> tuple[list[str], list[str]]:
+    """Whether the pair and its clients would reach the internet."""
+    pair = account.pair
+    zones = {each["SubnetId"]: each["AvailabilityZone"] for each in pair.vpc["subnets"]}
+    refused = [*pair.misplaced({subnet: zones[subnet] for subnet in pair.subnet_ids}), *account.zones.problems()]
+    if not pair.client_cidrs:
+        refused.append(
+            f"No subnet uses {' or '.join(pair.route_table_ids)}, so nobody would use the NAT. Associate the"
+            " clients' subnets with it, or name their networks in provision_client_cidrs."
+        )
+    # A host without a public address of its own may be behind another NAT.
+    public = pair.subnet_ids if pair.wanted["public_addresses"] else [pair.subnet_id]
+    tables = pair.network["route_tables"]
+    private = [*filter(None, (public_subnet_problem(each, tables, pair.route_table_ids) for each in public))]
+    refused += [*private, *([_public_subnets(account)] if private else [])]
+    own = (pair.interface_ids, account.served, pair.subnet_ids)
+    around = reachability.problems(
+        pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.client_cidrs, *own
+    )
+    refused += around["refused"]
+    left = extra_routes.still_needed(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids)
+    return refused, [*around["warned"], *left]
+
+
+def _public_subnets(account: Account) -> str:
+    """Where the pair could be, for whoever named a private one."""
+    network, vpc = account.pair.network, account.pair.vpc_id
+    found = [
+        f"{each['SubnetId']} ({each['AvailabilityZone']})"
+        for each in account.pair.vpc["subnets"]
+        if is_public(network, each["SubnetId"])
+    ]
+    if not found:
+        return f"{vpc} has no public subnet: make one whose route table leads 0.0.0.0/0 to an internet gateway."
+    more = f" and {len(found) - SHOWN} more" if len(found) > SHOWN else ""
+    return f"Public subnets of {vpc} are {', '.join(found[:SHOWN])}{more}."
+
+
+def _room(account: Account) -> Iterator[str]:
+    """Whether the subnets have the addresses that are missing."""
+    pair = account.pair
+    subnets = {each["SubnetId"]: each for each in pair.vpc["subnets"]}
+    for subnet in pair.subnet_ids:
+        hosts = [name for name in account.missing if pair.subnets_of_hosts[name] == subnet]
+        needed = len(hosts) + pair.addresses_lacking(subnet)
+        free = subnets[subnet]["AvailableIpAddressCount"]
+        if free < needed:
+            yield f"Subnet {subnet} has {free} free addresses, and the pair needs {needed} more."
+    if not pair.private_ips:
+        return
+    cidr = subnets[pair.subnet_id]["CidrBlock"]
+    yield from (f"provision_eni_ip: {each}" for each in (address_problem(ip, cidr) for ip in pair.private_ips) if each)
+    takers = [
+        each["NetworkInterfaceId"]
+        for each in pair.found["takers"]
+        if each["SubnetId"] == pair.subnet_id and each["NetworkInterfaceId"] not in pair.interface_ids
+    ]
+    if takers:
+        yield (
+            f"provision_eni_ip: {', '.join(pair.private_ips)}"
+            f" {'is' if len(pair.private_ips) == 1 else 'are not all free:'} taken by {', '.join(takers)}."
+        )
+
+
+def _login(account: Account) -> tuple[list[str], list[str]]:
+    """Whether this controller could configure the hosts."""
+    controller, cidrs = account.controller, account.admin_cidrs
+    if not cidrs:
+        reason = (
+            "ssh reaches the hosts as your settings of ssh say"
+            if controller.has_bastion
+            else f"{controller.url} (verify_egress_url) did not tell the address of this controller"
+        )
+        return [f"provision_admin_cidrs is empty, and {reason}. Set it to the networks from which ssh comes."], []
+    if not controller.address or not account.missing or controller.may_log_in(cidrs):
+        return [], []
+    problem = (
+        f"The internet sees this controller as {controller.address}, and provision_admin_cidrs ({', '.join(cidrs)})"
+        " does not let it log in to the hosts."
+    )
+    if controller.has_bastion:
+        return [], [f"{problem} Ignore this if you reach the hosts through a bastion or a VPN."]
+    return [f"{problem} Add {controller.address}/32 to it."], []

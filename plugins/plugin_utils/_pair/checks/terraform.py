@@ -1,0 +1,90 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""What `site` and `teardown` do about Terraform clusters in the same region. No I/O. PRIVATE to the collection.
+
+The lookups have already separated their resources (module_utils/_aws/ownership.py).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
+from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import UNTAGGED, Resources
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_living
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import REVISION_TAG
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import in_words
+
+Raw = Mapping[str, Any]
+UPGRADE = f"Run `terraform apply` with the current module, which adds the tag {OWNER_TAG}, and try again."
+
+
+def conflicts(pair: Pair) -> list[str]:
+    """Return the reasons why `site` must not run. Other checks would give misleading advice in these cases."""
+    terraform = pair.found.get("terraform", {})
+    owners = ownership.cluster_owners(terraform, pair.name)
+    exists = ownership.described(pair.name, owners)
+    if owners and not (pair.interfaces or any(map(is_living, pair.found["instances"]))):
+        return [f"{exists}. Change it with Terraform, or choose another provision_name for a second cluster."]
+    unused = [each["PublicIp"] for each in pair.of_pair if not each.get("NetworkInterfaceId")]
+    if UNTAGGED in owners and unused:
+        return [f"{exists}, and the Elastic IP {in_words(unused)} could belong to either cluster. {UPGRADE}"]
+    return [*_routes(pair, terraform), *_elastic_ips(pair, terraform)]
+
+
+def _routes(pair: Pair, terraform: Resources) -> Iterator[str]:
+    """Skipping such a route is not enough: the instances replace the routes of their tables in a failover."""
+    clusters = {each["NetworkInterfaceId"]: pair_of(each) for each in terraform.get("all_interfaces", ())}
+    for table in pair.found["tables"]:
+        target = default_route(table["Routes"]).get("NetworkInterfaceId")
+        if target in clusters and table["RouteTableId"] in pair.route_table_ids:
+            yield (
+                f"Route table {table['RouteTableId']} sends 0.0.0.0/0 to the Terraform cluster {clusters[target]}"
+                f" ({target}), and site does not change that route. Remove the table from this cluster's variables, or"
+                " run teardown if you no longer need this cluster."
+            )
+
+
+def _elastic_ips(pair: Pair, terraform: Resources) -> Iterator[str]:
+    for each in terraform.get("addresses", ()):
+        if {each["PublicIp"], each["AllocationId"]} & {*pair.wanted["elastic_ips"]}:
+            yield f"A Terraform cluster uses the Elastic IP {each['PublicIp']}. Remove it from provision_elastic_ips."
+
+
+def removable(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
+    """Return the resources that `teardown` may remove, and those that it leaves to Terraform."""
+    own, terraform = ownership.split(found)
+    instances = [each for each in terraform.get("Instances", ()) if is_living(each)]
+    if instances:
+        # Without its key pair, a launch template starts no instance.
+        keys = {each.get("KeyName") for each in instances}
+        own["KeyPairs"] = [each for each in own.get("KeyPairs", ()) if each["KeyName"] not in keys]
+        # Backups copy the tags of instances and volumes, which may lack the owner tag.
+        for kind in ("Images", "Snapshots"):
+            own[kind] = [each for each in own.get(kind, ()) if REVISION_TAG in tags_of(each)]
+    return own, terraform
+
+
+def removal_refusal(name: str, terraform: Resources) -> str:
+    """Return why nothing may be removed, or an empty string."""
+    owners = ownership.cluster_owners(terraform, name)
+    if UNTAGGED not in owners:
+        return ""
+    return (
+        f"Nothing was removed. {ownership.described(name, owners)}, and its resources cannot be told apart from those"
+        f" of an Ansible cluster for certain. To remove the Terraform cluster, run `terraform destroy`. To remove only"
+        f" an Ansible cluster: {UPGRADE}"
+    )
+
+
+def removal_notes(name: str, terraform: Resources) -> list[str]:
+    """Return a sentence about the Terraform cluster that stays, if there is one."""
+    owners = ownership.cluster_owners(terraform, name)
+    addresses = [each["PublicIp"] for each in terraform.get("Addresses", ())]
+    included = f", including the Elastic IP {in_words(addresses)}" if addresses else ""
+    stays = f"teardown leaves it unchanged{included}. To remove it, run `terraform destroy`."
+    return [f"{ownership.described(name, owners)}. {stays}"] if owners else []

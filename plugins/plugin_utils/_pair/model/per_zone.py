@@ -1,0 +1,165 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Hosts that have clients, and an interface for them, of their own: a ring. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cached_property
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw, is_absent
+
+
+class ServicesPair(Pair):
+    description = "has a host per zone"
+    advice = "Give its hosts their route_table_ids in"
+    hosts_need_addresses = True  # an instance that starts with two interfaces gets none
+
+    @cached_property
+    def homes(self) -> list[Raw]:
+        """The hosts with clients, absent ones too. Another one is a standby."""
+        return [host for host in self.wanted["hosts"] if host.get("route_table_ids")]
+
+    @property
+    def interfaces_wanted(self) -> int:  # type: ignore[override]
+        return len(self.host_names) + len(self.left_behind)
+
+    @property
+    def left_behind(self) -> list[Raw]:
+        """The interfaces of absent hosts."""
+        return [each for each in self.interfaces if name_of(each) in self.absent_names]
+
+    @cached_property
+    def ring(self) -> host_vars.Ring:
+        return host_vars.Ring(
+            [self.full(host) for host in self.wanted["hosts"]], self.elastic_ip_names, self.absent_names
+        )
+
+    def unfound(self) -> list[str]:
+        lacking = [f"{name} has no Elastic IP" for name in self.elastic_ip_names if not self.elastic_ip(name)]
+        lacking += [
+            f"{host} lacks {'a private address' if self.addresses_of(host) else 'its interface'} for the clients"
+            for host in self._short_of_addresses()
+            if host in self.instances
+        ]
+        return [f"{each}: run the playbook site" for each in lacking]
+
+    @property
+    def subnet_id(self) -> str:
+        return str(self.wanted["hosts"][0].get("subnet_id") or "")
+
+    @property
+    def forwarding_subnet_ids(self) -> list[str]:
+        return self.subnet_ids
+
+    @property
+    def route_table_ids(self) -> list[str]:
+        return [table for home in self.homes for table in home["route_table_ids"]]
+
+    @cached_property
+    def _clients(self) -> list[list[str]]:
+        """Those of each home: named, or else the subnets that use its route tables."""
+        return [home.get("client_cidrs") or self.behind(home["route_table_ids"]) for home in self.homes]
+
+    @cached_property
+    def client_cidrs(self) -> list[str]:
+        return list(dict.fromkeys(cidr for each in self._clients for cidr in each))
+
+    @cached_property
+    def elastic_ip_names(self) -> list[str]:
+        """A service's is called like its home."""
+        return [self.full(home) for home in self.homes]
+
+    @property
+    def addresses_needed(self) -> tuple[int, str]:
+        count = max(len(self.ring.homes_served_by(host)) for host in self.host_names)
+        return count, f"The hosts need an address for each of {count} services"
+
+    def is_of_kind(self, interface: Raw) -> bool:
+        """It is called like its host."""
+        return name_of(interface) in (*self.host_names, *self.absent_names)
+
+    def misplaced(self, zones: Mapping[str, str]) -> list[str]:
+        if not self.owner:
+            return []
+        return [
+            f"The VPC {self.vpc_id} belongs to account {self.owner}. With a host per zone, the hosts move the"
+            " clients' routes themselves, and only that account may do so: run this there, or describe a pair with"
+            " a shared interface."
+        ]
+
+    def fixed(self) -> list[str]:
+        return []
+
+    def without_effect(self) -> list[str]:
+        """A service has one address on a host."""
+        count = self.wanted["eni_ip_count"]
+        text = (
+            f"provision_eni_ip_count is {count}, and has no effect where hosts have route_table_ids. For more ports,"
+            " give a zone several hosts."
+        )
+        return [text] if count > 1 else []
+
+    def addresses_lacking(self, subnet: str) -> int:
+        hosts = [host for host, place in self.subnets_of_hosts.items() if place == subnet]
+        return sum(len(self.ring.homes_served_by(host)) - len(self.addresses_of(host)) for host in hosts)
+
+    @cached_property
+    def _own_interfaces(self) -> dict[str, Raw]:
+        """By host, whose name they have."""
+        return {name_of(each): each for each in self.interfaces}
+
+    def addresses_of(self, host: str) -> list[str]:
+        """Those of its interface for the clients, the primary one first: EC2 promises no order."""
+        interface = self._own_interfaces.get(host)
+        if not interface:
+            return []
+        first = interface["PrivateIpAddress"]
+        more = (each["PrivateIpAddress"] for each in interface["PrivateIpAddresses"])
+        return [first, *(address for address in more if address != first)]
+
+    def is_whole(self) -> bool:
+        return super().is_whole() and not self._short_of_addresses()
+
+    def _short_of_addresses(self) -> list[str]:
+        """The hosts that don't have one for each service that they may get."""
+        return [host for host in self.host_names if len(self.addresses_of(host)) < len(self.ring.homes_served_by(host))]
+
+    def zone_of(self, host: Raw) -> dict[str, Any]:
+        name = self.full(host)
+        return {
+            **({} if is_absent(host) else self._interface_of(name)),
+            **(self._clients_of(name) if name in self.elastic_ip_names else {}),
+        }
+
+    def _interface_of(self, host: str) -> dict[str, Any]:
+        interface = self._own_interfaces[host]
+        return {
+            "interface_id": interface["NetworkInterfaceId"],
+            "mac_address": interface["MacAddress"],
+            "private_ips": self._addresses_by_home(host),
+            "subnet_cidr": self.subnet_of(interface),
+        }
+
+    def _clients_of(self, home: str) -> dict[str, Any]:
+        place, address = self.elastic_ip_names.index(home), self.elastic_ip(home)
+        return {
+            "public_ip": address["PublicIp"],
+            "allocation_id": address["AllocationId"],
+            "route_table_ids": self.homes[place]["route_table_ids"],
+            "client_cidrs": self._clients[place],
+        }
+
+    def _addresses_by_home(self, host: str) -> list[str]:
+        """In the order of the homes that it serves.
+
+        One to which a service's Elastic IP leads stays that service's: EC2 promises no order of the further ones.
+        """
+        (_own, *others), (first, *more) = self.ring.homes_served_by(host), self.addresses_of(host)
+        held = {each: self.elastic_ip(each).get("PrivateIpAddress") for each in others}
+        free = iter([each for each in more if each not in held.values()])
+        return [first, *(held[each] if held[each] in more else next(free) for each in others)]

@@ -1,0 +1,95 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""A pair that shares one interface. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cached_property
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw, in_a_row, tagged
+
+
+class InterfacePair(Pair):
+    interfaces_wanted = 1
+    description = "has a shared interface"
+    advice = "Take route_table_ids out of"
+
+    @cached_property
+    def subnet_id(self) -> str:
+        wanted = self.wanted
+        found = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.TAG: self.name})
+        if wanted["network"]:
+            found = [each for each in found if each["CidrBlock"] == wanted["network"]["public_cidr"]]
+        return wanted["subnet_id"] or (str(found[0]["SubnetId"]) if len(found) == 1 else "")
+
+    @property
+    def forwarding_subnet_ids(self) -> list[str]:
+        return [self.subnet_id]
+
+    @cached_property
+    def route_table_ids(self) -> list[str]:
+        """Named, found by their tags, or made with the pair."""
+        tags = self.wanted["route_table_tags"] or {pair_info.TAG: self.name, "Name": f"{self.name}-private"}
+        found = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
+        return list(self.wanted["route_table_ids"]) or found
+
+    @cached_property
+    def client_cidrs(self) -> list[str]:
+        of_network = self.wanted["network"].get("private_cidrs", [])
+        return self.wanted["client_cidrs"] or of_network or self.behind(self.route_table_ids)
+
+    @cached_property
+    def private_ips(self) -> list[str]:  # type: ignore[override]
+        """EC2 chooses the first one where none was named."""
+        chosen = next((each["PrivateIpAddress"] for each in self.interfaces), "")
+        return in_a_row(self.wanted.get("eni_ip") or chosen, self.wanted["eni_ip_count"])
+
+    @cached_property
+    def elastic_ip_names(self) -> list[str]:
+        return [self.name, *(f"{self.name}-{address}" for address in self.private_ips[1:])]
+
+    @property
+    def addresses_needed(self) -> tuple[int, str]:
+        count = self.wanted["eni_ip_count"]
+        return count, f"provision_eni_ip_count is {count}"
+
+    def is_of_kind(self, interface: Raw) -> bool:
+        return name_of(interface) not in self.host_names
+
+    def misplaced(self, zones: Mapping[str, str]) -> list[str]:
+        if len({*zones.values()}) <= 1:
+            return []
+        placed = ", ".join(f"{subnet} is in {zone}" for subnet, zone in zones.items())
+        return [
+            "The subnets are not in one availability zone, where the interface could move between the hosts:"
+            f" {placed}. For a host per zone, give each host its clients' route_table_ids in provision_hosts."
+        ]
+
+    def fixed(self) -> list[str]:
+        return [
+            f"The pair's interface {each['NetworkInterfaceId']} has {each['PrivateIpAddress']} in {each['SubnetId']},"
+            " and neither can be changed: set provision_eni_ip and provision_subnet_id to these, or run the teardown"
+            " first."
+            for each in self.interfaces
+            if self.private_ips[0] != each["PrivateIpAddress"] or self.subnet_id not in ("", each["SubnetId"])
+        ]
+
+    def addresses_lacking(self, subnet: str) -> int:
+        return 0 if self.interfaces or subnet != self.subnet_id else int(self.wanted["eni_ip_count"])
+
+    def shared_interface(self) -> dict[str, Any]:
+        interface, address = self.interfaces[0], self.elastic_ip(self.name)
+        return {
+            "eni_id": interface["NetworkInterfaceId"],
+            "eni_mac": interface["MacAddress"],
+            "eni_ip": self.private_ips[0],
+            "eni_last_ip": self.private_ips[-1],
+            "subnet_cidr": self.subnet_of(interface),
+            "egress_ip": address["PublicIp"],
+            "eip_allocation_id": address["AllocationId"],
+        }

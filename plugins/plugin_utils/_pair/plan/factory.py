@@ -1,0 +1,18 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""The plan for a pair of either kind. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import InterfacePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.per_zone import ServicesPlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.shared_eni import InterfacePlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
+
+
+def plan(account: Account, user_data: str = "") -> PairPlan:
+    """user_data: what new hosts run at their first boot."""
+    kind = InterfacePlan if isinstance(account.pair, InterfacePair) else ServicesPlan
+    return kind(account, user_data)

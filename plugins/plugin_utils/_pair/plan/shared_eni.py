@@ -1,0 +1,76 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""How the interface is made that the hosts share. No I/O. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, together
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, lacking
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Raw
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips, enis, iam_policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import lead
+
+
+class InterfacePlan(PairPlan):
+    def _make_interfaces(self, group: str) -> Plan:
+        """The attachment is the cluster's business: no call here names an instance."""
+        name, ips = self.pair.name, self.pair.private_ips
+        found: Raw = next(iter(self.pair.interfaces), {})
+        about, tags = f"Floating interface of the NAT pair {name}", {**self.tags, "Name": name}
+        at = next(iter(ips), "an address that EC2 chooses")
+        text = f"{'change' if found else 'make'} the interface with {at}"
+        if found:
+            yield from self._change(text, found, about, group, tags)
+        else:
+            made = yield enis.make(text, self.place.subnet_id, about, group, tags, ips)
+            found = made.get("NetworkInterface", {})
+        self.interfaces = {name: found.get("NetworkInterfaceId", "")}
+        self.private_ips = ips or [found.get("PrivateIpAddress", "")]
+
+    def _change(self, text: str, found: Raw, about: str, group: str, tags: dict[str, str]) -> Plan:
+        own = {"NetworkInterfaceId": found["NetworkInterfaceId"]}
+        ips = [each["PrivateIpAddress"] for each in found["PrivateIpAddresses"]]
+        missing = [each for each in self.pair.private_ips if each not in ips]
+        surplus = [each for each in ips if each not in self.pair.private_ips]
+        if found["Description"] != about:
+            yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Description": {"Value": about}})
+        if [each["GroupId"] for each in found["Groups"]] != [group]:
+            yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Groups": [group]})
+        if surplus:
+            yield Step(text, "ec2", "unassign_private_ip_addresses", {**own, "PrivateIpAddresses": surplus})
+        if missing:
+            yield Step(text, "ec2", "assign_private_ip_addresses", {**own, "PrivateIpAddresses": missing})
+        if lacking(found, tags):
+            wanted = {"Resources": [found["NetworkInterfaceId"]], "Tags": as_list(lacking(found, tags))}
+            yield Step(text, "ec2", "create_tags", wanted)
+
+    def _connect(self) -> Plan:
+        yield from together([*self.release(self.replaced), self.host_addresses()])
+        own, tables = [self.pair.name], self.place.route_table_ids
+        rights = self.let_hosts("move-the-interface", iam_policy.to_move_interface, own, tables)
+        yield from together([self._associations(), self.source_dest_check(), rights])
+
+    def _associations(self) -> Plan:
+        """Of the interface that the hosts share."""
+        eni, steps = self.interfaces[self.pair.name], []
+        for private_ip, name in zip(self.private_ips, self.pair.elastic_ip_names):
+            address = self.elastic_ips[name]
+            if not eni or (address.get("NetworkInterfaceId"), address.get("PrivateIpAddress")) != (eni, private_ip):
+                text = f"put the Elastic IP {address['PublicIp'] or name} on the interface"
+                steps.append(elastic_ips.put(text, address, eni, private_ip))
+        yield steps
+
+    def routes(self) -> Plan:
+        eni = next(iter(self.interfaces.values()), "")
+        tables = [] if self.pair.owner else self.place.route_table_ids or [""]
+        yield from together(
+            lead(
+                f"lead 0.0.0.0/0 of {table or 'the private route table'} to {eni or 'the interface'}",
+                table,
+                NetworkInterfaceId=eni,
+            )
+            for table in tables
+            if table not in self.pair.led_here
+        )

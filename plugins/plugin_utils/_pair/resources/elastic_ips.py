@@ -1,0 +1,172 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Elastic IPs: how they are got, put on an interface, and given back. No I/O. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Step, look
+from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import owner_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    TAG,
+    addressed,
+    as_list,
+    exactly,
+    pair_of,
+    primary_interface,
+    specified,
+)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2
+
+Raw = Mapping[str, Any]
+TAGGED = {"Addresses": "describe_addresses"}
+QUOTA = "AddressLimitExceeded"
+
+
+def get(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
+    """Returns the new one, or why EC2 gives none: {"refused": ...}. border_group: of a Local Zone."""
+    named = {f"tag:{TAG}": exactly(tags[TAG]), "tag:Name": exactly(name)}
+    wanted = {"Domain": "vpc", "TagSpecifications": specified({**tags, "Name": name}, "elastic-ip")}
+    answer = yield Step(
+        f"get an Elastic IP for {name}",
+        "ec2",
+        "allocate_address",
+        {**wanted, **({"NetworkBorderGroup": border_group} if border_group else {})},
+        tolerates=[QUOTA],
+        unless=look("describe_addresses", named, until=lambda answer: bool(_free(answer))),
+    )
+    return _free(answer) or answer
+
+
+def _free(answer: Answer) -> Raw:
+    return next((each for each in answer.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {})
+
+
+def put(text: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
+    """takes: also from another interface."""
+    place = {"AllocationId": address["AllocationId"], "NetworkInterfaceId": interface, "AllowReassociation": takes}
+    return Step(text, "ec2", "associate_address", {**place, **({"PrivateIpAddress": private_ip} if private_ip else {})})
+
+
+def release(address: Raw, is_in_use: bool) -> Plan:
+    text = f"release the Elastic IP {address['PublicIp']}"
+    if is_in_use:
+        association = {"AssociationId": address["AssociationId"]}
+        yield Step(text, "ec2", "disassociate_address", association, tolerates=["InvalidAssociationID.NotFound"])
+    gone, in_use = ["InvalidAllocationID.NotFound"], ["InvalidIPAddress.InUse"]
+    yield Step(text, "ec2", "release_address", addressed(address), tolerates=gone, awaits=in_use)
+
+
+def disown(address: Raw, text: str) -> Plan:
+    """It stays where it is, without the pair's tag."""
+    tag = as_list({TAG: pair_of(address)})
+    yield Step(text, "ec2", "delete_tags", {"Resources": [address["AllocationId"]], "Tags": tag})
+
+
+# --- what is wrong with them
+
+
+def problems(account: Account) -> Iterator[str]:
+    pair = account.pair
+    known = {text for each in pair.brought for text in (each["PublicIp"], each["AllocationId"])}
+    unknown = [each for each in pair.wanted["elastic_ips"] if each not in known]
+    if unknown:
+        yield (
+            f"There is no Elastic IP {', '.join(unknown)} (provision_elastic_ips) in {account.region}: name each by"
+            " its address or its allocation id (eipalloc-...)."
+        )
+    missing, quota, room = _missing(account, pair.hosts_need_addresses), _quota(account), _room(account)
+    if quota and missing > room:
+        yield (
+            f"{pair.name} needs {missing} more Elastic IPs, and the account has room for {room} in {account.region}:"
+            f' release some, or have AWS raise the quota "EC2-VPC Elastic IPs", which is {quota}.'
+        )
+    yield from account.zones.unusable([*pair.elastic_ips.values()])
+    ours = {each["PublicIp"] for each in (*pair.own, *pair.brought)}
+    places = (each for interface in pair.interfaces for each in interface["PrivateIpAddresses"])
+    foreign = [
+        public for each in places if (public := each.get("Association", {}).get("PublicIp")) not in (None, *ours)
+    ]
+    if foreign:
+        yield (
+            f"The pair's interface has the Elastic IP {', '.join(foreign)}, which was not made for the pair: name"
+            " it in provision_elastic_ips to keep it there, or take it off."
+        )
+    served = []
+    for name, address in pair.elastic_ips.items():
+        own = pair.primary_interfaces if name in pair.host_address_names else pair.interface_ids
+        holder = address.get("NetworkInterfaceId")
+        if holder and holder not in own:
+            served.append(f"{address['PublicIp']} is associated with {holder}")
+    if served:
+        yield f"The pair's Elastic IP {', '.join(served)}. Disassociate it there first."
+
+
+def _quota(account: Account) -> int:
+    """How many the account may have here. Zero if EC2 doesn't tell."""
+    return account.pair.found.get("elastic_ip_quota") or 0
+
+
+def _room(account: Account) -> int:
+    found = account.pair.found
+    used = [each for each in (*found["addresses"], *found.get("terraform", {}).get("addresses", ())) if _counts(each)]
+    return max(0, _quota(account) - len(used) + len(account.pair.spare))
+
+
+def _missing(account: Account, with_hosts: bool) -> int:
+    pair = account.pair
+    names = {*pair.elastic_ip_names, *(pair.host_address_names if with_hosts else [])}
+    return len(names - pair.elastic_ips.keys())
+
+
+def has_room_for_hosts(account: Account) -> bool:
+    """Whether each host can have one of its own."""
+    return not _quota(account) or _missing(account, with_hosts=True) <= _room(account)
+
+
+def _counts(address: Raw) -> bool:
+    """Whether it uses up the quota: addresses of AWS's own services and of the user's own pools don't."""
+    return not address.get("ServiceManaged") and address.get("PublicIpv4Pool", "amazon") == "amazon"
+
+
+# --- to remove them
+
+
+def remove(found: Found, before: Found) -> Iterator[Step]:
+    """Last of all, because nobody gets one back."""
+    released, kept = to_release(found, before)
+    tags = [{"Key": tag, "Value": found.name} for tag in found.tags]
+    yield from (ec2("delete_tags", Resources=[each["AllocationId"]], Tags=tags) for each in kept)
+    yield from (ec2("release_address", **addressed(each)) for each in released)
+
+
+def to_release(found: Found, before: Found) -> tuple[list[Raw], list[Raw]]:
+    """Those that go, and those that stay without the tag: the user's own, and those in use elsewhere."""
+    released: list[Raw] = []
+    kept: list[Raw] = []
+    own = before.interface_ids() | _first_interface_ids(before) | {None, ""}
+    for address in found.of("Addresses"):
+        is_users = {address["PublicIp"], address["AllocationId"]} & set(found.users_addresses)
+        (kept if is_users or address.get("NetworkInterfaceId") not in own else released).append(address)
+    return released, kept
+
+
+def _first_interface_ids(found: Found) -> set[str]:
+    """Of the hosts. They don't have the pair's own tag."""
+    firsts = [*found.kept, *map(primary_interface, found.of("Instances"))]
+    return {each["NetworkInterfaceId"] for each in firsts if each}
+
+
+def obstacles(found: Found) -> Iterator[str]:
+    """EC2 does not release one that has a reverse DNS name."""
+    for address in to_release(found, found)[0]:
+        name = found.reverse_names.get(address["AllocationId"], "").rstrip(".")
+        if name:
+            command = (
+                f"aws ec2 reset-address-attribute --allocation-id {address['AllocationId']} --attribute domain-name"
+            )
+            yield f"{address['PublicIp']} has the reverse DNS name {name}, which `{command}` removes"

@@ -1,0 +1,121 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""The hosts' IAM role, with its instance profile and rights: how they are made and changed. PRIVATE to the collection.
+
+No I/O. What its policies say is in policy.py.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, lacking
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, managed_policies
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
+    ENDED,
+    Found,
+    call,
+    named,
+)
+
+EXISTS = "EntityAlreadyExists"  # if the answer to a first call was lost
+
+
+def role(account: Account, tags: Mapping[str, str]) -> Plan:
+    """Make the role, or change what differs."""
+    pair, wanted, found = account.pair, account.pair.wanted, account.pair.found["role"]
+    there, name, about = found["role"], pair.iam_name, f"The hosts of the NAT pair {pair.name}"
+    managed, trust = managed_policies.plan(wanted["managed_policies"], found), iam_policy.trust(account.partition)
+    boundary, tags = wanted["permissions_boundary"], {**tags, **managed.tags}
+
+    def ask(operation: str, **parameters: Any) -> Step:
+        text = f"{'change' if there else 'make'} the IAM role {name}"
+        given = {key: value for key, value in parameters.items() if value}
+        return Step(text, "iam", operation, {"RoleName": name, **given}, tolerates=[EXISTS])
+
+    if not there:
+        more = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": as_list(tags)}
+        yield ask("create_role", Description=about, AssumeRolePolicyDocument=json.dumps(trust), **more)
+    else:
+        if there.get("Description") != about:
+            yield ask("update_role", Description=about)
+        if not iam_policy.is_same(there["AssumeRolePolicyDocument"], trust):
+            yield ask("update_assume_role_policy", PolicyDocument=json.dumps(trust))
+        if boundary not in ("", there.get("PermissionsBoundary", {}).get("PermissionsBoundaryArn")):
+            yield ask("put_role_permissions_boundary", PermissionsBoundary=boundary)
+        if lacking(there, tags):
+            yield ask("tag_role", Tags=as_list(lacking(there, tags)))
+    before = found.get("managed", [])
+    yield [ask("attach_role_policy", PolicyArn=arn) for arn in managed.attached if arn not in before]
+    yield [ask("detach_role_policy", PolicyArn=arn) for arn in before if arn not in managed.attached]
+
+
+def profile(account: Account, tags: Mapping[str, str]) -> Plan:
+    """By it, the hosts get the role."""
+    name, found = account.pair.iam_name, account.pair.found["role"]["profile"]
+    roles = [each["RoleName"] for each in found.get("Roles", [])]
+    text, own = f"make the instance profile {name}", {"InstanceProfileName": name}
+    if name in roles:
+        return
+    if not found:
+        path = {"Path": account.role_path} if account.role_path else {}
+        yield Step(text, "iam", "create_instance_profile", {**own, **path, "Tags": as_list(tags)}, tolerates=[EXISTS])
+    for other in roles:  # it takes one
+        yield Step(text, "iam", "remove_role_from_instance_profile", {**own, "RoleName": other})
+    full = ["LimitExceeded"]  # of this very role, if the answer to a first call was lost
+    yield Step(text, "iam", "add_role_to_instance_profile", {**own, "RoleName": name}, tolerates=full)
+
+
+def rights(account: Account, name: str, document: iam_policy.Document) -> Plan:
+    """What the hosts may do with the pair's objects, and with no others. name: of the policy."""
+    pair = account.pair
+    if not iam_policy.is_same(pair.found["role"].get("policies", {}).get(name), document):
+        wanted = {"RoleName": pair.iam_name, "PolicyName": name, "PolicyDocument": json.dumps(document)}
+        yield Step(f"let the hosts {name.replace('-', ' ')}", "iam", "put_role_policy", wanted)
+
+
+def problems(account: Account) -> Iterator[str]:
+    path = account.pair.found["role"]["role"].get("Path", "")
+    if path and account.role_path not in ("", path):
+        yield (
+            f"The pair's IAM role {account.pair.iam_name} has the path {path}, and none can be changed: set"
+            " provision_role_path to it, or run the teardown first."
+        )
+
+
+# --- to remove them
+
+
+def take_rights(found: Found) -> Iterator[Step]:
+    for policy_name in found.role.get("Policies", ()):
+        yield call("iam", "delete_role_policy", {"RoleName": found.role["RoleName"], "PolicyName": policy_name})
+
+
+def remove(found: Found, before: Found) -> Iterator[Step]:
+    if found.profile:
+        own = {"InstanceProfileName": found.profile["InstanceProfileName"]}
+        for each in found.profile["Roles"]:
+            yield call("iam", "remove_role_from_instance_profile", {**own, "RoleName": each["RoleName"]})
+        yield call("iam", "delete_instance_profile", own)
+    if found.role:
+        own = {"RoleName": found.role["RoleName"]}
+        yield from take_rights(found)
+        for arn in found.role["AttachedPolicies"]:
+            yield call("iam", "detach_role_policy", {**own, "PolicyArn": arn})
+        yield call("iam", "delete_role", own)
+
+
+def obstacles(found: Found) -> Iterator[str]:
+    for instance in found.profile_users:
+        if instance["State"]["Name"] not in ENDED and not found.owns(instance):
+            yield f"{named(instance)} has the pair's instance profile"
+
+
+def goes(found: Found) -> Iterator[str]:
+    yield from (f"IAM role {each['RoleName']}" for each in [found.role] if each)
+    yield from (f"instance profile {each['InstanceProfileName']}" for each in [found.profile] if each)

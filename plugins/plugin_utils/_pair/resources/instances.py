@@ -1,0 +1,324 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""The hosts' instances: how they are started, changed and waited for. No I/O. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
+    Answer,
+    Plan,
+    Refused,
+    Step,
+    look,
+    together,
+)
+from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import launch, launched, objection, rehearsal
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    HOST_TAG,
+    HOSTS_OWN,
+    LIVING,
+    TAG,
+    instances_in,
+    name_of,
+)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_living
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2, named
+
+Raw = Mapping[str, Any]
+TAGGED = {"Instances": "describe_instances"}
+INTERFACES_NEEDED = 2  # the primary one, and the one that forwards
+# IMDSv2 only, and answers that reach no further than the host itself.
+METADATA = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
+PROFILE_SECONDS = 120.0  # IAM takes longest to tell EC2 of a new instance profile
+# The attributes that protect an instance, each with what takes it off.
+PROTECTION = {"disableApiTermination": "--no-disable-api-termination", "disableApiStop": "--no-disable-api-stop"}
+STARTED = ("Pending", "InService")  # of a group's instances
+
+
+class Hosts:
+    """user_data: what new ones run at their first boot. has_public_address: EC2 tells one of each that runs."""
+
+    def __init__(self, account: Account, user_data: str, has_public_address: bool) -> None:
+        self.account = account
+        self.pair = account.pair
+        self.wanted = account.pair.wanted
+        self._user_data = user_data
+        self._address = "PublicIpAddress" if has_public_address else "PrivateIpAddress"
+
+    # --- to start them
+
+    def rehearse(self) -> Plan:
+        """EC2 is asked whether it would start a host in each subnet. That also tells an organisation's policies.
+
+        Returns why it would not.
+        """
+        group = self.account.hosts_group.get("GroupId", "")
+        by_subnet = {self.pair.subnets_of_hosts[name]: name for name in reversed(self.account.missing)}
+        wanted = [self._options(name, subnet, group, is_rehearsal=True) for subnet, name in by_subnet.items()]
+        answers = yield from together(launched(rehearsal(each)) for each in wanted)
+        return [problem for problem in map(objection, wanted, answers) if problem]
+
+    def start(self, name: str, subnet: str, group: str) -> Plan:
+        """Returns the ids of what was started. group: the id of the hosts' security group."""
+        text = f"start the instance {name}"
+        if name in self.pair.returning:
+            started = yield from self._by_group(text, name)
+            if started:
+                return started
+        # Another run may have started it since this one looked.
+        own = {f"tag:{TAG}": self.pair.name, "tag:Name": name, "iam-instance-profile.arn": self.profile_arn}
+        there = yield look("describe_instances", {**own, "instance-state-name": [*LIVING]})
+        if instances_in(there):
+            return []
+        wanted = launch(self._options(name, subnet, group, is_rehearsal=False))
+        made = yield from launched(Step(text, "ec2", "run_instances", wanted, seconds=PROFILE_SECONDS))
+        return [each["InstanceId"] for each in made.get("Instances", [])]
+
+    def _by_group(self, text: str, name: str) -> Plan:
+        """The Auto Scaling group of a lost host starts the next one. Returns its id, or nothing without a group."""
+        own = {"AutoScalingGroupName": name}
+
+        def members(answer: Answer) -> list[str]:
+            instances = [each for group in answer["AutoScalingGroups"] for each in group["Instances"]]
+            return [each["InstanceId"] for each in instances if each["LifecycleState"] in STARTED]
+
+        asked = Step(text, "autoscaling", "describe_auto_scaling_groups", {"AutoScalingGroupNames": [name]})
+        found = yield asked
+        if not found.get("AutoScalingGroups"):
+            return []
+        if not members(found) and not found["AutoScalingGroups"][0]["DesiredCapacity"]:
+            yield Step(text, "autoscaling", "set_desired_capacity", {**own, "DesiredCapacity": 1})
+        found = yield asked._replace(until=lambda answer: bool(members(answer)), seconds=self.wanted["timeout"])
+        if members(found):
+            return members(found)
+        told = yield Step(text, "autoscaling", "describe_scaling_activities", {**own, "MaxRecords": 1})
+        why = next((each.get("StatusMessage") for each in told["Activities"]), "") or "AWS gives no reason"
+        raise Refused(
+            f"The Auto Scaling group {name} has not started the host: {why.rstrip('.')}. If it can't, delete it (aws"
+            f" autoscaling delete-auto-scaling-group --force-delete --auto-scaling-group-name {name}) and run this"
+            " again."
+        )
+
+    def _options(self, name: str, subnet: str, group: str, is_rehearsal: bool) -> dict[str, Any]:
+        """Those of the module nat_host. At a rehearsal, the profile, the group and a new key pair may not exist."""
+        wanted, image = self.wanted, self.account.image
+        has_key = wanted["use_key"] and not (is_rehearsal and self.account.public_key)
+        return {
+            "name": name,
+            "image_id": image["ImageId"],
+            "instance_type": wanted["instance_type"],
+            "spot": name in spot.hosts(wanted),
+            "subnet_id": subnet,
+            "security_group_ids": [group] if group else [],
+            "public_address": wanted["public_addresses"],
+            "instance_profile": None if is_rehearsal else self.pair.iam_name,
+            "key_name": self.account.key_name if has_key else None,
+            "user_data": self._user_data,
+            "encrypted_device": image["RootDeviceName"] if wanted["encrypt_volumes"] else None,
+            "metadata_options": camel_dict_to_snake_dict(METADATA),
+            "tags": wanted["tags"],
+            # By it the interfaces for the clients are found, and the host's own is none.
+            "instance_tags": {TAG: self.pair.name},
+            "interface_tags": {HOST_TAG: self.pair.name, "Name": name + HOSTS_OWN},
+        }
+
+    @property
+    def profile_arn(self) -> str:
+        account, path = self.pair.found["account"]["Account"], self.account.role_path or "/"
+        made = f"arn:{self.account.partition}:iam::{account}:instance-profile{path}{self.pair.iam_name}"
+        return str(self.pair.found["role"]["profile"].get("Arn", made))
+
+    # --- to change them
+
+    def change(self) -> list[Step]:
+        """Start those that are stopped, and close their metadata service."""
+        steps = []
+        for name, each in self.pair.instances.items():
+            own, options = {"InstanceId": each["InstanceId"]}, each.get("MetadataOptions", {})
+            if each["State"]["Name"] in ("stopping", "stopped"):
+                text, ids = f"start {name}, which is stopped", {"InstanceIds": [each["InstanceId"]]}
+                patient = {"awaits": ["IncorrectInstanceState"], "seconds": self.wanted["timeout"]}
+                steps.append(Step(text, "ec2", "start_instances", ids, **patient))
+            if not METADATA.items() <= options.items():
+                text = f"close the metadata service of {name} to IMDSv1 and the network"
+                steps.append(Step(text, "ec2", "modify_instance_metadata_options", {**own, **METADATA}))
+        return steps
+
+    # --- to wait for them
+
+    def run(self, instance: Raw) -> bool:
+        return instance["State"]["Name"] == "running" and bool(instance.get(self._address))
+
+    def wait(self, made: Sequence[str]) -> Plan:
+        """Returns the hosts by their names, once all run. made: the ids of new ones."""
+
+        def ended(answer: Answer) -> list[Raw]:
+            """New ones that are no more: EC2 takes an instance in before it knows whether it can start it."""
+            return [each for each in instances_in(answer) if each["InstanceId"] in made and not is_living(each)]
+
+        def living(answer: Answer) -> dict[str, Raw]:
+            own = [each for each in instances_in(answer) if is_living(each)]
+            return {
+                name_of(each): each for each in own if each.get("IamInstanceProfile", {}).get("Arn") == self.profile_arn
+            }
+
+        def are_all_running(answer: Answer) -> bool:
+            return len([*filter(self.run, living(answer).values())]) == len(self.pair.host_names)
+
+        answer = yield look(
+            "describe_instances",
+            {f"tag:{TAG}": self.pair.name},
+            until=lambda answer: bool(ended(answer)) or are_all_running(answer),
+            seconds=self.wanted["timeout"],
+        )
+        if ended(answer):
+            told = (
+                f"{name_of(each)} ({each['InstanceId']}) before it ran"
+                f" ({each.get('StateReason', {}).get('Message', 'no reason given')})"
+                for each in ended(answer)
+            )
+            raise Refused(
+                f"EC2 ended {', '.join(told)}. The usual causes are a KMS key for the volumes that the caller may not"
+                " use, and a quota."
+            )
+        if answer and not are_all_running(answer):
+            raise Refused(self._not_running(living(answer)))
+        return living(answer)
+
+    def _not_running(self, living: Mapping[str, Raw]) -> str:
+        seen = "; ".join(
+            f"{name} ({each['InstanceId']}) is {each['State']['Name']}, address {each.get(self._address) or 'none'}"
+            for name, each in living.items()
+        )
+        held_back = [
+            name for name, each in living.items() if not each.get(self._address) and len(each["NetworkInterfaces"]) > 1
+        ]
+        hint = (
+            " EC2 gives no public address to an instance that starts with two interfaces: detach the second one of"
+            f" {' and '.join(held_back)}, stop the instance and run this again."
+        )
+        kind = "public" if self._address == "PublicIpAddress" else "private"
+        return (
+            f"The hosts did not run with a {kind} address each within {self.wanted['timeout']} s. Last seen:"
+            f" {seen or 'no instance'}.{hint if held_back else ''}"
+        )
+
+
+# --- what is wrong with them
+
+
+def _other_type(account: Account) -> str:
+    """Said of a host if none has the type that is wanted. If one has it, the others' turn has not come yet."""
+    wanted, types = account.pair.wanted["instance_type"], account.pair.instances
+    if account.missing or wanted in [each["InstanceType"] for each in types.values()]:
+        return ""
+    name = min(types)
+    return f"{name} is a {types[name]['InstanceType']}, not a {wanted} (provision_instance_type)"
+
+
+def _is_type_changed_by_groups(account: Account) -> bool:
+    """The image of a host's disk is for its own architecture."""
+    hosts = account.pair.instances.values()
+    return bool(account.pair.groups) and all(each.get("Architecture") in account.architectures for each in hosts)
+
+
+def problems(account: Account) -> Iterator[str]:
+    pair, wanted = account.pair, account.pair.wanted["instance_type"]
+    strangers = [name for name in pair.instances if name not in pair.host_names]
+    if strangers:
+        yield (
+            f"These instances belong to the pair by their tag, but not to provision_hosts: {', '.join(strangers)}."
+            " Set provision_hosts to the names that exist. To remove the last host of the list, set its state to"
+            " absent."
+        )
+    running = [name for name, each in pair.instances.items() if each["State"]["Name"] == "running"]
+    idle = [name for name in pair.host_names if name not in running]
+    if pair.leaving and idle:
+        yield (
+            f"{' and '.join(pair.leaving)} can't be removed (state: absent) while {' and '.join(idle)} doesn't run,"
+            " because it may serve that host's clients. Run this first with all hosts present."
+        )
+    if _other_type(account) and not _is_type_changed_by_groups(account):
+        end = "end one host with its Auto Scaling group" if pair.returning else "terminate one host"
+        yield (
+            f"{_other_type(account)}, and a change of type stops a host: set the variable back, or {end} after the"
+            " other and run this again each time."
+        )
+    if not account.instance_type:
+        yield f"There is no instance type {wanted} (provision_instance_type) in {account.region}."
+        return
+    yield from account.zones.lacking(wanted, account.missing)
+    network = account.instance_type["NetworkInfo"]
+    (needed, reason), most = pair.addresses_needed, network["Ipv4AddressesPerInterface"]
+    if needed > most:  # with one more, EC2 attaches the interface to none of them
+        yield (
+            f"{reason}, and an interface of a {wanted} (provision_instance_type) has {most} private addresses at most."
+        )
+    if not account.missing:
+        return
+    yield from _image(account)
+    modes = [each.get("mode") for each in pair.network["encryption_controls"] or ()]
+    if "enforce" in modes and not network["EncryptionInTransitSupported"]:
+        yield (
+            f"{pair.vpc_id} enforces encryption in transit, which {wanted} (provision_instance_type) does not"
+            " support: choose a type that does, such as c6in.large."
+        )
+    if network["MaximumNetworkInterfaces"] < INTERFACES_NEEDED:
+        yield (
+            f"{wanted} (provision_instance_type) takes {network['MaximumNetworkInterfaces']} network interfaces; a"
+            f" NAT host needs {INTERFACES_NEEDED}."
+        )
+
+
+def _image(account: Account) -> Iterator[str]:
+    wanted, image = account.pair.wanted, account.image
+    if not account.instance_type:
+        return
+    if not image:
+        what = (
+            f"There is no AMI {wanted['image_id']} (provision_image_id)"
+            if wanted["image_id"]
+            else f"No AMI of {wanted['image_owner']} (provision_image_owner) has a name like {wanted['image_name']}"
+            f" (provision_image_name) and runs on {wanted['instance_type']}"
+        )
+        yield (
+            f"{what} in {account.region}. If it is there, the account's settings for Allowed AMIs hide it (aws ec2"
+            " get-allowed-images-settings)."
+        )
+    elif image["Architecture"] not in account.architectures:
+        yield (
+            f"AMI {image['ImageId']} is for {image['Architecture']}, and {wanted['instance_type']} runs"
+            f" {' or '.join(account.architectures)}."
+        )
+
+
+def warnings(account: Account) -> Iterator[str]:
+    if _other_type(account) and _is_type_changed_by_groups(account):
+        yield (
+            f"{_other_type(account)}. Once this run has ended, terminate one host after the other, each while the"
+            " others serve: AWS starts it anew with that type."
+        )
+
+
+# --- to remove them
+
+
+def end(found: Found) -> Iterator[Step]:
+    if found.living():
+        yield ec2("terminate_instances", InstanceIds=[each["InstanceId"] for each in found.living()])
+
+
+def obstacles(found: Found) -> Iterator[str]:
+    for instance in found.living():
+        for attribute in found.protected.get(instance["InstanceId"], ()):
+            command = (
+                f"aws ec2 modify-instance-attribute --instance-id {instance['InstanceId']} {PROTECTION[attribute]}"
+            )
+            yield f"{named(instance)} is protected by {attribute}, which `{command}` ends"

@@ -1,0 +1,177 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""How the network of a pair is made where the pair has one of its own. No I/O. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, look
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import TAG, specified
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import lead
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
+    Found,
+    ec2,
+    in_words,
+    placed,
+)
+
+Raw = Mapping[str, Any]
+
+
+TAGGED = {
+    "Subnets": "describe_subnets",
+    "RouteTables": "describe_route_tables",
+    "InternetGateways": "describe_internet_gateways",
+    "Vpcs": "describe_vpcs",
+}
+# What may be in a VPC: DeleteVpc wants all of it gone. Each with its list's name, its id's, and the filter for the VPC.
+INMATES = (
+    ("describe_subnets", "Subnets", "SubnetId", "vpc-id"),
+    ("describe_route_tables", "RouteTables", "RouteTableId", "vpc-id"),
+    ("describe_security_groups", "SecurityGroups", "GroupId", "vpc-id"),
+    ("describe_network_acls", "NetworkAcls", "NetworkAclId", "vpc-id"),
+    ("describe_vpc_endpoints", "VpcEndpoints", "VpcEndpointId", "vpc-id"),
+    ("describe_internet_gateways", "InternetGateways", "InternetGatewayId", "attachment.vpc-id"),
+    ("describe_vpn_gateways", "VpnGateways", "VpnGatewayId", "attachment.vpc-id"),
+)
+SHOWN = 5  # of many
+
+
+class Place(NamedTuple):
+    """Where the pair is, and its clients. Empty where that is yet to be made."""
+
+    vpc_id: str
+    subnet_id: str
+    route_table_ids: Sequence[str]
+
+
+def steps(pair: Pair, tags: Mapping[str, str]) -> Plan:
+    """Returns the Place."""
+    network = pair.wanted["network"]
+    vpc_id = pair.vpc_id or (yield from _vpc(pair, tags))
+    gateway = yield from _gateway(pair, vpc_id, tags)
+    public = yield from _subnet(pair, vpc_id, network["public_cidr"], "public", tags)
+    private = []
+    for cidr in network["private_cidrs"]:
+        private.append((yield from _subnet(pair, vpc_id, cidr, "private", tags)))
+    yield from _table(pair, vpc_id, "public", [public], tags, gateway)
+    table = yield from _table(pair, vpc_id, "private", private, tags)
+    return Place(vpc_id, public, [table] if table else [])
+
+
+def _vpc(pair: Pair, tags: Mapping[str, str]) -> Plan:
+    """Returns its id."""
+    cidr, named = pair.wanted["network"]["cidr"], {**tags, "Name": pair.name}
+    text = f"make the VPC {cidr}"
+    vpc = yield from _make(text, "vpc", {"CidrBlock": cidr}, named, {"cidr": cidr})
+    yield Step(text, "ec2", "modify_vpc_attribute", {"VpcId": vpc, "EnableDnsHostnames": {"Value": True}})
+    return vpc
+
+
+def _gateway(pair: Pair, vpc_id: str, tags: Mapping[str, str]) -> Plan:
+    """Returns its id. One that a run made and did not come to attach is taken, so that there are never two."""
+    found = {each["InternetGatewayId"]: each["Attachments"] for each in pair.found["gateways"]}
+    for gateway, attachments in found.items():
+        if any(each.get("VpcId") == vpc_id for each in attachments):
+            return gateway
+    text, named = "make its internet gateway", {**tags, "Name": pair.name}
+    gateway = next(iter(found), "") or (yield from _make(text, "internet-gateway", {}, named))
+    place = {"InternetGatewayId": gateway, "VpcId": vpc_id}
+    yield Step(text, "ec2", "attach_internet_gateway", place, tolerates=["Resource.AlreadyAssociated"])
+    return gateway
+
+
+def _subnet(pair: Pair, vpc_id: str, cidr: str, kind: str, tags: Mapping[str, str]) -> Plan:
+    """Returns its id."""
+    named = {**tags, "Name": f"{pair.name}-{kind}"}
+    found: Raw = next((each for each in tagged(pair.vpc["subnets"], named) if each["CidrBlock"] == cidr), {})
+    if not found:
+        place = {"VpcId": vpc_id, "CidrBlock": cidr, "AvailabilityZone": pair.wanted["network"]["zone"]}
+        return (yield from _make(f"make the {kind} subnet {cidr}", "subnet", place, named, {"cidr-block": cidr}))
+    own = {"SubnetId": found["SubnetId"]}
+    if found.get("MapPublicIpOnLaunch"):
+        none = {**own, "MapPublicIpOnLaunch": {"Value": False}}
+        yield Step(f"change the {kind} subnet {cidr}", "ec2", "modify_subnet_attribute", none)
+    return found["SubnetId"]
+
+
+def _table(
+    pair: Pair, vpc_id: str, kind: str, subnets: Sequence[str], tags: Mapping[str, str], gateway: str = ""
+) -> Plan:
+    """Returns its id. gateway: where its default route leads."""
+    named = {**tags, "Name": f"{pair.name}-{kind}"}
+    found: Raw = next(iter(tagged(pair.vpc["tables"], named)), {})
+    text = f"{'change' if found else 'make'} the {kind} route table"
+    table = found.get("RouteTableId") or (yield from _make(text, "route-table", {"VpcId": vpc_id}, named))
+    if gateway and not any(each.get("GatewayId", "").startswith("igw-") for each in found.get("Routes", [])):
+        yield from lead(text, table, GatewayId=gateway)
+    used = {each.get("SubnetId") for each in found.get("Associations", [])}
+    for subnet in (each for each in subnets if each not in used):
+        for other in _associations(pair, subnet):
+            yield Step(text, "ec2", "disassociate_route_table", {"AssociationId": other})
+        yield Step(text, "ec2", "associate_route_table", {"RouteTableId": table, "SubnetId": subnet})
+    return table
+
+
+def _associations(pair: Pair, subnet: str) -> Iterator[str]:
+    """With other tables: a subnet has one."""
+    associations = (each for table in pair.vpc["tables"] for each in table.get("Associations", []))
+    return (each["RouteTableAssociationId"] for each in associations if subnet and each.get("SubnetId") == subnet)
+
+
+def _make(text: str, kind: str, place: Raw, tags: Mapping[str, str], filters: Mapping[str, str] | None = None) -> Plan:
+    """Returns the id of a new object. kind: as in "route-table"."""
+    name = kind.title().replace("-", "")
+    known = look(
+        f"describe_{kind.replace('-', '_')}s",
+        {f"tag:{TAG}": tags[TAG], "tag:Name": tags["Name"], **(filters or {})},
+        until=lambda answer: bool(answer[f"{name}s"]),
+    )
+    wanted = {**place, "TagSpecifications": specified(tags, kind)}
+    answer = yield Step(text, "ec2", f"create_{kind.replace('-', '_')}", wanted, unless=known)
+    made: Raw = answer.get(name) or next(iter(answer.get(f"{name}s", [])), {})
+    return made.get(f"{name}Id", "")
+
+
+# --- to remove it
+
+
+def remove(found: Found, before: Found) -> Iterator[Step]:
+    yield from (ec2("delete_subnet", SubnetId=each["SubnetId"]) for each in found.of("Subnets"))
+    yield from (ec2("delete_route_table", RouteTableId=each["RouteTableId"]) for each in found.of("RouteTables"))
+    for gateway in found.of("InternetGateways"):
+        own = {"InternetGatewayId": gateway["InternetGatewayId"]}
+        for attachment in gateway.get("Attachments", []):
+            yield ec2("detach_internet_gateway", **own, VpcId=attachment["VpcId"])
+        yield ec2("delete_internet_gateway", **own)
+    yield from (ec2("delete_vpc", VpcId=each["VpcId"]) for each in found.of("Vpcs"))
+
+
+def obstacles(found: Found) -> Iterator[str]:
+    """Who else is in it."""
+    own = {each["VpcId"] for each in found.of("Vpcs")}
+    seen = {placed(each) for each in found.of_others() if each["VpcId"] in own}
+    others = sorted(seen | {name for name, raw in found.inmates if not found.owns(raw) and not _is_vpcs_own(raw)})
+    if others:
+        more = [f"{len(others) - SHOWN} more"] if len(others) > SHOWN else []
+        yield f"{in_words(sorted(own))}, which goes with the pair, has {in_words(others[:SHOWN] + more)} of others"
+
+
+def _is_vpcs_own(raw: Raw) -> bool:
+    """Whether EC2 made it with its VPC, and deletes it so: the main route table, the default group and access list."""
+    is_main = any(each.get("Main") for each in raw.get("Associations", []))
+    return is_main or raw.get("GroupName") == "default" or bool(raw.get("IsDefault"))
+
+
+def goes(found: Found) -> Iterator[str]:
+    ids = {
+        "Subnets": "SubnetId",
+        "RouteTables": "RouteTableId",
+        "InternetGateways": "InternetGatewayId",
+        "Vpcs": "VpcId",
+    }
+    yield from (each[key] for kind, key in ids.items() for each in found.of(kind))
