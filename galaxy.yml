@@ -27,7 +27,9 @@ build_ignore:
   - tests
   - .ci
   - .git
+  - .git-blame-ignore-revs
   - .gitignore
+  - .importlinter
   - .ansible
   - .ansible-lint
   - "*.pytest_cache"

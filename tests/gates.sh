@@ -2,7 +2,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# tests/gates.sh lint     reuse, ruff, mypy, shellcheck, ansible-lint (profile production)
+# tests/gates.sh lint     reuse, ruff, mypy, shellcheck, import-linter, ansible-lint (profile production)
 # tests/gates.sh docs     the website of modules and roles, antsibull-changelog, antsibull-docs, galaxy-importer
 # tests/gates.sh sanity   ansible-test sanity, on every Python that is found
 # tests/gates.sh units    ansible-test units, on the oldest Python that is found: `tests/run python` has this one
@@ -118,6 +118,7 @@ gate_lint() {
   # shellcheck disable=SC2086 # one name a line, none with a space
   check shellcheck shellcheck -x $scripts
   make_tree
+  check import-linter env "PYTHONPATH=agent:$tree" "$VENV/bin/lint-imports" --no-cache
   check ansible-lint "$VENV/bin/ansible-lint" --offline --strict --nocolor
 }
 

@@ -139,7 +139,7 @@ class Way:
         _run("ip", "netns", "exec", host, "sh", "-euc", path["setup"])
         if path["link"]:
             address, *service = path["link"]
-            agents = importlib.import_module("kernel.host")
+            agents = importlib.import_module("evernat.kernel.netconfig")
             link = (self._mac, address, ("10.0.1.0", 24), GATEWAY, 100, 100)
             config = agents.OwnLink(*link, mark=service[0], nat_ip=service[1]) if service else agents.LinkConfig(*link)
             netns.enter(host, lambda: agents.configure(config))

@@ -64,12 +64,12 @@ def policy(statement: dict[str, Any]) -> str:
 
 def install_agent(into: Path) -> Path:
     """The agents as on a host, readable for all; returns the folder of the starters."""
-    shutil.copytree(
-        ROOT / "roles/cluster/files/ocf", into, dirs_exist_ok=True, ignore=shutil.ignore_patterns("__pycache__")
-    )
-    (into / "lib/evernat/module_utils").mkdir(exist_ok=True)
-    for name in ("_call.py", "_routes.py", "_firewalls.py", "_drift.py", "_eni_plan.py", "_eni_move.py"):
-        shutil.copy(ROOT / "plugins/module_utils" / name, into / "lib/evernat/module_utils" / name)
+    for source, target in (
+        ("roles/cluster/files/ocf", "."),
+        ("agent", "lib/evernat"),
+        ("plugins/module_utils/_evernat_core", "lib/evernat/_evernat_core"),
+    ):
+        shutil.copytree(ROOT / source, into / target, dirs_exist_ok=True, ignore=shutil.ignore_patterns("__pycache__"))
     (into / "lib/evernat-current").symlink_to("evernat")
     for path in (into, *into.rglob("*")):
         path.chmod(0o755 if path.is_dir() or path.parent.parent.name == "resource.d" else 0o644)

@@ -17,7 +17,7 @@ from lab.vpc import namespaces
 
 pytestmark = pytest.mark.root
 
-LIBRARY = ROOT / "roles" / "cluster" / "files" / "ocf" / "lib" / "evernat"
+LIBRARY = ROOT / "agent"
 MAC = "02:00:00:00:00:01"
 SPACE = f"evernat-renamed-{os.getpid()}"
 ROUNDS = 100
@@ -32,9 +32,9 @@ table ip nat {{
 # In a process of its own, as an agent is: a link comes, is configured at once, and is renamed meanwhile.
 PROGRAM = """
 import json, random, subprocess, sys, threading, time
-from kernel import host
+from evernat.kernel import netconfig
 settings, rounds = json.loads(sys.argv[1]), int(sys.argv[2])
-wanted = host.LinkConfig(**settings)
+wanted = netconfig.LinkConfig(**settings)
 batch = subprocess.Popen(["ip", "-batch", "-"], stdin=subprocess.PIPE, text=True)
 def ip(line):
     batch.stdin.write(line + "\\n")
@@ -45,8 +45,8 @@ def until(holds):
         if time.monotonic() > end:
             raise SystemExit("the kernel did not do it within 5 s")
 def name():
-    with host.Netlink() as kernel:
-        link = host.find_link(wanted.mac, kernel.links())
+    with netconfig.Netlink() as kernel:
+        link = netconfig.find_link(wanted.mac, kernel.links())
     return link and link.name
 chance, failed = random.Random(1), []
 for number in range(rounds):
@@ -55,16 +55,16 @@ for number in range(rounds):
     ip("link set far up")
     threading.Timer(chance.uniform(0, 0.005), ip, ["link set eth0 name ens6"]).start()
     try:
-        host.prepare(wanted)
-        host.configure(wanted)
-        host.look(wanted)  # a monitor
+        netconfig.prepare(wanted)
+        netconfig.configure(wanted)
+        netconfig.look(wanted)  # a monitor
         until(lambda: name() == "ens6")
-        host.configure(wanted)  # a repair, where the rename came last
-        failed += [f"{number}: {found}" for found in host.faults(host.look(wanted), wanted)]
-        with host.Netlink() as kernel:
+        netconfig.configure(wanted)  # a repair, where the rename came last
+        failed += [f"{number}: {found}" for found in netconfig.faults(netconfig.look(wanted), wanted)]
+        with netconfig.Netlink() as kernel:
             links = [rule.link for rule in kernel.rules() if rule.table == wanted.table]
         failed += [f"{number}: rules {links}"] if links != [None, "ens6"] else []
-        host.tear_down(wanted)
+        netconfig.tear_down(wanted)
     except Exception as error:
         failed.append(f"{number}: {error!r}")
         until(lambda: name() == "ens6")

@@ -38,12 +38,12 @@ OF_SERVICE = {
 SERVE = """
 import sys
 sys.path[:0] = [sys.argv[1]]
-from command import survey
-from kernel import host
-from pacemaker import cluster
-cib = survey._read_stored()
+from evernat.health import snapshot
+from evernat.kernel import netconfig
+from evernat.pacemaker import cluster
+cib = snapshot._read_stored()
 (kept,) = cluster.services(cib)
-host.configure(survey._settings(survey.in_stored(cib, kept, [])[2], kept).link_config())
+netconfig.configure(snapshot._settings(snapshot.in_stored(cib, kept, [])[2], kept).link_config())
 """
 FORWARDING = "sysctl -qw net.ipv4.conf.eni.forwarding"
 

@@ -98,10 +98,10 @@ def test_it_shows_what_the_client_has_sent(host: Host) -> None:
 MINUTES = """
 import json, sys
 sys.path[:0] = [sys.argv[1]]
-from command import cloudwatch
-from kernel import connections
+from evernat.cli import cloudwatch
+from evernat.kernel import conntrack
 cloudwatch._rest = lambda: 8.0
-with connections.Ends() as ends:
+with conntrack.Ends() as ends:
     told = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, ends).next()
 print(json.dumps({name: value for _gateway, name, value, _unit, _at in told}))
 """

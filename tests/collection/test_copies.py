@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-AGENTS = ROOT / "roles" / "cluster" / "files" / "ocf" / "lib" / "evernat"
+AGENTS = ROOT / "agent"
 AMAZON = Path(sys.prefix) / "collections" / "ansible_collections" / "amazon" / "aws"
 
 
@@ -44,14 +44,6 @@ def test_the_agents_have_the_collections_version(agent: str) -> None:
     asked = [sys.executable, "-I", "-S", "-B", str(AGENTS), agent, "meta-data"]
     said = subprocess.run(asked, check=True, capture_output=True, text=True, timeout=20).stdout
     assert ElementTree.fromstring(said).get("version") == galaxy()["version"]
-
-
-def test_each_room_of_the_agents_library_gets_to_the_hosts() -> None:
-    variables = load(ROOT / "roles" / "cluster" / "vars" / "main.yml")
-    assert variables["__cluster_library_rooms"] == sorted(path.parent.name for path in AGENTS.glob("*/__init__.py"))
-    library = "".join(path.read_text() for path in AGENTS.rglob("*.py"))
-    used = re.findall(r"from module_utils(?:\.| import )(_\w+)", library)
-    assert {name for name in used if f"'{name}'" not in variables["__cluster_library_files"]} == set()
 
 
 def test_the_changelog_ends_with_the_collections_version() -> None:

@@ -16,7 +16,7 @@ from test_specs import NAMES, ROOT
 
 from lab.released import RELEASES
 
-LIBRARY = ROOT / "roles" / "cluster" / "files" / "ocf" / "lib" / "evernat"
+LIBRARY = ROOT / "agent" / "evernat"
 PAGES = [
     *manual.DOCS.rglob("*.md"),
     ROOT / "README.md",
@@ -49,7 +49,7 @@ def test_each_link_leads_somewhere(page: Path) -> None:
 
 @pytest.mark.parametrize(
     "where",
-    [("--", "roles", "plugins", "playbooks", "terraform"), (*RELEASES, "--", "roles/*/files/*")],
+    [("--", "agent", "roles", "plugins", "playbooks", "terraform"), (*RELEASES, "--", "roles/*/files/*")],
     ids=["this version", "instances of earlier releases"],
 )
 def test_each_link_in_messages_and_alerts_resolves(where: tuple[str, ...]) -> None:
@@ -117,7 +117,7 @@ def test_the_end_of_site_is_as_the_manual_shows_it() -> None:
 
 
 def test_each_trouble_has_a_section_for_who_is_on_call() -> None:
-    keys = re.findall(r'^    "?([\w-]+)"?: \(', (LIBRARY / "command" / "troubles.py").read_text(), re.M)
+    keys = re.findall(r'^    "?([\w-]+)"?: \(', (LIBRARY / "health" / "catalog.py").read_text(), re.M)
     kinds = [key.lower().replace("_", "-") for key in keys]  # some are constants
     assert len(kinds) > 15
     sections = re.findall(r"^### `([\w-]+)`$", (manual.DOCS / "troubleshooting.md").read_text(), re.M)

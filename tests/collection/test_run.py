@@ -41,13 +41,19 @@ def test_a_path_runs_that_test_alone() -> None:
     assert ended.stdout.endswith("\nsuites: 1 passed, 0 failed, 0 skipped\n")
 
 
-def test_a_shipped_files_path_runs_its_tests() -> None:
-    ended = run("tests/run", "plugins/module_utils/_evernat_core/routes.py", TESTS_MINUTES="0")
-    assert "LEFT OUT, as 0 minutes were over:\n  suite files\n" in ended.stdout
-    assert run("tests/run", "docs/cli.md").stderr.startswith("error: docs/cli.md has no test file")
+@pytest.mark.parametrize(
+    ("shipped", "test"),
+    [
+        ("agent/evernat/util/log.py", "tests/unit/agent/util/test_log.py"),
+        ("plugins/plugin_utils/_regions.py", "tests/unit/plugins/plugin_utils/test_regions.py"),
+    ],
+)
+def test_a_shipped_files_path_runs_the_tests_at_the_mirrored_path(shipped: str, test: str) -> None:
+    collected = run("tests/run", shipped, PYTEST_ADDOPTS="--collect-only").stdout
+    assert {line.partition("::")[0] for line in collected.splitlines() if "::" in line} == {test}
 
 
-@pytest.mark.parametrize("name", ["tests/none.py", "pyhton"])
+@pytest.mark.parametrize("name", ["tests/none.py", "pyhton", "docs/cli.md"])
 def test_what_is_not_there_is_named(name: str) -> None:
     ended = run("tests/run", name)
     assert ended.returncode == 1

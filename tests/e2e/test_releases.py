@@ -35,7 +35,7 @@ OWN = {
     "cluster_fencing": "aws",
     "cluster_path_targets": ["checkip.amazonaws.com:443"],
 }
-SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON)))
+SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON, SOON)))
 OTHERS_RULE = "-A INPUT -s 203.0.113.1/32 -j DROP"
 MOVE_LIMIT = 120.0  # seconds
 CHECKED_LIMIT = 120.0

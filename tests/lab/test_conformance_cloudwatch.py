@@ -19,15 +19,15 @@ from conformance import Account
 from lab import ROOT
 from lab.aws import ACCOUNT_ID
 
-LIBRARY = ROOT / "roles/cluster/files/ocf/lib/evernat"
+LIBRARY = ROOT / "agent"
 # The hosts' own program, with another server and keys.
 SEND = """
 import json, sys
 sys.path[:0] = sys.argv[1:3]
-from aws import endpoint, metadata, signature
-from command import cloudwatch
+from evernat.aws import endpoint, imds, signature
+from evernat.cli import cloudwatch
 endpoint.aws_endpoint = lambda service, region: sys.argv[3]
-metadata.Metadata.credentials = lambda server, timeout: signature.Credentials(*json.loads(sys.argv[4]))
+imds.Metadata.credentials = lambda server, timeout: signature.Credentials(*json.loads(sys.argv[4]))
 logged = []
 settings = {"namespace": sys.argv[5], "region": "eu-west-1"}
 sender = cloudwatch.Sender(settings, lambda level, **fields: logged.append(fields))
@@ -50,7 +50,7 @@ def keys(aws: Account) -> list[str]:
 def send(aws: Account, keys: list[str], namespace: str, *rows: tuple[Any, ...]) -> list[Any]:
     """How many rows wait still, and why."""
     server = f"http://{aws.host}:{aws.port}"
-    argv = [str(LIBRARY), str(ROOT / "plugins"), server, json.dumps(keys), namespace, json.dumps(rows)]
+    argv = [str(LIBRARY), str(ROOT / "plugins/module_utils"), server, json.dumps(keys), namespace, json.dumps(rows)]
     done = subprocess.run([sys.executable, "-I", "-S", "-c", SEND, *argv], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     return list(json.loads(done.stdout))

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes each slip of slips.yml in a copy of the checkout, and has its test notice it: `tests/run slips`.
+"""Makes each mutant of mutants.yml in a copy of the checkout, and has its test notice it: `tests/run mutants`.
 
-`python tests/slips/slips.py WORD...` plays those whose text, file or test has one of these words.
+`python tests/mutants/mutants.py WORD...` plays those whose text, file or test has one of these words.
 """
 
 from __future__ import annotations
@@ -24,12 +24,14 @@ def load() -> list[dict[str, str]]:
     return yaml.safe_load(Path(__file__).with_suffix(".yml").read_text())
 
 
-def make(slip: dict[str, str], text: str) -> str:
-    """The file's text with the slip."""
-    times = text.count(slip["old"])
+def make(mutant: dict[str, str], text: str) -> str:
+    """The file's text with the mutant."""
+    times = text.count(mutant["old"])
     if times != 1:
-        raise ValueError(f"{slip['file']} has {times} times, not once: {slip['old']!r}. The slip: {slip['slip']}")
-    return text.replace(slip["old"], slip["new"])
+        raise ValueError(
+            f"{mutant['file']} has {times} times, not once: {mutant['old']!r}. The mutant: {mutant['mutant']}"
+        )
+    return text.replace(mutant["old"], mutant["new"])
 
 
 def run_tests(copy: Path, *tests: str) -> subprocess.CompletedProcess[str]:
@@ -39,12 +41,14 @@ def run_tests(copy: Path, *tests: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=copy, env=environment, **options)
 
 
-def notices(copy: Path, slip: dict[str, str]) -> bool:
-    file = copy / slip["file"]
+def notices(copy: Path, mutant: dict[str, str]) -> bool:
+    file = copy / mutant["file"]
     sound = file.read_text()
-    file.write_text(make(slip, sound))
+    file.write_text(make(mutant, sound))
     try:
-        return run_tests(copy, slip["test"]).returncode == 1  # others than 1: there is no such test, or it can't be run
+        return (
+            run_tests(copy, mutant["test"]).returncode == 1
+        )  # others than 1: there is no such test, or it can't be run
     except subprocess.TimeoutExpired:
         return False
     finally:
@@ -52,21 +56,21 @@ def notices(copy: Path, slip: dict[str, str]) -> bool:
 
 
 def main(words: list[str]) -> int:
-    slips = [slip for slip in load() if any(word in str(slip) for word in words or [""])]
-    with tempfile.TemporaryDirectory(prefix="evernat-slips-") as folder:
+    mutants = [mutant for mutant in load() if any(word in str(mutant) for word in words or [""])]
+    with tempfile.TemporaryDirectory(prefix="evernat-mutants-") as folder:
         copy = Path(folder)
         copy.chmod(0o755)  # a test's process may be another user's
         subprocess.run(f"git ls-files -z | xargs -0 cp --parents -t '{copy}'", shell=True, cwd=ROOT, check=True)
-        sound = run_tests(copy, *sorted({slip["test"] for slip in slips}))
+        sound = run_tests(copy, *sorted({mutant["test"] for mutant in mutants}))
         if sound.returncode:
-            print(f"Without any slip:\n{sound.stdout}{sound.stderr}")
+            print(f"Without any mutant:\n{sound.stdout}{sound.stderr}")
             return 1
         missed = 0
-        for slip in slips:
-            noticed = notices(copy, slip)
+        for mutant in mutants:
+            noticed = notices(copy, mutant)
             missed += not noticed
-            print(f"{'noticed' if noticed else 'MISSED '} {slip['slip']}", flush=True)
-    print(f"{len(slips)} slips, {missed} missed")
+            print(f"{'noticed' if noticed else 'MISSED '} {mutant['mutant']}", flush=True)
+    print(f"{len(mutants)} mutants, {missed} missed")
     return int(missed > 0)
 
 

@@ -22,11 +22,16 @@ MEANT = ["PutRolePolicy"]  # the hosts may read more of what can cut their clien
 WITH_SHARED_INTERFACE = ["AllocateAddress", "AllocateAddress", "AssociateAddress", "AssociateAddress", *MEANT]
 
 
+@pytest.fixture(scope="module", params=RELEASES[-2:])
+def release(request: pytest.FixtureRequest) -> str:
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def earlier(tmp_path_factory: pytest.TempPathFactory, installed: Path) -> Path:
-    """Like `installed`, with the last release."""
+def earlier(tmp_path_factory: pytest.TempPathFactory, installed: Path, release: str) -> Path:
+    """Like `installed`, with an earlier release."""
     work, source = tmp_path_factory.mktemp("earlier"), tmp_path_factory.mktemp("source")
-    unpack(RELEASES[-1], source)
+    unpack(release, source)
     install_collection(work / "collections", BUNDLE, source)
     (work / "logs").mkdir()
     for key in ("key", "key.pub"):
@@ -46,7 +51,7 @@ def sites(earlier: Path, installed: Path) -> Iterator[tuple[Site, Site]]:
 
 
 @pytest.mark.parametrize("has_services", [False, True], ids=["shared interface", "host per zone"])
-def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], has_services: bool) -> None:
+def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, has_services: bool) -> None:
     old, new = sites
     hosts = [
         {"name": name, "subnet_id": zone.public_subnet_id, "route_table_ids": [zone.private_route_table_id]}
@@ -56,7 +61,7 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], has_services: b
     old.provision(**wanted)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
-    assert sorted(new.writes(mark)) == (MEANT if has_services else WITH_SHARED_INTERFACE)
+    assert sorted(new.writes(mark)) == (WITH_SHARED_INTERFACE if release == "3215b85" and not has_services else MEANT)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
     assert new.writes(mark) == []

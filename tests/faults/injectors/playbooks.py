@@ -17,9 +17,9 @@ from injectors.registry import injector
 from lab.lab import LabError
 from lab.operator import PlaybookRun
 
-LIBRARY = "agent/evernat/pacemaker/ocf.py"  # has the version of the agents
-ON_HOST = "/usr/lib/ocf/lib/evernat-current/ocf.py"
-VERSION = re.compile(r'^VERSION = "(.*?)"', re.MULTILINE)
+LIBRARY = "agent/evernat/__init__.py"  # has the version of the agents
+ON_HOST = "/usr/lib/ocf/lib/evernat-current/evernat/__init__.py"
+VERSION = re.compile(r'^__version__ = "(.*?)"', re.MULTILINE)
 REACHED_SECONDS = 900.0  # as long as a playbook may take: minutes, on a busy machine
 ATTEMPTS = 3  # a playbook that was refused may be refused again while a host boots
 HOLDDOWNS = ("10", "11")  # the default, and something else
@@ -81,7 +81,7 @@ def version_of(library: str) -> str:
 
 def newer(library: str, mark: int) -> str:
     """Pure: the library as a later version, told by a mark from all others."""
-    return VERSION.sub(f'VERSION = "{version_of(library).partition("+")[0]}+{mark}"', library)
+    return VERSION.sub(f'__version__ = "{version_of(library).partition("+")[0]}+{mark}"', library)
 
 
 def _renew(installed: Path) -> None:
