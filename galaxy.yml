@@ -6,7 +6,7 @@ version: 0.4.0
 readme: README.md
 authors:
   - evernat.aws contributors
-description: A highly available NAT for private VPC subnets - EC2 hosts that take over from each other, with public address and open connections.
+description: Highly available NAT instances for private VPC subnets, with failover that keeps the Elastic IP and open connections.
 license:
   - GPL-3.0-or-later
 tags:

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Collection metadata for ansible-core: the minimum version, and the modules that share module_defaults such as the AWS region.
 requires_ansible: ">=2.18.0"
 action_groups:
   aws:

@@ -1,14 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Makes a pair of hosts and interfaces that exist already:  ansible-playbook -i existing.yml evernat.aws.configure
-# inventory/existing.yml and existing-zones.yml show what the inventory holds. In AWS it changes nothing, so the controller needs no credentials.
+# Configure existing EC2 instances and ENIs as a NAT cluster:  ansible-playbook -i existing.yml evernat.aws.configure
+# See inventory/existing.yml and existing-zones.yml for examples. The playbook changes nothing in AWS, so the control node needs no credentials.
 #
 # Every run validates the settings first. Tags select what follows:
 #   --tags check        nothing: the run changes nothing
 #   --tags router       that role only; likewise cluster and monitoring
 #   --skip-tags verify  everything but the final verification
-- name: Configure the hosts
+- name: Configure the nodes
   hosts: evernat_hosts
   strategy: ansible.builtin.linear
   timeout: 0
@@ -19,25 +19,25 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Judge what was set, before anything is changed
+    - name: Validate the settings before making changes
       evernat.aws.nat_pair_parts:
-      register: __configure_part
+      register: __configure_node
       tags: [always, check]
 
     # Ansible does this once for all hosts. hostvars has no role defaults, so it shows whether the inventory sets cluster_managed_by.
-    - name: Tell each host its part
+    - name: Set each node's role variables
       ansible.builtin.add_host: >-
-        {{ hostvars[item].__configure_part.variables
+        {{ hostvars[item].__configure_node.variables
            | combine({'name': item, 'cluster_managed_by': hostvars[item].cluster_managed_by | default('configure', true)}) }}
       loop: "{{ ansible_play_hosts }}"
       changed_when: false
       tags: [always, check]
 
-    - name: Wait until the hosts can be reached and cloud-init is done
+    - name: Wait for SSH and cloud-init
       evernat.aws.nat_host_ready:
       tags: [always, check]
 
-    - name: Look at the hosts
+    - name: Gather facts
       ansible.builtin.setup:
         gather_subset: ["!all", "!min", distribution, hardware, network]
       tags: [always, check]
@@ -48,39 +48,39 @@
       register: __configure_wanted
       tags: [always, check]
 
-    - name: Check that each host has its interface, with a host per zone
+    - name: Check that each multi-AZ node has its NAT ENI
       ansible.builtin.assert:
         that: cluster_eni_mac in __configure_macs
         fail_msg: >-
           {{ inventory_hostname }} has no interface with the mac_address {{ cluster_eni_mac }}, only {{ __configure_macs | join(' and ') }}.
           Attach {{ cluster_eni_id }} to it, or correct cluster_nodes.
         quiet: true
-      when: __configure_part.variables.cluster_services is defined
+      when: __configure_node.variables.cluster_services is defined
       vars:
         __configure_macs: >-
           {{ ansible_facts | dict2items | map(attribute='value') | selectattr('macaddress', 'defined') | map(attribute='macaddress')
              | reject('equalto', '00:00:00:00:00:00') | unique | list }}
       tags: [always, check]
 
-    - name: Make it a router
+    - name: Configure NAT routing
       ansible.builtin.import_role:
         name: evernat.aws.router
         rolespec_validate: false
       tags: [router]
 
-    - name: Make it a member of the cluster
+    - name: Configure the cluster
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         rolespec_validate: false
       tags: [cluster]
 
-    - name: Let it be watched
+    - name: Configure monitoring
       ansible.builtin.import_role:
         name: evernat.aws.monitoring
         rolespec_validate: false
       tags: [monitoring]
 
-    - name: Verify the pair
+    - name: Verify the cluster
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: verify

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Has AWS start a lost host anew, by itself and as the host is now. The playbooks site and upgrade end with this.
-# It skips the clusters that site did not create (load_settings.yml).
-- name: Ask the hosts what is on their disks
+# Set up Auto Scaling to replace a failed NAT instance from an image of its current disk. The playbooks site and upgrade run this last.
+# Clusters that site did not create are skipped (see load_settings.yml).
+- name: Read the disk revision of each node
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -13,13 +13,13 @@
   become_method: ansible.builtin.sudo
   gather_facts: false
   tasks:
-    - name: Ask the hosts what is on their disks
+    - name: Read the disk revision of each node
       evernat.aws.nat_host_revision:
       register: evernat_revision
       when: not ansible_check_mode
 
-- name: Have AWS replace lost hosts
-  # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
+- name: Configure automatic replacement
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -29,7 +29,7 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Have AWS replace lost hosts
+    - name: Configure automatic replacement
       ansible.builtin.import_role:
         name: evernat.aws.provision
         tasks_from: replacement

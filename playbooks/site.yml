@@ -1,11 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Builds the pair, from IAM role to a verified NAT:  ansible-playbook evernat.aws.site -e @pair.yml
-# Strategy, timeout, connection and become are said in each play, because ansible.cfg may have others.
-# vars/pair.example.yml shows what pair.yml holds. What one role makes and the next one wants is handed over by itself.
-- name: Make the AWS objects
-  # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
+# Create or update a NAT cluster: provision the AWS resources, configure the nodes, set the client routes and verify the result.
+# Usage:  ansible-playbook evernat.aws.site -e @pair.yml  (see vars/pair.example.yml). Resource IDs pass from role to role automatically.
+# Each play sets strategy, timeout, connection and become, because ansible.cfg may have other defaults.
+- name: Create the AWS resources
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -15,7 +15,7 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Make the AWS objects
+    - name: Create the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
         rolespec_validate: false
@@ -23,7 +23,7 @@
         __provision_routes_come_last: true
         __provision_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
-- name: Wait for the hosts
+- name: Wait for the nodes
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -33,10 +33,10 @@
   become_method: ansible.builtin.sudo
   gather_facts: false
   tasks:
-    - name: Wait until the hosts can be reached and cloud-init is done
+    - name: Wait for SSH and cloud-init
       evernat.aws.nat_host_ready:
 
-- name: Configure the hosts
+- name: Configure the nodes
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -51,11 +51,11 @@
     __cluster_wanted: "{{ __site_wanted.cluster }}"
     __monitoring_wanted: "{{ __site_wanted.monitoring }}"
   pre_tasks:
-    # A cache of facts may have those of another host, which had this name before.
-    - name: Forget what was known of the hosts
+    # The fact cache may describe an earlier instance with the same name.
+    - name: Clear cached facts
       ansible.builtin.meta: clear_facts
 
-    - name: Look at the hosts
+    - name: Gather facts
       ansible.builtin.setup:
         gather_subset: ["!all", "!min", distribution, hardware, network]
   tasks:
@@ -64,38 +64,38 @@
         roles: [router, cluster, monitoring]
       register: __site_wanted
 
-    - name: Make it a router
+    - name: Configure NAT routing
       ansible.builtin.import_role:
         name: evernat.aws.router
         tasks_from: setup
         public: true
         rolespec_validate: false
 
-    - name: Make it a member of the cluster
+    - name: Configure the cluster
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: setup
         public: true
         rolespec_validate: false
 
-    - name: Let it be watched
+    - name: Configure monitoring
       ansible.builtin.import_role:
         name: evernat.aws.monitoring
         tasks_from: setup
         public: true
         rolespec_validate: false
   post_tasks:
-    - name: Check that clients will reach the internet, before their routes lead here
+    - name: Check forwarding before changing the client routes
       evernat.aws.nat_host_verify:
-        questions: __cluster_forwarding_question
+        questions: __cluster_forwarding_check
       register: __site_configured
       when: not ansible_check_mode
       vars:
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
-# Last, so that the clients' routes never lead to an interface that nobody serves.
-- name: Put the clients' routes on the interface
-  # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
+# Set the routes after the nodes are configured, so that they never point to an ENI without an active node.
+- name: Route client traffic through the cluster
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -105,21 +105,21 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Put the routes
+    - name: Set the client routes
       ansible.builtin.import_role:
         name: evernat.aws.provision
         tasks_from: routes
         rolespec_validate: false
       vars:
-        # One host will do. With --limit, there may be none.
+        # One configured node is enough. With --limit, there may be none.
         __provision_is_served: >-
           {{ __provision_shown.hosts | map(attribute='name') | map('extract', hostvars, '__site_configured') | select('defined') | list | length > 0 }}
 
-# In check mode it would judge the pair as it is by what it is to become.
+# Skipped in check mode, where it would compare the cluster with settings that have not been applied.
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   when: not ansible_check_mode
 
-# The last of all: the pair works without it, and an image is made of what has been verified.
-- name: Have AWS replace lost hosts
+# This comes last: the cluster works without it, and the images should be taken from verified nodes.
+- name: Configure automatic replacement
   ansible.builtin.import_playbook: replacement.yml

@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Moves the interface to the other host by plan, between two verifications:  ansible-playbook evernat.aws.switchover -e @pair.yml
-# Refuses unless the whole pair is sound. With --check it says what it would do.
-# With a host per zone: -e switchover_from=nat-a frees a host, and without it each service goes home.
-- name: Verify the pair before
+# Move client traffic to the standby node, and verify the cluster before and after:  ansible-playbook evernat.aws.switchover -e @pair.yml
+# The playbook refuses to run unless the whole cluster is healthy. With --check, it only reports what it would move.
+# In multi-AZ, -e switchover_from=nat-a drains that node. Without this variable, each egress IP fails back to its preferred node.
+- name: Verify the cluster before starting
   ansible.builtin.import_playbook: verify.yml
 
-- name: Move the interface
+- name: Switch over
   hosts: evernat_hosts
   strategy: ansible.builtin.linear
   timeout: 0
@@ -18,7 +18,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Move the interface to the other host
+    - name: Switch over to the standby
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: switchover
@@ -27,5 +27,5 @@
         cluster_switchover_from: "{{ switchover_from | default('') }}"
         cluster_switchover_service: "{{ switchover_service | default('') }}"
 
-- name: Verify the pair afterwards
+- name: Verify the cluster afterwards
   ansible.builtin.import_playbook: verify.yml

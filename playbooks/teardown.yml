@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Removes exactly what site.yml made:  ansible-playbook evernat.aws.teardown -e @pair.yml
-# It says what goes, then waits for teardown_wait seconds, and asks nothing: it may be run by a machine.
-- name: Remove the pair
-  # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
+# Remove exactly the AWS resources that site.yml created:  ansible-playbook evernat.aws.teardown -e @pair.yml
+# The playbook lists them and waits for teardown_wait seconds. It asks for no confirmation, so that it can run unattended.
+- name: Remove the cluster
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -15,12 +15,12 @@
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
     teardown_wait: 10
   tasks:
-    - name: Judge what was set, before anything is changed
+    - name: Validate the settings before making changes
       evernat.aws.role_settings:
         role: provision
         others: [router, cluster, monitoring]
 
-    - name: Remove the AWS objects
+    - name: Remove the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
         tasks_from: teardown

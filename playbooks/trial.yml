@@ -1,18 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Tries a pair as its clients live it:  ansible-playbook evernat.aws.trial -e @pair.yml
-# It says what it will do, and asks. A pair that is not sound is refused, unless trial_despite_troubles is true.
+# Run a failover test ("trial"): inject faults and measure the downtime from a temporary client:  ansible-playbook evernat.aws.trial -e @pair.yml
+# The playbook shows its plan and asks for confirmation. It refuses an unhealthy cluster unless trial_despite_troubles is true.
 # For a Terraform cluster, pass the module's output `inventory` with -i. The trial needs AWS credentials in both cases.
 - name: Load the settings of a Terraform or configure cluster
   ansible.builtin.import_playbook: load_settings.yml
 
-- name: Verify the pair before
+- name: Verify the cluster before starting
   ansible.builtin.import_playbook: verify.yml
   when: not trial_despite_troubles | default(false) | bool
 
-- name: Try the pair
-  # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
+- name: Run the failover test
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if 'evernat_preexisting' not in groups else 'localhost' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -32,12 +32,12 @@
         - "'evernat_preexisting' in groups"
         - hostvars[groups.evernat_preexisting[0]].evernat_owner is defined
 
-    - name: Judge what was set, before anything is changed
+    - name: Validate the settings before making changes
       evernat.aws.role_settings:
         role: trial
         others: [provision, router, cluster, monitoring]
 
-    - name: Find the hosts
+    - name: Find the instances
       ansible.builtin.include_role:
         name: evernat.aws.provision
         tasks_from: hosts
@@ -45,7 +45,7 @@
         rolespec_validate: false
       when: __trial_owner is not defined
 
-    - name: Try the pair
+    - name: Run the failover test
       ansible.builtin.import_role:
         name: evernat.aws.trial
         rolespec_validate: false

@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Upgrades Debian on one host after the other, with one planned move in between:  ansible-playbook evernat.aws.upgrade -e @pair.yml
-# A host with nothing to be upgraded is left alone, and where that is the one that serves, nothing is moved.
-# If anything is wrong, the playbook stops. A host is still serving. Fix it, and run the same command again.
-- name: Verify the pair before
+# Rolling upgrade of the nodes' Debian packages, with one switchover in between:  ansible-playbook evernat.aws.upgrade -e @pair.yml
+# Nodes that are up to date are skipped. If the active node is up to date, no switchover happens.
+# On any error, the playbook stops while a node is still active. Fix the error and run the same command again.
+- name: Verify the cluster before starting
   ansible.builtin.import_playbook: verify.yml
 
-- name: Look what there is to upgrade
+- name: Check for upgrades
   hosts: evernat_hosts
   strategy: ansible.builtin.linear
   timeout: 0
@@ -18,26 +18,26 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Look what there is to upgrade
+    - name: Check for upgrades
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: look_for_upgrades
         public: true
         rolespec_validate: false
 
-    - name: Say what there is to upgrade
+    - name: Report pending upgrades
       ansible.builtin.debug:
         msg: >-
           {{ inventory_hostname }} {{ ['has packages to upgrade' if __cluster_has_upgrades else '', 'needs a reboot' if __cluster_wants_boot else '']
           | select | join(' and ') or 'has nothing to upgrade' }}.
 
-    - name: Remember the hosts that have
+    - name: Group the nodes that need an upgrade
       ansible.builtin.group_by:
         key: evernat_upgrades
       changed_when: false
       when: __cluster_has_upgrades or __cluster_wants_boot
 
-- name: Tell the standby from the active host
+- name: Group the nodes into active and standby
   hosts: "{{ 'evernat_hosts' if 'evernat_upgrades' in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -48,7 +48,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Tell the standby from the active host
+    - name: Group the nodes into active and standby
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: group_by_service
@@ -65,7 +65,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks: &upgrade
-    - name: Move what this host serves to the other one
+    - name: Drain this node
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: move
@@ -74,13 +74,13 @@
         cluster_switchover_from: "{{ inventory_hostname }}"
       throttle: 1
 
-    - name: Upgrade this host
+    - name: Upgrade this node
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: upgrade
         rolespec_validate: false
 
-- name: Upgrade the host that has served until now
+- name: Upgrade the active node
   hosts: "{{ 'evernat_holders' if 'evernat_holders' in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -92,8 +92,8 @@
   any_errors_fatal: true
   tasks: *upgrade
 
-# Of an odd number of hosts, the first one: both of its neighbours have been upgraded by now.
-- name: Upgrade the last host
+# With an odd number of nodes, the first node is upgraded last, after both of its neighbors.
+- name: Upgrade the remaining node
   hosts: "{{ 'evernat_remaining' if 'evernat_remaining' in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -105,7 +105,7 @@
   any_errors_fatal: true
   tasks: *upgrade
 
-- name: Bring each service home
+- name: Fail back to the preferred nodes
   hosts: "{{ 'evernat_hosts' if 'evernat_upgrades' in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -116,17 +116,17 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Move what is away from its home
+    - name: Fail back each egress IP
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: switchover
         rolespec_validate: false
       when: cluster_services | default([]) | length > 0
 
-- name: Verify the pair afterwards
+- name: Verify the cluster afterwards
   ansible.builtin.import_playbook: verify.yml
   vars:
     __verify_is_needed: "{{ 'evernat_upgrades' in groups }}"
 
-- name: Have AWS replace a lost host by one with these packages
+- name: Update the images for automatic replacement
   ansible.builtin.import_playbook: replacement.yml

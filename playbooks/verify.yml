@@ -1,14 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Looks at everything and changes nothing:  ansible-playbook evernat.aws.verify -e @pair.yml
+# Check a NAT cluster's AWS resources and nodes without changing anything:  ansible-playbook evernat.aws.verify -e @pair.yml
 # For a Terraform cluster:  terraform output -raw inventory > nat.yml; ansible-playbook -i nat.yml evernat.aws.verify
-# verify_egress_url is asked from the interface which address the internet sees; any URL that answers with the caller's address does.
+# To check the egress IP, the active node requests verify_egress_url through the NAT ENI. Any URL that returns the caller's IP address works.
 - name: Load the settings of a Terraform or configure cluster
   ansible.builtin.import_playbook: load_settings.yml
 
-- name: Verify what AWS says
-  # Several pairs are hosts of an inventory, in the group evernat_pairs. One pair needs none.
+- name: Verify the AWS resources
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -18,13 +18,13 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Verify what AWS says
+    - name: Verify the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
         tasks_from: verify
         rolespec_validate: false
 
-- name: Verify the hosts
+- name: Verify the nodes
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and __verify_is_needed | default(true) else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
@@ -33,9 +33,9 @@
   become_user: root
   become_method: ansible.builtin.sudo
   gather_facts: false
-  any_errors_fatal: true  # trial, switchover and upgrade begin with this, and may not go on if a host can't be reached
+  any_errors_fatal: true  # trial, switchover and upgrade run this first, and must stop if a node is unreachable
   tasks:
-    - name: Verify the hosts
+    - name: Verify the nodes
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: verify
@@ -43,8 +43,8 @@
       vars:
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
-    # Once for each pair, and only where both hosts have passed.
-    - name: Say how the pair stands
+    # One summary per cluster, and only if all of its nodes passed.
+    - name: Show the cluster status
       ansible.builtin.debug:
         msg: "{{ hostvars[item | first].__cluster_status.summary }}"
       loop: "{{ ansible_play_hosts | map('extract', hostvars, 'cluster_nodes') | map('map', attribute='name') | map('list') | unique }}"

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A host per zone, of objects that exist already:  ansible-playbook -i existing-zones.yml evernat.aws.configure
+# Example inventory for a multi-AZ cluster on existing AWS resources:  ansible-playbook -i existing-zones.yml evernat.aws.configure
 evernat_hosts:
   hosts:
     nat-a: {ansible_host: 203.0.113.8}
@@ -11,14 +11,14 @@ evernat_hosts:
 
     cluster_name: nat
     cluster_region: eu-west-1
-    cluster_nodes:                             # each stands in for the one before it, and the first one for the last
+    cluster_nodes:                             # each node is the standby for the previous one, and the first for the last
       - name: nat-a
-        address: 10.0.1.11                     # of its first interface
-        interface_id: eni-0123456789abcdef0    # the second one
+        address: 10.0.1.11                     # private IP of the primary ENI
+        interface_id: eni-0123456789abcdef0    # the second ENI, for client traffic
         mac_address: "06:00:00:00:00:01"
         private_ips: [10.0.1.100, 10.0.1.101]
         subnet_cidr: 10.0.1.0/24
-        public_ip: 203.0.113.6                 # its clients' Elastic IP
+        public_ip: 203.0.113.6                 # Elastic IP for this node's clients
         allocation_id: eipalloc-0123456789abcdef0
         route_table_ids: [rtb-0123456789abcdef0]
         client_cidrs: [10.0.2.0/24]

@@ -1,14 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Two hosts and the interface that they share, for the playbook `configure`. Set the four values, and then:
+# Example AWS resources for the playbook `configure`: two NAT instances and the floating ENI that moves between them. Set the four locals, then run:
 #   terraform apply && terraform output -raw inventory > existing.yml && ansible-playbook -i existing.yml evernat.aws.configure
 
 locals {
   name        = "nat"
-  subnet_id   = "subnet-0123456789abcdef0" # a public one
-  clients     = ["10.0.2.0/24"]            # who may use the NAT
-  admin_cidrs = ["192.0.2.50/32"]          # from where you log in
+  subnet_id   = "subnet-0123456789abcdef0" # a public subnet
+  clients     = ["10.0.2.0/24"]            # CIDRs that may use the NAT
+  admin_cidrs = ["192.0.2.50/32"]          # CIDRs that may connect over SSH
 }
 
 data "aws_region" "here" {}
@@ -22,13 +22,13 @@ data "aws_ami" "debian" {
   }
 }
 
-# --- What the hosts share
+# --- Floating ENI and Elastic IP
 
 resource "aws_network_interface" "nat" {
   subnet_id         = local.subnet_id
   security_groups   = [aws_security_group.nat.id]
   source_dest_check = false
-  lifecycle { ignore_changes = [attachment] } # the hosts attach it
+  lifecycle { ignore_changes = [attachment] } # the active instance attaches the ENI
 }
 
 resource "aws_eip" "nat" {
@@ -53,7 +53,7 @@ resource "aws_security_group" "nat" {
     to_port         = -1
     security_groups = [aws_security_group.hosts.id]
   }
-  # With these rules AWS tracks no connections, so they survive a move. The hosts drop what nobody asked for.
+  # These rules turn off AWS connection tracking, so connections survive a failover. The instances drop unsolicited packets.
   dynamic "ingress" {
     for_each = { tcp = [0, 65535], udp = [0, 65535] }
     content {
@@ -64,7 +64,7 @@ resource "aws_security_group" "nat" {
     }
   }
   dynamic "ingress" {
-    for_each = [3, 11] # unreachable, and time exceeded
+    for_each = [3, 11] # destination unreachable, time exceeded
     content {
       protocol    = "icmp"
       from_port   = ingress.value
@@ -80,7 +80,7 @@ resource "aws_security_group" "nat" {
   }
 }
 
-# --- The hosts
+# --- NAT instances
 
 resource "aws_instance" "host" {
   for_each                    = toset(["${local.name}-a", "${local.name}-b"])
@@ -97,7 +97,7 @@ resource "aws_instance" "host" {
     http_tokens                 = "required"
     http_put_response_hop_limit = 1
   }
-  lifecycle { ignore_changes = [ami, associate_public_ip_address] } # a new AMI would replace both hosts at once
+  lifecycle { ignore_changes = [ami, associate_public_ip_address] } # a new AMI would replace both instances at once
 }
 
 resource "aws_key_pair" "you" {
@@ -116,7 +116,7 @@ resource "aws_security_group" "hosts" {
     cidr_blocks = local.admin_cidrs
   }
   dynamic "ingress" {
-    for_each = [5405, 3780] # Corosync, and the connections' replication
+    for_each = [5405, 3780] # Corosync, conntrackd
     content {
       protocol  = "udp"
       from_port = ingress.value
@@ -139,7 +139,7 @@ resource "aws_security_group" "hosts" {
   }
 }
 
-# --- What the hosts may do in AWS
+# --- IAM permissions of the instances
 
 resource "aws_iam_role" "hosts" {
   name = local.name
@@ -176,7 +176,7 @@ resource "aws_iam_role_policy" "hosts" {
   })
 }
 
-# --- For Ansible
+# --- Ansible inventory
 
 output "inventory" {
   value = yamlencode({ evernat_hosts = {

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Several pairs, one for each availability zone:  ansible-playbook -i pairs.yml evernat.aws.site
-# Each pair is a host of the group evernat_pairs. Its name there begins the names of all that is made for it.
+# Example inventory for several single-AZ clusters ("pairs"), one per Availability Zone:  ansible-playbook -i pairs.yml evernat.aws.site
+# Each host in the group evernat_pairs represents one cluster. Its inventory name is the prefix of the cluster's resource names.
 evernat_pairs:
   hosts:
     nat-1a:
@@ -14,7 +14,7 @@ evernat_pairs:
   vars:
     provision_vpc_tags: {Name: main}
 
-# What the hosts themselves get (router_..., cluster_...): for all, or for one pair in the group evernat_nat_1a.
+# Node variables (router_..., cluster_...) for all clusters. To set them for one cluster, use its group, such as evernat_nat_1a.
 evernat_hosts:
   vars:
     cluster_token: 2000

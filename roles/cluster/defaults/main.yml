@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# meta/argument_specs.yml describes each of these.
+# Defaults of the cluster role, which sets up Corosync and Pacemaker for NAT failover. meta/argument_specs.yml documents each variable.
 cluster_authkey: ""
 cluster_token: 1000
 cluster_consensus: 500

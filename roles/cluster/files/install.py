@@ -1,11 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""install.py LIBRARY look|write: makes the agents what LIBRARY/library.json has, and names what was not so.
+"""Install a version of the evernat package and its launchers on a node. The nat_agents action runs this script.
 
-Names in it are relative to LIBRARY, or absolute for programs. `library.json` itself is named if it has to be sent.
+Usage: install.py LIBRARY look|write
 
-A monitor may start at any moment and must not load one file of the old version and one of the new: each version has a
-folder of its own, and a link is switched. What runs then goes on with the old one, until the next exchange.
+LIBRARY is the version's directory. LIBRARY/library.json maps paths to file contents; launchers have absolute paths, and
+all others are relative to LIBRARY. The script prints each path that differs, or `library.json` if that bundle must be
+uploaded first. The mode `write` applies the changes, and `look` is a dry run.
+
+A Pacemaker monitor can start at any time and must not mix files of two versions. So each version has its own directory,
+and a symlink is switched atomically. The previous directory stays for running processes until the next upgrade.
 """
 
 from __future__ import annotations
@@ -20,11 +24,12 @@ import sys
 from pathlib import Path
 
 library, writes = Path(sys.argv[1]), sys.argv[2] == "write"
-packed, link = library / "library.json", library.with_name("evernat-current")
+bundle_path, link = library / "library.json", library.with_name("evernat-current")
 os.umask(0o022)
 
 
-def put(path: Path, text: str, mode: int) -> None:
+def install_file(path: Path, text: str, mode: int) -> None:
+    """Print the path if the file's content or mode differs, and replace the file unless this is a dry run."""
     if path.is_file() and path.read_text("utf-8") == text and path.stat().st_mode & 0o777 == mode:
         return
     print(path)
@@ -37,7 +42,10 @@ def put(path: Path, text: str, mode: int) -> None:
 
 
 def remove_old() -> None:
-    """All but what runs now. Up to release 0.1.0 the link was `evernat`: its starters look for each module there."""
+    """Remove all versions except the running one and the new one.
+
+    Up to release 0.1.0 the symlink was named `evernat`. It stays while that release's launchers import through it.
+    """
     kept = {link.name, library.name, os.readlink(link) if link.is_symlink() else ""}
     watcher, first = library.parents[1] / "resource.d/evernat/watch", library.with_name("evernat")
     if first.is_symlink() and watcher.exists() and link.name not in watcher.read_text("utf-8"):
@@ -49,30 +57,31 @@ def remove_old() -> None:
 
 
 def switch() -> None:
+    """Point the symlink to the new version atomically."""
     new = link.with_name("evernat-new")
     new.unlink(missing_ok=True)
     new.symlink_to(library.name)
     new.replace(link)
 
 
-sent = packed.read_bytes() if packed.exists() else b""
-if not library.name.endswith(hashlib.sha256(sent).hexdigest()[:12]):
-    print(packed.name)
+bundle = bundle_path.read_bytes() if bundle_path.exists() else b""
+if not library.name.endswith(hashlib.sha256(bundle).hexdigest()[:12]):
+    print(bundle_path.name)
     if writes:
         library.mkdir(parents=True, exist_ok=True)
     sys.exit()
-files = json.loads(sent)
+files = json.loads(bundle)
 for name in files:
     if not name.startswith("/"):
-        put(library / name, files[name], 0o644)
+        install_file(library / name, files[name], 0o644)
 if writes:
-    # Otherwise the first takeover would do it: no monitor loads the modules that move the interface.
+    # Precompile, or the first failover would have to: a monitor never imports the modules that move the ENI.
     if not any(library.glob("evernat/resources/__pycache__/start.*")):
         compileall.compile_dir(library, quiet=1)
-    for agent in ("eip", "eni"):  # Pacemaker asks for the meta-data before each start
+    for agent in ("eip", "eni"):  # Pacemaker requests the metadata before each start, so cache it
         if not (library / f"{agent}.xml").exists():
-            told = subprocess.check_output(["python3", "-I", "-S", library, agent, "meta-data"], text=True)
-            put(library / f"{agent}.xml", told, 0o644)
+            metadata = subprocess.check_output(["python3", "-I", "-S", library, agent, "meta-data"], text=True)
+            install_file(library / f"{agent}.xml", metadata, 0o644)
 if not link.is_symlink() or os.readlink(link) != library.name:
     print(link)
     if writes:
@@ -80,4 +89,4 @@ if not link.is_symlink() or os.readlink(link) != library.name:
         switch()
 for name in files:
     if name.startswith("/"):
-        put(Path(name), files[name], 0o755)
+        install_file(Path(name), files[name], 0o755)

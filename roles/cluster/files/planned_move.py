@@ -1,9 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat move` for pairs whose hosts have a released library without that verb, until the playbook `site` was run.
+"""Switch over a cluster that runs an early release without the `evernat move` command.
 
-It takes the playbooks' arguments, and answers in the same way. Those pairs have no rule by which a barred host may take
-the interface by plan. So the old one is kept off it by a constraint, which ends by itself if this program can't end it.
+The cluster role runs this script on a node until the playbook `site` has updated the agents. It accepts the options
+that the role passes to `evernat move` and prints the same JSON.
+
+These releases have no Pacemaker rule that lets the standby take the floating ENI on request. So the script bans the ENI
+from the active node with a location constraint, which expires by itself if the script cannot remove it.
 """
 
 from __future__ import annotations
@@ -23,6 +26,7 @@ CONSTRAINT = """<rsc_location id="{id}" rsc="eni"><rule id="{id}-rule" boolean-o
 
 
 def main(arguments: list[str]) -> int:
+    """Run the switchover, print the result as JSON and return the exit code."""
     parser = argparse.ArgumentParser()
     for name in ("--from", "--service", "--timeout"):
         parser.add_argument(name, default="")
@@ -33,27 +37,27 @@ def main(arguments: list[str]) -> int:
     moves, refused = plan(status(), options["from"], options["service"])
     text = [refused] if refused else []
     for each in [] if refused else moves:
-        what = f"The clients of {each['service']}" if each["service"] else "The interface"
+        subject = f"The clients of {each['service']}" if each["service"] else "The interface"
         if options["check"]:
-            text.append(f"{what} would go from {each['from']} to {each['to']}.")
+            text.append(f"{subject} would go from {each['from']} to {each['to']}.")
             continue
         each["holder"] = move(each["from"], each["to"], each["service"], time.time() + float(options["timeout"]))
         if each["holder"] == each["to"]:
-            text.append(f"{what} went from {each['from']} to {each['to']}.")
+            text.append(f"{subject} went from {each['from']} to {each['to']}.")
         else:
-            refused = f"{what} did not go to {each['to']}: see its journal. Served by {each['holder'] or 'no host'}."
+            refused = f"{subject} did not go to {each['to']}: see its journal. Served by {each['holder'] or 'no host'}."
             text.append(refused)
     print(json.dumps({"moves": moves, "refused": refused, "text": " ".join(text) or "There is nothing to move."}))
     return 1 if refused else 0
 
 
-def plan(said: dict[str, Any], old: str, service: str) -> tuple[list[dict[str, str]], str]:
-    """What is to move, and why it can't. said: by `evernat status --json`."""
-    moves, refused = [], [trouble["text"] for trouble in said["troubles"] if trouble["kind"] in ("by-hand", "failed")]
-    for each in services(said):
+def plan(report: dict[str, Any], old: str, service: str) -> tuple[list[dict[str, str]], str]:
+    """Return the required moves and the reason to refuse them, if any, given the output of `evernat status --json`."""
+    moves, refused = [], [trouble["text"] for trouble in report["troubles"] if trouble["kind"] in ("by-hand", "failed")]
+    for each in services(report):
         ready = {host["name"]: host["ready"] for host in each["hosts"] or []}
-        goes_home = each["name"] in ready and not old and not service
-        new = each["name"] if goes_home else next((name for name in ready if name != each["holder"]), "")
+        fails_back = each["name"] in ready and not old and not service
+        new = each["name"] if fails_back else next((name for name in ready if name != each["holder"]), "")
         if not each["holder"]:
             refused.append("a service has no host")
         elif new != each["holder"] and old in ("", each["holder"]) and service in ("", each["name"]):
@@ -62,36 +66,37 @@ def plan(said: dict[str, Any], old: str, service: str) -> tuple[list[dict[str, s
     return moves, f"Nothing was changed: {'; '.join(refused)}." if refused else ""
 
 
-def services(said: dict[str, Any]) -> list[dict[str, Any]]:
-    return said.get("services") or [{**said, "name": ""}]
+def services(report: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the status of each egress IP. A single-AZ cluster has one, with an empty name."""
+    return report.get("services") or [{**report, "name": ""}]
 
 
 def move(old: str, new: str, service: str, end: float) -> str:
-    """Who serves once the new host does, or has failed to."""
-    wish = ["attrd_updater", "--name", f"wanted-{service}", "--node", new]
+    """Request a switchover, wait until it succeeds, fails or times out, and return the active node."""
+    request = ["attrd_updater", "--name", f"wanted-{service}", "--node", new]
     until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(end))
     constraint = CONSTRAINT.format(id=ID, name=old, end=until)
-    begin = [*wish, "--update", "1"] if service else ["cibadmin", "-C", "-o", "constraints", "-X", constraint]
-    finish = [*wish, "--delete"] if service else ["cibadmin", "--delete-all", "--force", "--xpath", XPATH]
+    begin = [*request, "--update", "1"] if service else ["cibadmin", "-C", "-o", "constraints", "-X", constraint]
+    finish = [*request, "--delete"] if service else ["cibadmin", "--delete-all", "--force", "--xpath", XPATH]
     try:
         run(*begin)
-        holder, failed = look(service)
+        holder, failed = poll(service)
         while holder != new and not failed and time.time() < end:
             time.sleep(1)
-            holder, failed = look(service)
+            holder, failed = poll(service)
     finally:
         run(*finish)
     while not holder and time.time() < end:
         time.sleep(1)
-        holder = look(service)[0]
+        holder = poll(service)[0]
     return holder
 
 
-def look(service: str) -> tuple[str, bool]:
-    """Who serves, and whether an operation has failed."""
-    said = status()
-    holder = next((each["holder"] or "" for each in services(said) if each["name"] == service), "")
-    return holder, any(trouble["kind"] == "failed" for trouble in said["troubles"])
+def poll(service: str) -> tuple[str, bool]:
+    """Return the active node and whether a Pacemaker operation has failed."""
+    report = status()
+    holder = next((each["holder"] or "" for each in services(report) if each["name"] == service), "")
+    return holder, any(trouble["kind"] == "failed" for trouble in report["troubles"])
 
 
 def status() -> dict[str, Any]:

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Entry points and variables of the cluster role, for validation, ansible-doc and the README. The NAT ENI is the interface for client traffic.
 argument_specs:
   main:
     short_description: Join NAT instances into a highly available cluster
@@ -42,7 +43,7 @@ argument_specs:
           zone:
             type: str
             default: ""
-            description: Its Availability Zone, which C(evernat status) names. The role provision sets it.
+            description: Its Availability Zone, which C(evernat status) shows. The role provision sets it.
           node_id:
             type: int
             description:
@@ -52,7 +53,7 @@ argument_specs:
             type: str
             description:
               - ID of the instance's interface for the clients. This option and the next ones are for the playbook C(configure) in multi-AZ.
-              - The playbook works out O(cluster_services) and the other variables of the instance from them.
+              - The playbook derives O(cluster_services) and the other variables of the instance from them.
           mac_address:
             type: str
             description: MAC address of that interface.
@@ -66,7 +67,7 @@ argument_specs:
             description: CIDR of that interface's subnet.
           public_ip:
             type: str
-            description: Elastic IP of the instance's own clients. An instance without clients has none of this and the next options.
+            description: Elastic IP of the instance's own clients. For an instance without clients, omit this and the following options.
           allocation_id:
             type: str
             description: Allocation ID of that Elastic IP.
@@ -108,7 +109,7 @@ argument_specs:
           name:
             type: str
             required: true
-            description: The instance in whose zone its clients are.
+            description: Name of the instance in the clients' Availability Zone.
           home:
             type: str
             description: The preferred instance. By default, the one in C(name).
@@ -193,7 +194,7 @@ argument_specs:
             description: Milliseconds until a link is down.
           pong_count:
             type: int
-            description: Answers until a link is up.
+            description: Replies needed until a link is up.
       cluster_wait_for_all:
         type: bool
         default: true
@@ -216,7 +217,7 @@ argument_specs:
       cluster_holddown:
         type: int
         default: 10
-        description: Seconds for which an instance does not end a new attachment to the other instance.
+        description: Seconds for which an instance does not detach a NAT ENI that the other instance has just attached.
       cluster_route_table:
         type: int
         default: 100
@@ -232,7 +233,7 @@ argument_specs:
       cluster_stop_timeout:
         type: int
         default: 60
-        description: Seconds that an instance may take to give up the NAT ENI.
+        description: Seconds that an instance may take to release the NAT ENI.
       cluster_monitor_interval:
         type: int
         default: 5
@@ -266,7 +267,7 @@ argument_specs:
         choices: [source_dest_check, delete_on_termination, elastic_ip, route]
         default: []
         description:
-          - What the instances may correct in AWS, if the checks of O(cluster_check_interval) find it changed.
+          - Kinds of drift that the instances may repair in AWS when the checks of O(cluster_check_interval) detect them.
           - V(elastic_ip) puts the Elastic IP back only if the NAT ENI has none and the address is not in use elsewhere. V(route) overwrites a default
             route that leads elsewhere.
           - The instances' IAM role needs permissions for it. The role provision grants them if it sees this variable, as it does with C(-e).
@@ -341,17 +342,17 @@ argument_specs:
         type: int
         default: 5
         description:
-          - Seconds by which one instance fences earlier than the other, so that never both are stopped. A failover from a failed instance waits for two
+          - Seconds by which one instance fences earlier than the other, so that they never stop each other. A failover from a failed instance waits for two
             or three times as long.
       cluster_fencing_timeout:
         type: int
         default: 300
         description: >-
-          Seconds that EC2 may take to stop an instance. After that it is asked again. Until the instance is stopped, nobody takes the NAT ENI.
+          Seconds that EC2 may take to stop an instance. After that the request is repeated. No failover happens until the instance is stopped.
   check_settings:
     short_description: Check the settings of a cluster
     description:
-      - Checks what can be checked without an instance. The playbook C(evernat.aws.site) does so before it creates anything.
+      - Validates the variables without connecting to an instance. The playbook C(evernat.aws.site) does so before it creates anything.
       - It takes the variables of C(main).
     options: {}
   input:
@@ -371,7 +372,7 @@ argument_specs:
         type: str
         default: ""
         description:
-          - URL that answers with the caller's address. The active instance asks it from the NAT ENI's address.
+          - URL that returns the caller's address. The active instance requests it from the NAT ENI's address.
           - The playbooks take it from C(verify_egress_url), which is V(https://checkip.amazonaws.com) unless you set it.
           - When empty, the address that the internet sees is not verified.
       cluster_egress_ip:
@@ -381,7 +382,7 @@ argument_specs:
   switchover:
     short_description: Move the NAT ENI to the standby
     description:
-      - Makes a switchover. If the standby fails to take the NAT ENI, the former active instance may take it back. Run it again to move back.
+      - Performs a switchover. If the standby fails to take the NAT ENI, the former active instance may take it back. Run it again to move back.
       - Refuses, before anything is changed, if the standby could not take the NAT ENI.
       - The playbook C(evernat.aws.switchover) verifies the whole cluster before and afterwards. This entry point refuses if an instance did not pass.
       - It takes the variables of C(main).
@@ -412,7 +413,7 @@ argument_specs:
         default: needed
         description: When to reboot an instance after its upgrade. V(needed) means for a new kernel, or if Debian requires it.
   look_for_upgrades:
-    short_description: Look for packages to upgrade
+    short_description: Check for packages to upgrade
     description:
       - Changes nothing. It finds out whether an instance has packages to upgrade, or needs a reboot.
       - It takes the variables of C(main).

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Check that this node forwards a simulated client packet to the internet. Run this before pointing client routes to the cluster.
 - name: Check that clients will reach the internet
   evernat.aws.nat_host_verify:
-    questions: __cluster_forwarding_question
+    questions: __cluster_forwarding_check

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The former name of an entry point.
+# Entry point input: an alias of check_settings, kept for existing playbooks.
 - name: Check the settings
   ansible.builtin.import_tasks: check_settings.yml

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Move what the hosts serve
+# Run `evernat move` on a node to switch client traffic over. Used by the playbook upgrade and the trial role.
+- name: Run the switchover
   evernat.aws.nat_host_move:
-    command: "{{ __cluster_mover }}"
+    command: "{{ __cluster_move_command }}"
   register: __cluster_move

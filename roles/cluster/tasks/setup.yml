@@ -1,25 +1,26 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# After check_settings.yml, or with __cluster_wanted.
-- name: Look at the cluster on this host
-  ansible.builtin.import_tasks: configure/look.yml
+# Install and configure Corosync, Pacemaker and the resource agents on a node. Used by main.yml and the playbook site.
+# Requires __cluster_wanted, the validated role variables (see check_settings.yml).
+- name: Read the node's cluster state
+  ansible.builtin.import_tasks: configure/read_state.yml
 
 - name: Install the agents
   ansible.builtin.import_tasks: configure/agents.yml
 
-- name: Prepare for other settings what is there already
+- name: Prepare the existing installation
   ansible.builtin.include_tasks: configure/prepare.yml
   when: __cluster_was_installed and (__cluster_is_new or not __cluster_has_key or __cluster_old_addresses | length > 0 or __cluster_grows)
 
 - name: Configure and start Corosync and Pacemaker
   ansible.builtin.import_tasks: configure/corosync.yml
 
-- name: Bring the cluster into service
+- name: Configure and start the cluster resources
   ansible.builtin.import_tasks: configure/resources.yml
 
-# After the resources: a Pacemaker that is started where they run takes its probes for failures, and until their next start restarts them for a
-# parameter that the agents need only be told of. The interface would be away for some seconds.
+# Change the key after the resources. A Pacemaker that starts while they run treats its probes as failures. Until their next start, it then restarts
+# them for a parameter change that needs only a reload, which would cause a few seconds of downtime.
 - name: Change the key of the running cluster
   ansible.builtin.include_tasks: configure/new_key.yml
   when: __cluster_runs_with_old_key and not ansible_check_mode

@@ -1,17 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The other host serves meanwhile, so packages and a boot may end what runs here.
+# Entry point upgrade: upgrade the packages of a standby node, reboot it if needed, and wait until it can take over again.
+# The playbook upgrade drains the node first, so restarts and a reboot do not affect clients.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
   register: __cluster_wanted
 
-- name: Check that others serve all clients
+- name: Check that other nodes carry all client traffic
   ansible.builtin.command: "{{ __cluster_command }} status --json"
   register: __cluster_status
   changed_when: false
-  failed_when: not __cluster_said.served | default(false) or inventory_hostname in __cluster_serving
+  failed_when: not __cluster_report.served | default(false) or inventory_hostname in __cluster_serving
   check_mode: false
 
 - name: Upgrade Debian's packages
@@ -21,21 +22,21 @@
     cache_valid_time: 3600
     lock_timeout: 300
 
-- name: Look whether a reboot is needed
+- name: Check whether a reboot is needed
   ansible.builtin.import_tasks: look_for_upgrades.yml
 
-# In one command: a Pacemaker that starts twice within some seconds is out of the cluster for a minute.
-- name: Restart what an earlier upgrade has left running # noqa: command-instead-of-module
+# Use a single command: if Pacemaker starts twice within a few seconds, the node is out of the cluster for a minute.
+- name: Run deferred service restarts # noqa: command-instead-of-module
   ansible.builtin.command: systemctl restart {{ __cluster_restarts | join(' ') }}
   changed_when: true
   when: __cluster_restarts | length > 0 and not __cluster_wants_boot
 
-- name: Boot
+- name: Reboot the node
   ansible.builtin.reboot:
     reboot_timeout: "{{ cluster_boot_timeout }}"
   when: __cluster_wants_boot
 
-- name: Wait until this host has joined again
+- name: Wait until this node has rejoined
   ansible.builtin.command: "{{ __cluster_command }} status --json"
   register: __cluster_status
   changed_when: false
@@ -45,10 +46,10 @@
   delay: 1
   check_mode: false
 
-# As the fence devices, which may have run here.
-- name: Wait until Pacemaker has started what is to run
+# For example the fence devices, which may have been running on this node.
+- name: Wait until Pacemaker has started all resources
   ansible.builtin.command: crm_resource --wait --timeout {{ cluster_timeout | int }}s
   changed_when: false
 
-- name: Verify that this host could take the interface
+- name: Verify that this node can take over
   ansible.builtin.import_tasks: verify.yml

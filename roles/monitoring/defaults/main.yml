@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# meta/argument_specs.yml describes each of these.
+# Defaults of the monitoring role, which exports a NAT cluster's metrics and events. meta/argument_specs.yml documents each variable.
 monitoring_exporters: []
 monitoring_interval: 15
 monitoring_webhook: ""

@@ -1,12 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Alerts for Prometheus, out of what the hosts of NAT pairs tell by its node exporter. `kind` is the word that `evernat status` uses too;
-# docs/troubleshooting.md has the runbook. With a host per zone, `home` is the home of the service that has the trouble.
+# Prometheus alerting rules for NAT clusters, based on the metrics in each node's node exporter. docs/troubleshooting.md has the runbook.
+# Labels: `pair` is the cluster's name, and `kind` the type of problem ("trouble") as shown by `evernat status`. In multi-AZ, `home` is the
+# preferred node of the affected egress IP.
 groups:
   - name: evernat
     rules:
-      # A planned move, or a takeover, leaves the interface unserved for some seconds: that is no alert yet.
+      # The delay keeps the few seconds of downtime in a switchover or failover from raising an alert.
       - alert: EvernatCritical
         expr: max by (pair, home, kind) (evernat_trouble{level="critical"}) == 1
         for: 30s
@@ -18,7 +19,7 @@ groups:
             The clients of {{ or $labels.home $labels.pair }} have no NAT, or may lose it at any moment. `sudo evernat status` on its hosts shows what is
             wrong and what to do.
 
-      # A host that boots for an upgrade is none either.
+      # The delay keeps a reboot during an upgrade from raising an alert.
       - alert: EvernatWarning
         expr: max by (pair, home, kind) (evernat_trouble{level="warning"}) == 1
         for: 2m
@@ -37,7 +38,7 @@ groups:
           summary: "NAT pair {{ $labels.pair }}: {{ with $labels.home }}the clients of {{ . }} have{{ else }}the interface has{{ end }} moved"
           description: "Another host has served {{ or $labels.home $labels.pair }} for less than five minutes. `sudo evernat status` there shows why."
 
-      # A host whose numbers are old raises nothing of the above. One that is lost altogether is told by the other one.
+      # A node with stale metrics raises none of the alerts above. A node that fails completely is reported by its peer.
       - alert: EvernatSilent
         expr: time() - max by (pair, instance) (evernat_looked_timestamp_seconds) > 120
         for: 1m

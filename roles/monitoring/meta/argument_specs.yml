@@ -1,11 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Variables of the monitoring role, for validation, ansible-doc and the README.
 argument_specs:
   main:
     short_description: Metrics and events of a NAT cluster
     description:
-      - Gives Prometheus the metrics of a cluster, and sends its events to a webhook or an SNS topic. By default it sets up none of these, and it
+      - Exports a cluster's metrics to Prometheus, and sends its events to a webhook or an SNS topic. By default it sets up none of these, and it
         removes what you no longer set.
       - The command C(evernat status) and the events in the journal belong to the role C(evernat.aws.cluster), and do not need this role.
     author:
@@ -31,7 +32,7 @@ argument_specs:
         default: ""
         description:
           - URL to which each event is sent as a POST of JSON, with the fields C(pair), C(at) (seconds since the epoch), C(event), C(host) and C(text).
-          - If the URL does not answer, the instance keeps up to 1000 events, and sends them when it answers again. An event may come twice.
+          - If the URL does not answer, the instance keeps up to 1000 events, and sends them when it answers again. An event may arrive twice.
       monitoring_webhook_token:
         type: str
         no_log: true

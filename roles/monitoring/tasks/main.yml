@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Default entry point of the monitoring role: validate the variables, then set up metrics export and event delivery on a node.
 - name: Check the settings
   evernat.aws.role_settings:
     role: monitoring

@@ -1,18 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# After the settings were read into __monitoring_wanted.
-# What is no longer wanted is removed, but for the exporters.
+# Install the exporters and systemd units that publish a node's metrics and events. Used by main.yml and the playbook site.
+# Requires __monitoring_wanted, the validated role variables. Disabled features are removed, but exporter packages stay installed.
 - name: Set up metrics and events
   evernat.aws.host_state:
     packages: "{{ __monitoring_wanted.exporters | map('extract', __monitoring_packages) | list }}"
     files:
       - path: /etc/systemd/system/evernat-metrics.service
         content: "{{ lookup('ansible.builtin.template', 'evernat-metrics.service.j2') }}"
-        state: "{{ 'file' if __monitoring_looks else 'absent' }}"
+        state: "{{ 'file' if __monitoring_collects else 'absent' }}"
       - path: /etc/systemd/system/evernat-metrics.timer
         content: "{{ lookup('ansible.builtin.template', 'evernat-metrics.timer.j2') }}"
-        state: "{{ 'file' if __monitoring_looks else 'absent' }}"
+        state: "{{ 'file' if __monitoring_collects else 'absent' }}"
       - path: "{{ __monitoring_textfiles }}/evernat.prom"
         state: absent
         when: "{{ not __monitoring_has_metrics }}"
@@ -41,7 +41,7 @@
       - {name: prometheus-node-exporter.service, when: "{{ __monitoring_has_metrics }}"}
       - {name: ha_cluster_exporter.service, when: "{{ 'hacluster' in __monitoring_wanted.exporters }}"}
       - name: evernat-metrics.timer
-        started: "{{ __monitoring_looks }}"
+        started: "{{ __monitoring_collects }}"
         restart_for: [/etc/systemd/system/evernat-metrics.timer]
       - name: evernat-events.path
         started: "{{ __monitoring_has_events }}"
@@ -49,10 +49,10 @@
       - name: evernat-cloudwatch.service
         started: "{{ monitoring_cloudwatch_namespace | length > 0 }}"
         restart_for: [/etc/systemd/system/evernat-cloudwatch.service, "{{ __monitoring_cloudwatch_file }}"]
-      # The path unit starts it.
+      # evernat-events.path starts this service on demand.
       - {name: evernat-events.service, started: false, when: "{{ not __monitoring_has_events }}"}
   vars:
     __monitoring_has_metrics: "{{ 'node' in __monitoring_wanted.exporters }}"
     __monitoring_has_events: "{{ [monitoring_webhook, monitoring_topic_arn] | select | length > 0 }}"
-    __monitoring_looks: "{{ __monitoring_has_metrics or __monitoring_has_events }}"
+    __monitoring_collects: "{{ __monitoring_has_metrics or __monitoring_has_events }}"
     __monitoring_spool_state: "{{ 'directory' if __monitoring_has_events else 'absent' }}"

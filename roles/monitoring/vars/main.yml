@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Internal variables of the monitoring role: package names, paths, and the contents of the JSON settings files that tasks/setup.yml writes.
 __monitoring_packages:
   node: prometheus-node-exporter
   hacluster: prometheus-hacluster-exporter
-# Where the node exporter looks for text files, as Debian has it.
+# Debian's directory for the node exporter's textfile collector.
 __monitoring_textfiles: /var/lib/prometheus/node-exporter
 __monitoring_spool: /var/lib/evernat/events
 __monitoring_settings_file: /etc/evernat/events.json

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# meta/argument_specs.yml describes each of these.
+# Defaults of the provision role, which creates a NAT cluster's AWS resources. meta/argument_specs.yml documents each variable.
 provision_name: "{{ '' if inventory_hostname == 'localhost' else inventory_hostname }}"
 provision_region: ""
 provision_vpc_id: ""

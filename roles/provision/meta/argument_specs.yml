@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Entry points and variables of the provision role, for validation, ansible-doc and the README. The NAT ENI is the interface for client traffic.
 argument_specs:
   main:
     short_description: Create the AWS resources of a NAT cluster
@@ -17,7 +18,7 @@ argument_specs:
       provision_name:
         type: str
         description:
-          - Name of the cluster. It begins the name of every resource, and is the value of the tag C(evernat:pair).
+          - Name of the cluster. It is the prefix of every resource name, and the value of the tag C(evernat:pair).
           - Needed, unless the cluster is a member of the inventory group C(evernat_pairs). Then the default is its inventory name.
           - Lower-case letters, digits and dashes, 20 at most.
       provision_region:
@@ -87,7 +88,7 @@ argument_specs:
         description:
           - Your own Elastic IPs, as addresses or allocation IDs, in the order of the NAT ENI's private addresses. The other private addresses get new
             ones.
-          - They stay yours. The teardown takes them off the NAT ENI, but does not release them.
+          - Teardown disassociates them from the NAT ENI, but does not release them.
       provision_client_cidrs:
         type: list
         elements: str
@@ -100,7 +101,7 @@ argument_specs:
         default: []
         description:
           - CIDRs from which the instances accept SSH. They must include the control node's public address.
-          - When empty, the playbook C(evernat.aws.site) lets in the control node that runs it, and nobody else.
+          - When empty, the playbook C(evernat.aws.site) allows only the control node that runs it.
           - Needed with O(provision_public_addresses=false), and where SSH goes through a bastion.
       provision_ssh_port:
         type: int
@@ -110,7 +111,7 @@ argument_specs:
         elements: dict
         default: []
         description:
-          - Further ports that the instances' security group opens, for example for a monitoring agent.
+          - Additional ports that the instances' security group opens, for example for a monitoring agent.
           - Don't add such rules to the group yourself, because the next run removes rules that no variable names.
         options:
           port:
@@ -142,8 +143,8 @@ argument_specs:
         type: int
         default: 60
         description: >-
-          How many rules a security group takes in your account: AWS's quota "Inbound or outbound rules per security group". If there are more CIDRs
-          than fit, neighbours are merged.
+          Maximum number of rules per security group in your account: AWS's quota "Inbound or outbound rules per security group". If there are more CIDRs
+          than fit, adjacent ones are merged.
       provision_hosts:
         type: list
         elements: dict
@@ -167,7 +168,7 @@ argument_specs:
             elements: str
             description:
               - IDs of the route tables of this instance's own clients, if all instances are active. The instances may be in several Availability Zones.
-              - The instance serves these clients with an Elastic IP. If it is lost, its standby takes over clients, Elastic IP and connections.
+              - The instance serves these clients with an Elastic IP. If it fails, its standby takes over clients, Elastic IP and connections.
               - An instance without route tables is a standby. Then leave out O(provision_eni_ip), O(provision_subnet_id) and
                 O(provision_route_table_ids).
           state:
@@ -176,7 +177,7 @@ argument_specs:
             default: present
             description:
               - V(absent) terminates the instance. The next two instances serve its clients, with the same Elastic IP.
-              - Only in multi-AZ, and only for the last instances of the list. One instance leaves in a run.
+              - Only in multi-AZ, and only for the last instances of the list. Each run can remove one instance.
           client_cidrs:
             type: list
             elements: str
@@ -196,7 +197,7 @@ argument_specs:
         choices: [debian-13, debian-12, ubuntu-24.04, ubuntu-22.04]
         default: debian-13
         description:
-          - System of new instances. They get its maker's newest image for the architecture of O(provision_instance_type).
+          - Operating system of new instances. They use its publisher's newest image for the architecture of O(provision_instance_type).
           - Debian is tested. Ubuntu has the same packages, but is untested.
       provision_image_id:
         type: str
@@ -205,7 +206,7 @@ argument_specs:
       provision_image_owner:
         type: str
         description: >-
-          Account that owns the AMI, as 12 digits in quotes. By default, that of the maker of O(provision_system). In AWS's China regions the makers
+          Account that owns the AMI, as 12 digits in quotes. By default, the publisher of O(provision_system). In AWS's China regions the publishers
           have other accounts. Ubuntu's is V(837727238323) there.
       provision_image_name:
         type: str
@@ -221,7 +222,7 @@ argument_specs:
           - Whether each new instance gets a public address of its own, for SSH and for the EC2 API.
           - In multi-AZ or with O(provision_replace_hosts), it is an Elastic IP, which an instance keeps when it is stopped and started.
           - With V(false), the control node must reach the instances' private addresses.
-          - The instances cannot use their own NAT. So with V(false) they need another way to the EC2 API, for example an interface endpoint of the VPC.
+          - The instances cannot use their own NAT. So with V(false) they need another path to the EC2 API, for example an interface endpoint of the VPC.
             It needs private DNS, or you name it in O(evernat.aws.cluster#role:main:cluster_endpoint).
           - They also need a mirror or a proxy for their packages.
       provision_use_key:
@@ -255,12 +256,12 @@ argument_specs:
         elements: str
         default: []
         description: >-
-          ARNs of further managed policies for the instances' IAM role, such as C(arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore) for Session
+          ARNs of additional managed policies for the instances' IAM role, such as C(arn:aws:iam::aws:policy/AmazonSSMManagedInstanceCore) for Session
           Manager.
       provision_permissions_boundary:
         type: str
         default: ""
-        description: ARN of the permissions boundary of the instances' IAM role. Set it if your organisation demands one for new roles.
+        description: ARN of the permissions boundary of the instances' IAM role. Set it if your organization requires one for new roles.
       provision_role_path:
         type: str
         default: ""
@@ -268,7 +269,7 @@ argument_specs:
       provision_tags:
         type: dict
         default: {}
-        description: More tags for everything that is created.
+        description: Additional tags for all created resources.
       provision_timeout:
         type: int
         default: 300
@@ -283,8 +284,8 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether C(main) puts the clients' default routes on the NAT ENI.
-          - The playbook C(evernat.aws.site) does not read it. It puts the routes last, so that none leads to an interface without an active instance.
+          - Whether C(main) points the clients' default routes to the NAT ENI.
+          - The playbook C(evernat.aws.site) does not read it. It sets the routes last, so that none leads to an interface without an active instance.
       provision_drift_check:
         type: bool
         description:
@@ -295,7 +296,7 @@ argument_specs:
         elements: str
         choices: [source_dest_check, delete_on_termination, elastic_ip, route]
         description:
-          - What the instances' IAM role may correct in AWS, only on this interface, its Elastic IP and the clients' route tables.
+          - Kinds of drift that the instances' IAM role may repair, limited to the NAT ENI, its Elastic IP and the clients' route tables.
           - The default is the value of O(evernat.aws.cluster#role:main:cluster_repair_drift).
       provision_fencing:
         type: str
@@ -310,7 +311,7 @@ argument_specs:
           - Whether Auto Scaling replaces a failed instance. The replacement has the old one's disk as the last run left it, and its addresses.
           - For each instance, this needs an Elastic IP (if it has a public address), an image with its snapshot, a launch template and an Auto Scaling
             group.
-          - With V(false), a run takes them away again, and the instances go on running. Fencing by AWS switches it off, too.
+          - With V(false), a run removes these resources, and the instances keep running. AWS fencing also disables replacement.
       provision_other_instance_types:
         type: list
         elements: str
@@ -324,7 +325,7 @@ argument_specs:
         description:
           - Whether every second instance is a Spot Instance. On an interruption notice, it hands its traffic over and is replaced.
           - The first instance is always On-Demand, because AWS may interrupt all Spot Instances of an AZ at once.
-          - An instance that runs becomes a Spot Instance when it is replaced next. It needs O(provision_replace_hosts).
+          - A running instance becomes a Spot Instance when it is replaced next. It needs O(provision_replace_hosts).
       provision_monitoring_cidrs:
         type: list
         elements: str
@@ -343,11 +344,11 @@ argument_specs:
   hosts:
     short_description: Find the instances of a NAT cluster for the next plays
     description:
-      - Puts them into the inventory group C(evernat_hosts), with all that the roles router and cluster need. It changes nothing, and verifies nothing.
+      - Puts them into the inventory group C(evernat_hosts), with the variables that the roles router and cluster need. It changes and verifies nothing.
       - It takes the variables of C(main).
     options: {}
   routes:
-    short_description: Put the clients' default routes on the NAT ENI
+    short_description: Point the clients' default routes to the NAT ENI
     description:
       - Run it after C(main), in the same run of Ansible, if O(main:provision_put_routes) was V(false) there.
       - It takes the variables of C(main).

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Make the AWS objects
-  ansible.builtin.import_tasks: make.yml
+# Default entry point of the provision role: create or update a NAT cluster's AWS resources, and remove instances that are marked absent.
+- name: Create the AWS resources
+  ansible.builtin.import_tasks: create.yml
 
-- name: Take hosts out of the pair
-  ansible.builtin.include_tasks: leave.yml
+- name: Remove nodes from the cluster
+  ansible.builtin.include_tasks: remove_nodes.yml
   when: __provision_shown.leaving | default([]) | length > 0

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Put the clients' default routes on the pair
+# Entry point routes: point the default route of each client route table to the NAT cluster. The playbook site runs it once a node is active.
+- name: Point the client default routes to the cluster
   evernat.aws.nat_pair:
     routes: only
     is_served: "{{ __provision_is_served | default(true) }}"

@@ -1,16 +1,17 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Everything is found by its tag, so a half-finished run, other variables or a second teardown make no difference.
+# Entry point teardown: list a NAT cluster's AWS resources, pause, and remove them. Used by the playbook teardown.
+# Resources are found by tag, so this also works after an interrupted run, with changed variables, or a second time.
 - name: Read the settings
   ansible.builtin.import_tasks: settings.yml
 
-- name: Remove the pair's AWS objects
+- name: Remove the cluster's AWS resources
   module_defaults:
     group/evernat.aws.aws:
       region: "{{ __provision_wanted.region | default(omit, true) }}"
   block:
-    - name: Look at what goes, and whether it can
+    - name: Plan the removal
       evernat.aws.nat_pair_removal: &removal
         name: "{{ __provision_wanted.name }}"
         elastic_ips: "{{ __provision_wanted.elastic_ips }}"
@@ -19,21 +20,21 @@
       check_mode: true
       changed_when: ansible_check_mode and __provision_removal is changed
 
-    - name: Say what goes
+    - name: List the resources to remove
       ansible.builtin.debug:
-        msg: "{{ (__provision_removal.goes + __provision_removal.notes | default([])) or ['There is nothing of ' ~ __provision_wanted.name ~ ' in AWS.'] }}"
+        msg: "{{ (__provision_removal.goes + __provision_removal.notes | default([])) or ['No AWS resources found for ' ~ __provision_wanted.name ~ '.'] }}"
 
-    # The playbook sets the wait. All pairs of a run share it.
-    - name: Leave time to think again
+    # The playbook sets the duration. One pause covers all clusters in the run.
+    - name: Pause to allow canceling
       ansible.builtin.pause:
         seconds: "{{ __provision_wait | int }}"
         prompt: >-
-          All of this goes in {{ __provision_wait }} s, for {{ ansible_play_hosts | map('replace', 'localhost', __provision_wanted.name) | join(' and ') }}.
-          To keep it, press Ctrl+C and then A.
-      when: __provision_wait | default(0) | int > 0 and not ansible_check_mode and __provision_all_that_goes | length > 0
+          The resources of {{ ansible_play_hosts | map('replace', 'localhost', __provision_wanted.name) | join(' and ') }} will be removed in
+          {{ __provision_wait }} s. To cancel, press Ctrl+C and then A.
+      when: __provision_wait | default(0) | int > 0 and not ansible_check_mode and __provision_all_removals | length > 0
       vars:
-        __provision_all_that_goes: "{{ ansible_play_hosts | map('extract', hostvars, ['__provision_removal', 'goes']) | flatten }}"
+        __provision_all_removals: "{{ ansible_play_hosts | map('extract', hostvars, ['__provision_removal', 'goes']) | flatten }}"
 
-    - name: Remove it
+    - name: Remove the listed resources
       evernat.aws.nat_pair_removal: *removal
       when: not ansible_check_mode

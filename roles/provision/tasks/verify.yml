@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Verify the pair in AWS
+# Entry point verify: check a NAT cluster's AWS resources without changing them, and add its instances to the inventory. Used by the playbook verify.
+- name: Verify the cluster in AWS
   evernat.aws.nat_pair_verify:
     asked_route_table_ids: "{{ (__provision_routed | default({})).asked_route_table_ids | default([]) }}"
   register: __provision_shown
 
-- name: Hand the hosts over
+- name: Update the inventory
   ansible.builtin.import_tasks: inventory.yml

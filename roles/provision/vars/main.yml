@@ -1,25 +1,28 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The images that their makers publish; which architecture is meant, the instance type tells.
+# Internal variables of the provision role: the supported AMIs, and the control node's SSH configuration and public key.
+
+# The distributions' official AMIs. The instance type determines the architecture.
 __provision_systems:
   debian-13: {owner: "136693071363", name: debian-13-a*, user: admin}
   debian-12: {owner: "136693071363", name: debian-12-a*, user: admin}
   ubuntu-24.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-*-server-*, user: ubuntu}
   ubuntu-22.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd/ubuntu-jammy-22.04-*-server-*, user: ubuntu}
-# Whether the way to the hosts is described: in the inventory, in variables, in ansible.cfg or in ssh's own files. The address is one that nobody has.
+# Whether the user has configured a custom SSH path to the instances, such as a bastion, in the inventory, variables, ansible.cfg or ssh_config.
+# `ssh -G` below only prints the configuration for a reserved documentation address.
 __provision_has_own_way: >-
   {{ __provision_own_groups | select('in', ['evernat_hosts', 'evernat_' ~ provision_name | replace('-', '_')]) | list | length > 0
      or ansible_ssh_common_args | default('') ~ ansible_ssh_extra_args | default('') ~ ansible_ssh_args | default('') != ''
      or __provision_ssh is search('(?i)proxy|-J') }}
-# The groups of the user's inventory. inventory.yml adds others, so each host that it adds remembers these.
+# The groups in the user's inventory. tasks/inventory.yml adds more, so it stores the original list on each host that it adds.
 __provision_own_groups: >-
   {{ groups.evernat_hosts | default([]) | map('extract', hostvars, '__provision_groups_before') | select('defined') | first | default(groups | list) }}
 __provision_ssh: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true)
      | join(' ') }}
   {{ lookup('ansible.builtin.pipe', 'ssh -G 203.0.113.1 2>&1 | grep -Ei "^proxy(jump|command) " || true') }}
-# This controller's public key: the one that ssh uses by itself, or was told to use. EC2 takes these two kinds.
+# The control node's public key: the configured one, or ssh's default. EC2 accepts only RSA and Ed25519 keys.
 __provision_own_key: "{{ __provision_key if __provision_key is match('(ssh-rsa|ssh-ed25519) AAAA') else '' }}"
 __provision_key: "{{ lookup('ansible.builtin.file', __provision_key_file) if __provision_key_file else '' }}"
 __provision_key_file: "{{ lookup('ansible.builtin.first_found', __provision_key_files, skip=true) }}"

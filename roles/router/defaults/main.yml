@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# meta/argument_specs.yml describes each of these.
+# Defaults of the router role, which sets up NAT and connection replication on a node. meta/argument_specs.yml documents each variable.
 router_firewall: iptables
-router_fast_path: 1  # true, unless there are other firewall rules: evernat-router.sh.j2 tells this from a user's own true
+router_fast_path: 1  # automatic: on unless other firewall rules exist. evernat-router.sh.j2 distinguishes 1 from an explicit true
 router_eni_last_ip: "{{ router_eni_ip }}"
 router_services: []
 router_hosts: []

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has the kernel forget closed TCP connections sooner while it tracks many.
+"""Shorten the conntrack TIME_WAIT timeout while many connections are tracked. Runs as evernat-ports.service.
 
-Until then each keeps its port of the interface's address, and the other host is not told that it is over. What it was
-not told of would keep its port there for two hours after a takeover, and leave too few for new connections.
+A closed TCP connection holds its NAT source port until its conntrack entry expires, and only then does conntrackd
+delete it on the standby. After a failover, each undeleted entry would hold its port for two hours, which could leave
+too few ports for new connections.
 """
 
 from __future__ import annotations
@@ -12,64 +13,65 @@ import socket
 import struct
 import time
 
-SWITCHES = "/proc/sys/net/netfilter"
-CLOSED = "nf_conntrack_tcp_timeout_time_wait"
-MANY = 16000  # connections: a quarter of the ports that one address has for one server and port
-FEW = 8000  # so much less that the two times do not alternate
-# The kernel's own time, and one that leaves ports at 500 new connections a second. Much less is no good: a server
-# remembers what it closed for 60 s, and a new connection from such a port may have to knock twice.
-USUAL_SECONDS, SHORT_SECONDS = 120, 55
+SWITCHES = "/proc/sys/net/netfilter"  # directory of the conntrack sysctl settings
+TIME_WAIT_SYSCTL = "nf_conntrack_tcp_timeout_time_wait"
+HIGH_WATERMARK = 16000  # connections; a quarter of the source ports of one address per destination and port
+LOW_WATERMARK = 8000  # far enough below that the timeout does not flap
+# The kernel's default, and a timeout that leaves free ports at 500 new connections per second. It must not be much
+# shorter: a server stays in TIME_WAIT for 60 s, so a connection that reuses the port may have to resend its SYN.
+DEFAULT_SECONDS, SHORT_SECONDS = 120, 55
 INTERVAL = 5.0
-SHARE = 0.01  # of a core that the sweeps may take
+CPU_SHARE = 0.01  # fraction of one core that sweep() may use
 
 NETLINK_NETFILTER = 12
 GET_CONNECTIONS = 0x101
 REQUEST_DUMP = 0x301
-ENDS = (2, 3)  # an error, or all was told
-ANSWER_SECONDS = 10.0
+FINAL_MESSAGE_TYPES = (2, 3)  # NLMSG_ERROR, NLMSG_DONE
+NETLINK_TIMEOUT = 10.0
 
 
-def seconds_for(tracked: int, now: int, usual: int) -> int:
-    """How long a closed connection is to be remembered. `now` is what is set, `usual` what the host had before."""
-    if tracked >= MANY:
-        return min(SHORT_SECONDS, usual)
-    return usual if tracked < FEW else now
+def seconds_for(tracked: int, current: int, normal: int) -> int:
+    """Return the TIME_WAIT timeout to set, given the connection count and the node's current and normal timeouts."""
+    if tracked >= HIGH_WATERMARK:
+        return min(SHORT_SECONDS, normal)
+    return normal if tracked < LOW_WATERMARK else current
 
 
 def sweep() -> None:
-    """Have the kernel tell its whole table, and don't listen.
+    """Dump the conntrack table and discard the output, which makes the kernel evict expired entries.
 
-    It removes what has expired on its way. By itself it comes by once a minute, and only then is the other host told.
+    The kernel's garbage collector runs only once a minute, and the standby is notified only on eviction.
     """
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER) as kernel:
-        kernel.settimeout(ANSWER_SECONDS)
+        kernel.settimeout(NETLINK_TIMEOUT)
         kernel.send(struct.pack("=IHHIIBBH", 20, GET_CONNECTIONS, REQUEST_DUMP, 1, 0, socket.AF_INET, 0, 0))
-        room = bytearray(1 << 16)
+        buffer = bytearray(1 << 16)
         while True:
-            kernel.recv_into(room)
-            if struct.unpack_from("=H", room, 4)[0] in ENDS:
+            kernel.recv_into(buffer)
+            if struct.unpack_from("=H", buffer, 4)[0] in FINAL_MESSAGE_TYPES:
                 return
 
 
 def main() -> None:
-    usual = USUAL_SECONDS
+    """Adjust the timeout periodically, and evict expired entries while it is shortened."""
+    normal = DEFAULT_SECONDS
     while True:
         before = time.process_time()
-        tracked, now = _read("nf_conntrack_count"), _read(CLOSED)
-        if now != SHORT_SECONDS:  # not set here, so it is the host's own
-            usual = now
-        wanted = seconds_for(tracked, now, usual)
-        if wanted != now:
-            with open(SWITCHES + "/" + CLOSED, "w") as switch:
-                switch.write(str(wanted))
-        if wanted < usual:
+        tracked, current = _read("nf_conntrack_count"), _read(TIME_WAIT_SYSCTL)
+        if current != SHORT_SECONDS:  # this script did not set the value, so it is the node's normal one
+            normal = current
+        wanted = seconds_for(tracked, current, normal)
+        if wanted != current:
+            with open(SWITCHES + "/" + TIME_WAIT_SYSCTL, "w") as sysctl:
+                sysctl.write(str(wanted))
+        if wanted < normal:
             sweep()
-        time.sleep(max(INTERVAL, (time.process_time() - before) / SHARE))
+        time.sleep(max(INTERVAL, (time.process_time() - before) / CPU_SHARE))
 
 
 def _read(name: str) -> int:
-    with open(SWITCHES + "/" + name) as switch:
-        return int(switch.read())
+    with open(SWITCHES + "/" + name) as sysctl:
+        return int(sysctl.read())
 
 
 if __name__ == "__main__":

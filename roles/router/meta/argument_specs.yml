@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Entry points and variables of the router role, for validation, ansible-doc and the README. The NAT ENI is the interface for client traffic.
 argument_specs:
   main:
     short_description: Set up an instance to forward the clients' packets
@@ -37,7 +38,7 @@ argument_specs:
         default: []
         description:
           - The Elastic IPs that this instance may have, in multi-AZ. The role provision sets them.
-          - The rules are nftables' then, whatever O(router_firewall) says.
+          - If set, the role uses nftables regardless of O(router_firewall).
         options:
           public_ip:
             type: str
@@ -66,7 +67,7 @@ argument_specs:
               default is V(1).
           port_offset:
             type: int
-            description: What is added to O(router_sync_port) for its connections. The default is V(0).
+            description: Offset added to O(router_sync_port) for its connections. The default is V(0).
       router_hosts:
         type: list
         elements: str
@@ -114,7 +115,7 @@ argument_specs:
         type: dict
         default: {}
         description:
-          - Values of C(net.netfilter) to set, for example C(nf_conntrack_max). If an instance cannot set one of them, it goes on without it.
+          - Values of C(net.netfilter) to set, for example C(nf_conntrack_max). If an instance cannot set one of them, it skips that value.
           - By default, C(nf_conntrack_max) and C(nf_conntrack_buckets) follow the instance's memory. They are the greatest power of two that is at most
             192 for each MiB, between 65536 and 1048576. An instance with 2 GiB tracks 262144 connections.
           - A full table takes about a tenth of the memory. During a failover it takes up to a fifth, if both caches of conntrackd are full as well.

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# After preflight.yml, or with __router_wanted.
+# Install a node's NAT data path (sysctl settings, firewall rules, policy routing) and conntrackd, which replicates connections to the standby.
+# Used by main.yml and the playbook site. Requires __router_wanted, the validated role variables (see preflight.yml).
 - name: Set up the data path
   evernat.aws.host_state:
     packages: >-
@@ -12,7 +13,7 @@
       - name: evernat-router.service
         restart_for: "{{ __router_data_path | map(attribute='path') | list }}"
         check: "{{ __router_command }} check"
-      # A conntrackd of the user's own is left alone.
+      # Without replication, stop conntrackd only if this role set it up.
       - name: conntrackd.service
         started: "{{ __router_replicates }}"
         restart_for: ["{{ __router_conntrackd_unit }}", "{{ __router_conntrackd_conf }}"]
@@ -21,7 +22,7 @@
         started: "{{ __router_second != {} }}"
         restart_for: ["{{ __router_second_unit }}", /etc/conntrackd/conntrackd-2.conf]
         if_exists: "{{ '/' if __router_second else __router_second_unit }}"
-      # Not where a time of the user's own is set.
+      # Adjusts the conntrack TIME_WAIT timeout, unless the user has set one.
       - name: evernat-ports.service
         started: "{{ __router_replicates and 'nf_conntrack_tcp_timeout_time_wait' not in __router_conntrack }}"
         restart_for: ["{{ __router_ports_unit }}", "{{ __router_ports_program }}"]
@@ -29,18 +30,19 @@
     __router_replicates: "{{ __router_wanted.replication | bool }}"
     __router_second: "{{ (__router_plan.neighbours[1] | default({})) if __router_replicates else {} }}"
     __router_second_unit: /etc/systemd/system/conntrackd-2.service
+    # Keep other network tools from configuring the NAT ENI, which the cluster manages.
     __router_other_tools:
-      # cloud-init's answer to each interface that comes or goes: a second of CPU time in the middle of a takeover. It may still be at work on one that
-      # came before, and would bring that one up again.
+      # cloud-init's hotplug hook costs a second of CPU time in the middle of a failover. Remove it, and wait for any running hook, which would
+      # bring a previously attached interface up again.
       - path: /etc/udev/rules.d/90-cloud-init-hook-hotplug.rules
         state: absent
-        then: sh -c 'udevadm control --reload; {{ __router_hotplug_ends }}'
-      # networkd reads this again at once, and what networkd.conf.d says at its next start, at the latest with the next boot: it is not restarted under
-      # the host's own address.
+        then: sh -c 'udevadm control --reload; {{ __router_wait_for_hotplug }}'
+      # networkd reloads this file immediately, but reads networkd.conf.d only at its next start, at the latest on reboot.
+      # It is not restarted here, because it manages the node's primary address.
       - path: "{{ __router_network }}"
         content: "{{ lookup('ansible.builtin.template', 'other_tools/05-evernat.network.j2') }}"
-        then: sh -c '! systemctl --quiet is-active systemd-networkd.service || networkctl reload; {{ __router_clears_links }}'
-      # It sorts after netplan's 10-netplan.conf.
+        then: sh -c '! systemctl --quiet is-active systemd-networkd.service || networkctl reload; {{ __router_flush_links }}'
+      # The file name sorts after netplan's 10-netplan.conf.
       - path: /etc/systemd/system/systemd-networkd-wait-online.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'other_tools/wait-online.conf.j2') }}"
         when: "{{ __router_sync_link | trim != '' }}"
@@ -52,7 +54,7 @@
         content: "{{ lookup('ansible.builtin.template', 'other_tools/net-utils.conf.j2') }}"
       - path: /etc/NetworkManager/conf.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'other_tools/networkmanager.conf.j2') }}"
-        if_exists: /etc/NetworkManager/conf.d  # other packages leave folders beside it
+        if_exists: /etc/NetworkManager/conf.d  # other packages also create directories in /etc/NetworkManager
       - path: /etc/cloud/cloud.cfg.d/99-evernat.cfg
         content: "{{ lookup('ansible.builtin.template', 'other_tools/cloud.cfg.j2') }}"
         if_exists: /etc/cloud/cloud.cfg.d
@@ -71,7 +73,7 @@
         validate: sh -n %s
       - path: /etc/systemd/system/evernat-router.service
         content: "{{ lookup('ansible.builtin.template', 'evernat-router.service.j2') }}"
-    # Debian's services that load rules of the user's own flush all others first. Either may be installed or enabled later, so this is here before.
+    # Debian's firewall services flush all rules before they load the user's. Install the drop-ins in advance, since either may be enabled later.
     __router_other_rules:
       - path: "{{ __router_around }}"
         content: "{{ lookup('ansible.builtin.template', 'evernat-around.sh.j2') }}"
@@ -97,8 +99,8 @@
         state: "{{ 'file' if __router_replicates else 'absent' }}"
       - path: "{{ __router_conntrackd_conf }}"
         content: "{{ lookup('ansible.builtin.template', 'conntrackd.conf.j2', template_vars={'neighbour': __router_plan.neighbours[0]}) }}"
-        when: "{{ __router_replicates }}"  # otherwise it may be a user's own
-      # Of three hosts or more, each has two that share services with it, and a conntrackd has one other end.
+        when: "{{ __router_replicates }}"  # without replication, the file may belong to the user
+      # With three or more nodes, each node replicates with two neighbors, and one conntrackd supports only one peer.
       - path: /etc/conntrackd/conntrackd-2.conf
         content: "{{ lookup('ansible.builtin.template', 'conntrackd.conf.j2', template_vars={'neighbour': __router_second}) if __router_second else '' }}"
         state: "{{ 'file' if __router_second else 'absent' }}"

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Rules and kernel switches alone. Connections, their replication and all of the cluster are judged by `evernat status` (role cluster).
-- name: Compare what is loaded with the files
+# Entry point verify: check that a node's loaded firewall rules, routes and sysctl settings match the installed files.
+# `evernat status` (cluster role) checks connections, replication and the cluster itself.
+- name: Compare the loaded data path with its files
   ansible.builtin.command: "{{ __router_command }} check"
   register: __router_check
   changed_when: false
@@ -12,7 +13,7 @@
 - name: Check the data path
   ansible.builtin.assert:
     that: __router_check.rc == 0
-    success_msg: "{{ inventory_hostname }}: rules, routes and kernel switches are as the files say."
+    success_msg: "{{ inventory_hostname }}: rules, routes and sysctl settings match their files."
     fail_msg: >-
       {{ inventory_hostname }}:
       {{ __router_check.stdout_lines | default([]) | join('; ') or __router_check.stderr | default('', true)

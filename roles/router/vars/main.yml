@@ -1,29 +1,31 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Internal variables of the router role, for its tasks and templates: paths, shell snippets and conntrack sizing.
+# __router_wanted holds the validated role variables.
 __router_command: /usr/local/sbin/evernat-router
-# Rules and tables of routing, tunnels, and who replicates with whom (plugins/plugin_utils/_router_plan.py).
+# Routing rules and tables, tunnels, and replication peers (plugins/plugin_utils/_router_plan.py).
 __router_plan: "{{ __router_wanted | evernat.aws.router_plan }}"
 __router_firewall: "{{ __router_plan.firewall }}"
 __router_rules: "/etc/evernat/{{ 'iptables.chains' if __router_firewall == 'iptables' else 'nftables.rules' }}"
 __router_validate_rules:
   iptables: iptables-restore --noflush --test %s
   nftables: nft --check --file %s
-# Beside the rules, in tables of its own: see evernat-router.
+# The fast path is an nftables flowtable, kept in tables separate from the NAT rules. See templates/evernat-router.sh.j2.
 __router_has_fast_path: "{{ __router_wanted.fast_path | bool }}"
 __router_fast_path: /etc/evernat/fast-path.rules
 __router_sysctl: /etc/sysctl.d/60-evernat.conf
 __router_network: /etc/systemd/network/05-evernat.network
-# Wait for cloud-init's answer to an interface that came: 30 s is the longest that it waits for EC2 itself.
-__router_hotplug_ends: >-
+# Wait for cloud-init's hotplug hook to finish. The hook itself waits at most 30 s for EC2.
+__router_wait_for_hotplug: >-
   timeout 60 sh -c "while systemctl show --property=ActiveState cloud-init-hotplugd.service | grep -qx ActiveState=activating; do sleep 0.2; done"
-# networkd may just be configuring a link as cloud-init wanted it, and leave an address there, by which Pacemaker would take a service for half started. So
-# a new host clears its links. One on which the service runs may serve.
-__router_clears_links: >-
+# networkd may still be applying cloud-init's configuration and leave an address on the NAT ENI, so that Pacemaker finds a half-started resource.
+# Flush the links on a new node, but not once evernat-router.service runs, because that node may be active.
+__router_flush_links: >-
   systemctl --quiet is-active evernat-router.service || { sleep 2;
   for link in $(ip -oneline link | grep -iE "{{ __router_macs | join("|") }}" | cut -d : -f 2 | cut -d @ -f 1);
   do ip address flush dev $link; ip route flush dev $link; done; }
-# Between Debian's services and what they run.
+# Wrapper that reloads the NAT rules after each of these commands of Debian's firewall services.
 __router_around: /usr/local/sbin/evernat-around
 __router_other_services:
   nftables:
@@ -37,12 +39,12 @@ __router_eni_ips: "{{ router_eni_ip ~ ('' if router_eni_last_ip == router_eni_ip
 __router_tunnel: evernat
 __router_tunnel_port: 4789
 __router_macs: "{{ __router_plan.macs }}"
-# How many connections the kernel tracks: 128 for each MiB that an instance type is sold with (what the kernel sees is a little less), as a power
-# of two, so that it stays the same when a new kernel leaves a few MiB more or less.
+# Size of the conntrack table: 128 entries per MiB of the instance type's nominal memory (the kernel reports slightly less).
+# It is rounded to a power of two, so that it stays the same when a new kernel reports a few MiB more or less.
 __router_memory_flows: "{{ (2 ** (((ansible_facts.memtotal_mb | int * 192) | log(2)) | int)) | int }}"
 __router_flows: "{{ [[__router_memory_flows | int, 65536] | max, 1048576] | min }}"
-# A connection that the other host has served for a while is ahead of what this kernel knows of its TCP window. Only a connection that begins with
-# nf_conntrack_acct is counted, for `evernat top`: so it is always on.
+# tcp_be_liberal: after a failover, a connection is ahead of the TCP window that this kernel has recorded.
+# acct: `evernat top` needs counters, which a connection has only if accounting was on when it opened.
 __router_conntrack: >-
   {{ {'nf_conntrack_max': __router_flows | int, 'nf_conntrack_buckets': __router_flows | int, 'nf_conntrack_tcp_be_liberal': 1, 'nf_conntrack_acct': 1}
      | combine(__router_wanted.conntrack) }}
@@ -50,11 +52,11 @@ __router_ports_program: /usr/local/lib/evernat-ports.py
 __router_ports_unit: /etc/systemd/system/evernat-ports.service
 __router_conntrackd_conf: /etc/conntrackd/conntrackd.conf
 __router_conntrackd_unit: /etc/systemd/system/conntrackd.service.d/evernat.conf
-# The link that has the primary address: conntrackd wants its name.
+# Name of the link with the primary address, for conntrackd.
 __router_sync_link: >-
   {{ ansible_facts | dict2items | selectattr('value.device', 'defined') | selectattr('value.ipv4.address', 'defined')
      | selectattr('value.ipv4.address', 'equalto', router_sync_address) | map(attribute='value.device') | first | default('') }}
-# conntrackd's limits follow the kernel's: twice as many entries, as it keeps dead ones for a while, and bytes for bursts of events.
+# conntrackd's limits scale with the kernel's: twice as many entries, because it keeps dead ones for a while, and buffer bytes for bursts of events.
 __router_sync_entries: "{{ __router_conntrack.nf_conntrack_max | int * 2 }}"
 __router_sync_hash: "{{ [(__router_conntrack.nf_conntrack_max | int / 4) | int, 8192] | max }}"
 __router_sync_burst: "{{ [[__router_conntrack.nf_conntrack_max | int * 64, 8388608] | max, 67108864] | min }}"

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# meta/argument_specs.yml describes each of these.
+# Defaults of the trial role, which tests failovers from a client's point of view. meta/argument_specs.yml documents each variable.
 trial_pair: "{{ provision_name | default(inventory_hostname) }}"
 trial_region: "{{ provision_region | default('') }}"
 trial_faults: [planned_move, reboot, crash, stop]

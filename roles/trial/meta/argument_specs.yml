@@ -1,15 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Variables of the trial role, for validation, ansible-doc and the README. The NAT ENI is the interface for client traffic.
 argument_specs:
   main:
     short_description: Test failovers from a client's point of view
     description:
       - Starts a client in one of the clients' subnets, and a server with a public address. The client sends packets and holds connections through the
         cluster. Meanwhile the role moves, reboots, crashes and stops the active instance.
-      - In multi-AZ, each service gets a client, and the faults hit the instances in turns.
-      - It prints what the client saw, and writes it into O(trial_folder) as C(trial-PAIR.json) and C(trial-PAIR.svg).
-      - Client and server have the tag C(evernat:trial). The role removes them at the end, and what an interrupted run has left.
+      - In multi-AZ, each egress IP gets a client, and the faults rotate through the instances.
+      - It prints the client's measurements, and saves them in O(trial_folder) as C(trial-PAIR.json) and C(trial-PAIR.svg).
+      - Client and server have the tag C(evernat:trial). The role removes them at the end, along with any leftovers of an interrupted run.
       - The playbook C(evernat.aws.trial) verifies the cluster first, and runs this role.
     author:
       - evernat.aws contributors
@@ -26,14 +27,14 @@ argument_specs:
         choices: [planned_move, reboot, crash, stop]
         default: [planned_move, reboot, crash, stop]
         description:
-          - What happens to the active instance, in this order.
+          - Faults to inject into the active instance, in this order.
           - V(planned_move) moves the NAT ENI, as the playbook C(switchover) does. V(reboot) shuts the instance down and boots it. V(crash) resets it
             without a shutdown, as a kernel panic does. V(stop) has EC2 stop the instance, and start it again.
           - V(stop) is left out if the cluster has a Spot Instance, because EC2 does not stop those.
       trial_runs:
         type: int
         default: 3
-        description: How often each fault is injected, and EC2 is asked to detach and attach the NAT ENI, to measure its part.
+        description: Number of times to inject each fault, and to time how long EC2 takes to detach and attach the NAT ENI.
       trial_confirm:
         type: bool
         default: true
@@ -41,13 +42,13 @@ argument_specs:
       trial_despite_troubles:
         type: bool
         default: false
-        description: Whether to test a cluster that has problems. It shows what these mean to the clients.
+        description: Whether to test a cluster that has problems. It shows how they affect the clients.
       trial_subnet_id:
         type: str
         default: ""
         description:
           - Subnet for the client. By default the first one whose default route leads to the cluster.
-          - In multi-AZ, it is for the client of the service that this subnet uses.
+          - In multi-AZ, it is for the client of the egress IP that this subnet uses.
       trial_instance_type:
         type: str
         default: ""
@@ -58,4 +59,4 @@ argument_specs:
         description: Seconds to wait for each step, such as the boot of an instance.
       trial_folder:
         type: str
-        description: Folder for the results. Unless given, the current one.
+        description: Directory for the results. By default, the current one.

@@ -1,28 +1,30 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Say what will happen
+# Show the steps, cost and expected downtime of the failover test ("trial"), and ask the user to confirm. Included by main.yml.
+# __trial_homes lists the nodes that have clients in multi-AZ, and is empty in single-AZ.
+- name: Show the test plan
   ansible.builtin.debug:
     msg:
       - >-
-        The trial of {{ __trial_wanted.pair }} starts a client in {{ __trial_places | map(attribute='subnet_id') | join(', another in ') }}, and a server beside
-        the pair. It removes them at the end.
+        The trial of {{ __trial_wanted.pair }} starts a client in {{ __trial_places | map(attribute='subnet_id') | join(', another in ') }}, and a server in
+        the cluster's public subnet. It removes them at the end.
       - >-
-        It takes about {{ __trial_minutes_all }} minutes. EC2 charges {{ __trial_places | length + 1 }} {{ __trial_type }} and a public
-        address for that time: some cents.
+        It takes about {{ __trial_minutes_all }} minutes. EC2 charges for {{ __trial_places | length + 1 }} {{ __trial_type }} and a public
+        address during that time: a few cents.
       - >-
-        {{ 'The hosts go in turns' if __trial_homes else 'The active host goes' }} through
-        {{ __trial_faults | map('extract', __trial_names) | join(', ') }}, {{ __trial_often }} each.
-        Each time{{ ', except in planned moves,' if __trial_homes else '' }} ALL clients of {{ 'that host' if __trial_homes else 'the pair' }} are without
-        internet for some seconds. Their open connections should live on.
+        Faults to inject into {{ 'the nodes in turn' if __trial_homes else 'the active node' }}:
+        {{ __trial_faults | map('extract', __trial_fault_labels) | join(', ') }}, {{ __trial_runs_text }} each.
+        Each time{{ ', except in planned moves,' if __trial_homes else '' }} ALL clients of {{ 'that node' if __trial_homes else 'the cluster' }} lose
+        internet access for a few seconds. Their open connections should survive.
       - >-
-        Then EC2's own time is measured. {{ __trial_homes | first ~ "'s clients" if __trial_homes else 'ALL clients' }} are without internet for some seconds
-        {{ 'once' if __trial_wanted.runs == 1 else __trial_often }} more.
+        Then the trial times the EC2 calls. {{ __trial_homes | first ~ "'s clients" if __trial_homes else 'ALL clients' }} lose internet access briefly
+        {{ 'once' if __trial_wanted.runs == 1 else __trial_runs_text }} more.
       - >-
-        If you press Ctrl+C, client and server go on and cost money.
+        If you press Ctrl+C, the client and server keep running and incur charges.
         {{ 'Run trial again to remove them.' if __trial_is_terraform else 'Run trial again, or teardown: both remove them.' }}
 
-- name: Ask whether to begin
+- name: Ask for confirmation
   ansible.builtin.pause:
     prompt: Type yes to begin
   register: __trial_answer

@@ -1,14 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One fault, on the host that serves. __trial_step has its name and number.
-- name: Wait until the pair is sound
-  ansible.builtin.include_tasks: wait_until_sound.yml
+# One round of the failover test: inject a fault into the active node, wait for the standby to take over, and record the test clients' downtime.
+# run.yml includes this file in a loop, with __trial_step set to [fault name, run number].
+# __trial_kept is the status of the egress IP under test, and its `holder` is the active node.
+- name: Wait until the cluster is healthy
+  ansible.builtin.include_tasks: wait_until_healthy.yml
 
-- name: Remember who serves
+- name: Record the active node and its standby
   ansible.builtin.set_fact:
     __trial_from: "{{ __trial_kept.holder }}"
-    # Of three hosts or more, each service has two.
+    # Each egress IP has exactly two eligible nodes, even in a larger cluster.
     __trial_to: "{{ __trial_kept.hosts | map(attribute='name') | difference([__trial_kept.holder]) | first }}"
 
 - name: Wait until all connections of the client are open
@@ -23,17 +25,17 @@
   ansible.builtin.assert:
     that: item.0.settled or (__trial_wanted.despite_troubles and item.0.probes > 0)
     fail_msg: >-
-      {{ item.1 }} {{ 'gets no steady answer through the pair' if item.0.probes else 'has not sent anything' }} after
-      {{ __trial_wanted.timeout }} s. {{ __trial_causes | join(' ') or 'Its console output (EC2) may tell more.' }}
+      {{ item.1 }} {{ 'has no stable connection through the cluster' if item.0.probes else 'has not sent anything' }} after
+      {{ __trial_wanted.timeout }} s. {{ __trial_causes | join(' ') or 'Check its EC2 console output.' }}
     quiet: true
   loop: "{{ __trial_before.results | zip(__trial_clients.results | map(attribute='instances') | map('first') | map(attribute='instance_id')) }}"
   loop_control:
     label: "{{ item.1 }}"
 
-- name: Make the fault
+- name: Inject the fault
   ansible.builtin.include_tasks: "faults/{{ __trial_step[0] }}.yml"
 
-- name: Wait until the other host serves
+- name: Wait until the standby has taken over
   ansible.builtin.command: /usr/local/bin/evernat status --json
   register: __trial_status
   changed_when: false
@@ -43,7 +45,7 @@
   failed_when: __trial_kept.holder | default('', true) != __trial_to
   delegate_to: "{{ __trial_to }}"
 
-- name: Ask the client what it saw
+- name: Fetch the client measurements
   evernat.aws.trial_traffic:
     url: "{{ item.0 }}"
     since: "{{ item.1.moment }}"
@@ -54,17 +56,17 @@
   register: __trial_after
   delegate_to: "{{ __trial_to }}"
 
-- name: Remember it
+- name: Record the result
   ansible.builtin.set_fact:
     __trial_runs_done: "{{ __trial_runs_done + __trial_places | evernat.aws.trial_runs(__trial_after.results, __trial_services, __trial_fault) }}"
   vars:
     __trial_fault:
-      fault: "{{ __trial_names[__trial_step[0]] }}"
+      fault: "{{ __trial_fault_labels[__trial_step[0]] }}"
       from: "{{ __trial_from }}"
       to: "{{ __trial_to }}"
       home: "{{ __trial_service }}"
       phases: "{{ (__trial_kept.moves | last).phases | default({}) }}"
 
-- name: Bring the host back
-  ansible.builtin.include_tasks: bring_back.yml
+- name: Recover the node
+  ansible.builtin.include_tasks: recover.yml
   when: __trial_step[0] != 'planned_move'

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at the pair
+# Find the NAT cluster for the failover test in AWS, and choose the subnets and AMI of the test instances. Included by main.yml.
+- name: Describe the cluster
   evernat.aws.nat_pair_info:
     name: "{{ __trial_wanted.pair }}"
     owner: "{{ __trial_owner | default('') }}"
@@ -9,12 +10,12 @@
       untracked_flows: true
   register: __trial_pairs
 
-- name: Remember the pair
+- name: Record the cluster
   ansible.builtin.set_fact:
     __trial_found: "{{ __trial_pairs.pairs[0] }}"
     __trial_runs_done: []
 
-- name: Look at its hosts
+- name: Describe the NAT instances
   amazon.aws.ec2_instance_info:
     instance_ids: "{{ __trial_found.hosts | map(attribute='instance_id') | list }}"
   register: __trial_instances
@@ -31,7 +32,7 @@
       vpc-id: "{{ __trial_instances.instances[0].vpc_id }}"
   register: __trial_subnets
 
-# One, or with a host per zone, one for each home.
+# One subnet in single-AZ, or one per egress IP in multi-AZ.
 - name: Choose the clients' subnets
   ansible.builtin.set_fact:
     __trial_places: "{{ __trial_subnets.subnets | evernat.aws.trial_places(__trial_tables.route_tables, __trial_clients_tables, __trial_wanted.subnet_id) }}"
@@ -46,17 +47,17 @@
       - __trial_places | rejectattr('subnet_id') | length == 0 and __trial_wanted.subnet_id in [''] + __trial_places | map(attribute='subnet_id') | list
       - __trial_services | length > 0 or __trial_all_services | length == 0
     fail_msg: >-
-      No subnet gets its default route from {{ __trial_wanted.pair }}, so no client could use it. Put one of
-      {{ "the module's route tables" if __trial_is_terraform else 'provision_route_table_ids' }} on a subnet, or name a subnet in trial_subnet_id.
+      No subnet gets its default route from {{ __trial_wanted.pair }}, so no client could use it. Associate one of
+      {{ "the module's route tables" if __trial_is_terraform else 'provision_route_table_ids' }} with a subnet, or set trial_subnet_id.
     quiet: true
 
-- name: Check that the hosts are known
+- name: Check that the nodes are in the inventory
   ansible.builtin.assert:
     that: __trial_hosts | difference(groups.evernat_hosts | default([])) | length == 0
     fail_msg: >-
-      {{ __trial_hosts | difference(groups.evernat_hosts | default([])) | join(' and ') }} of {{ __trial_wanted.pair }} cannot be reached: start the trial by
-      the playbook evernat.aws.trial, which finds the hosts.
+      {{ __trial_hosts | difference(groups.evernat_hosts | default([])) | join(' and ') }} of {{ __trial_wanted.pair }} cannot be reached. Run the trial with
+      the playbook evernat.aws.trial, which finds the nodes.
     quiet: true
 
-- name: Choose the AMI of client and server
+- name: Choose the AMI of the test instances
   ansible.builtin.include_tasks: image.yml

@@ -1,34 +1,35 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Client and server are of the hosts' AMI. Hosts outlive theirs: its owner may have deregistered it, and an account can hide all but some.
-# A replaced host was started from an image of itself. What starts from that would join the cluster.
-- name: Look at the instance type
+# Choose the AMI for the client and server of the failover test. Included by find.yml.
+# Prefer the NAT instances' AMI. Fall back to the AMI for new nodes if it is deregistered or hidden by the account's settings, or if it is the image
+# of a configured node (after automatic replacement), because an instance started from that would join the cluster.
+- name: Describe the instance type
   amazon.aws.ec2_instance_type_info:
     filters:
       instance-type: "{{ __trial_type }}"
   register: __trial_types
 
-- name: Look for the hosts' AMI
+- name: Describe the AMI of the NAT instances
   amazon.aws.ec2_ami_info:
-    image_ids: ["{{ __trial_instances.instances[0].image_id }}"]  # EC2 shows a deprecated one by its id alone
+    image_ids: ["{{ __trial_instances.instances[0].image_id }}"]  # EC2 returns a deprecated AMI only when queried by ID
     filters:
       state: available
       architecture: &architectures "{{ __trial_types.instance_types | map(attribute='processor_info.supported_architectures') | flatten }}"
   register: __trial_images
   failed_when: false
 
-- name: Find the AMI that new hosts would get
+- name: Fall back to the AMI for new nodes
   when: __trial_plain_images | length == 0
   block:
-    - name: Read the settings of the pair
+    - name: Read the provision settings
       ansible.builtin.include_role:
         name: evernat.aws.provision
         tasks_from: settings
         rolespec_validate: false
       when: not __trial_is_terraform
 
-    - name: Look for the AMI of new hosts
+    - name: Find the AMI for new nodes
       amazon.aws.ec2_ami_info:
         image_ids: "{{ [__trial_fallback_image.image_id] if __trial_fallback_image.image_id else omit }}"
         owners: "{{ omit if __trial_fallback_image.image_id else [__trial_fallback_image.image_owner] }}"
@@ -41,7 +42,7 @@
           state: available
           architecture: *architectures
 
-- name: Remember the AMI
+- name: Record the AMI
   ansible.builtin.set_fact:
     __trial_image_id: "{{ __trial_amis | sort(attribute='creation_date') | map(attribute='image_id') | last }}"
   vars:

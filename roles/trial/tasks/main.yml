@@ -1,25 +1,26 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Entry point of the trial role, a failover test: inject faults into a NAT cluster and measure the downtime from temporary client instances.
 - name: Read the settings
   evernat.aws.role_settings:
     role: trial
   register: __trial_wanted
 
-- name: Try the pair
+- name: Run the failover test
   module_defaults:
     group/evernat.aws.aws:
       region: "{{ __trial_wanted.region | default(omit, true) }}"
   block:
-    - name: Find the pair and its clients
+    - name: Find the cluster and its client subnets
       ansible.builtin.include_tasks: find.yml
 
-    - name: Remove what an interrupted trial has left
+    - name: Clean up after an interrupted trial
       ansible.builtin.include_tasks: remove.yml
 
-    - name: Say what will happen, and ask
+    - name: Confirm the test plan
       ansible.builtin.include_tasks: confirm.yml
 
-    - name: Make the faults
-      ansible.builtin.include_tasks: try.yml
+    - name: Inject the faults
+      ansible.builtin.include_tasks: run.yml
       when: not ansible_check_mode

@@ -1,11 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The active host takes the interface, or its Elastic IP, off itself and back, while Pacemaker looks away.
-- name: Wait until the pair is sound
-  ansible.builtin.include_tasks: wait_until_sound.yml
+# Measure EC2's share of the failover time. Included by run.yml.
+# The active node detaches and reattaches its floating ENI or Elastic IP, while Pacemaker is kept from reacting.
+- name: Wait until the cluster is healthy
+  ansible.builtin.include_tasks: wait_until_healthy.yml
 
-- name: Have EC2 take off what a host serves, and put it back
+- name: Time the EC2 calls of a failover
   ansible.builtin.shell: |
     /usr/local/bin/evernat measure --interrupt --runs {{ __trial_wanted.runs }} --out /run/evernat-trial.json >&2 && cat /run/evernat-trial.json
     rm -f /run/evernat-trial.json

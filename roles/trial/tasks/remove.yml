@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Remove what a trial has started
+# Remove the temporary AWS resources of the failover test. Included before the test by main.yml, and after it by run.yml.
+- name: Remove the trial's AWS resources
   evernat.aws.nat_pair_removal:
     name: "{{ __trial_wanted.pair }}"
     only_trial: true

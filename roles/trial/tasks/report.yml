@@ -1,11 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Sum it up
+# Print the results of the failover test and save them as JSON and SVG on the control node. Included by run.yml.
+- name: Build the report
   ansible.builtin.set_fact:
-    __trial_report: "{{ __trial_runs_done | evernat.aws.trial_report(__trial_known) }}"
+    __trial_report: "{{ __trial_runs_done | evernat.aws.trial_report(__trial_report_context) }}"
   vars:
-    __trial_known:
+    __trial_report_context:
       name: "{{ __trial_wanted.pair }}"
       measured: "{{ now(utc=true, fmt='%Y-%m-%d') }}"
       region: "{{ __trial_found.availability_zone or __trial_instances.instances | map(attribute='placement.availability_zone') | sort | join(', ') }}"
@@ -14,9 +15,9 @@
       ec2: "{{ __trial_ec2 }}"
       causes: "{{ __trial_causes }}"
       answers: "{{ __trial_answers }}"
-      ages: "{{ __trial_asked.ages | default([]) }}"
+      ages: "{{ __trial_api_probes.ages | default([]) }}"
 
-- name: Write it down
+- name: Save the report
   ansible.builtin.copy:
     content: "{{ item.content }}"
     dest: "{{ __trial_file }}.{{ item.ending }}"

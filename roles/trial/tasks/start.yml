@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One group for both: the client's packets come from the pair's addresses, and the pair's hosts read its record.
-- name: Make the security group
+# Launch the temporary instances of the failover test: a public server, and clients that reach it through the NAT. Included by run.yml.
+
+# Clients and server share a group. It admits test traffic from the cluster's Elastic IPs, and lets the nodes fetch the clients' measurements.
+- name: Create the security group
   amazon.aws.ec2_security_group:
     name: "{{ __trial_group_name }}"
     description: Client and server of a trial of {{ __trial_wanted.pair }}

@@ -1,67 +1,69 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Internal variables of the trial role (the failover test). Ansible evaluates each one on use, so many refer to task results: __trial_wanted holds
+# the validated role variables, __trial_found the cluster's AWS resources, and __trial_from the node that gets the fault.
 __trial_tags: {evernat:trial: "{{ __trial_wanted.pair }}"}
 __trial_group_name: "{{ __trial_wanted.pair }}-trial"
-__trial_minutes: 240 # after which client and server terminate themselves, if nobody else has
+__trial_minutes: 240 # the test instances terminate themselves after this time
 __trial_record_port: 8080
 __trial_urls: >-
   {{ __trial_clients.results | map(attribute='instances') | map('first') | map(attribute='private_ip_address')
      | map('regex_replace', '^', 'http://') | map('regex_replace', '$', ':' ~ __trial_record_port ~ '/record.jsonl') | list }}
-# The pair's hosts, as the inventory has them.
+# Inventory names of the cluster's nodes.
 __trial_hosts: "{{ __trial_found.hosts | map(attribute='name') | list }}"
 __trial_is_terraform: "{{ __trial_owner is defined }}" # set by the playbook
-__trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if __trial_has_spot else []) | list }}" # EC2 stops no spot instance
+__trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if __trial_has_spot else []) | list }}" # EC2 cannot stop these Spot Instances
 __trial_has_spot: >-
   {{ provision_spot | default(false) | bool or 'spot' in __trial_instances.instances | default([]) | map(attribute='instance_lifecycle', default='') | list }}
 __trial_from_id: "{{ __trial_found.hosts | selectattr('name', 'equalto', __trial_from) | map(attribute='instance_id') | first }}"
 __trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"
-__trial_often: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
+__trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
 __trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | sum + 1) }}"
-# With a host per zone: the services, each called like its home. The faults hit the homes in turns. Those without clients are skipped.
+# Multi-AZ: the egress IPs ("services") that have clients, each named after its preferred node ("home"). The faults rotate through these nodes.
 __trial_services: "{{ __trial_all_services | selectattr('route_table_ids') | list }}"
 __trial_all_services: >-
   {{ __trial_terraform_services if __trial_is_terraform else
      (__provision_shown.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}
 __trial_homes: "{{ __trial_services | map(attribute='name') | list }}"
 __trial_service: "{{ __trial_homes[__trial_turn % __trial_homes | length] if __trial_homes else '' }}"
-# What the active host says of the pair, and of what the fault hits: a service, or the interface.
+# The parsed output of `evernat status --json`, and its part for the egress IP or floating ENI under test.
 __trial_said: "{{ __trial_status.stdout | default('', true) | from_json if __trial_status.stdout | default('', true) else {} }}"
 __trial_kept: "{{ (__trial_said.services | default([], true) | selectattr('name', 'equalto', __trial_service) | list + [__trial_said]) | first }}"
-# Whether a service is with another host than its own.
+# Whether any egress IP is away from its preferred node.
 __trial_is_away: "{{ __trial_served | map(attribute='holder') | list != __trial_served | map(attribute='home') | list }}"
 __trial_served: "{{ __trial_said.services | default([], true) | selectattr('holder') | list }}"
 __trial_troubles: "{{ __trial_said.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights']) | list }}"
-__trial_names: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop}
+__trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop}
 __trial_type: "{{ __trial_wanted.instance_type or __trial_instances.instances[0].instance_type }}"
-__trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # not made of a host
+__trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # excludes images of configured nodes
 # The AMI of client and server if that of the instances is gone. The Terraform module's default is Debian 13.
 __trial_fallback_image: >-
   {{ {'image_id': '', 'image_owner': '136693071363', 'image_name': 'debian-13-a*'} if __trial_is_terraform else __provision_wanted }}
 __trial_file: "{{ __trial_wanted.folder }}/trial-{{ __trial_wanted.pair }}"
-# EC2's own times, or why they could not be measured.
+# The durations of the EC2 calls, or the reason why they could not be measured.
 __trial_ec2: >-
   {{ __trial_measured.stdout | from_json if __trial_measured.stdout | default('', true) else
      {'why': __trial_measured.stderr | default('', true) | trim | regex_replace('[.]$', '')} }}
-# What may explain that connections died, each with what to do.
+# Possible causes of dropped connections, each with its fix.
 __trial_causes: >-
-  {{ (__trial_troubles | map(attribute='text') | zip(__trial_troubles | map(attribute='remedy')) | map('join', '. To end that: ') | list)
-     + (__trial_found.troubles | map(attribute='text') | map('regex_replace', '$', '. To end that: ' ~ __trial_mend) | list)
-     + (['Connections are not replicated. To end that: set router_replication to true, and ' ~ __trial_apply ~ '.']
+  {{ (__trial_troubles | map(attribute='text') | zip(__trial_troubles | map(attribute='remedy')) | map('join', '. Fix: ') | list)
+     + (__trial_found.troubles | map(attribute='text') | map('regex_replace', '$', '. Fix: ' ~ __trial_untracked_fix) | list)
+     + (['Connections are not replicated. Fix: set router_replication to true, and ' ~ __trial_apply ~ '.']
         if (__trial_said.replicated | default(0)) is none else []) }}
 __trial_apply: "{{ 'run terraform apply' if __trial_is_terraform else 'run the playbook site' }}"
-__trial_mend: "set {{ '' if __trial_is_terraform else 'provision_' }}untracked_flows to true if it is false, and {{ __trial_apply }}."
-# Why a host could not be reached, if that was it.
+__trial_untracked_fix: "set {{ '' if __trial_is_terraform else 'provision_' }}untracked_flows to true if it is false, and {{ __trial_apply }}."
+# The connection error, if a node was unreachable.
 __trial_unreached: >-
   {{ ([__trial_status | default({}), __trial_made | default({}), __cluster_move | default({})]
       + __trial_before.results | default([]) + __trial_after.results | default([]))
      | selectattr('unreachable', 'defined') | selectattr('unreachable') | map(attribute='msg') | first | default('') }}
-# By which the controller reaches the hosts.
+# The instance attribute with the address that the control node connects to.
 __trial_address_of: >-
   {{ 'private_ip_address' if hostvars[__trial_from].ansible_host in __trial_found.hosts | map(attribute='private_ip') else 'public_ip_address' }}
-# What only AWS can tell.
-__trial_answers: "{{ [__trial_icmp] + __trial_asked.answers | default([]) }}"
+# Observations of undocumented AWS behavior, for the report.
+__trial_answers: "{{ [__trial_icmp] + __trial_api_probes.answers | default([]) }}"
 __trial_icmp:
   question: Do ICMP errors reach the clients? Path MTU discovery needs them.
   seen: "{{ 'yes' if __trial_before.results | map(attribute='icmp_errors', default=false) | select | list else 'none came' }}"

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# files/install.py tells how. What this host has of this version already is not sent.
+# Install the evernat package and the launchers of its Pacemaker agents on a node. Imported by setup.yml.
+# files/install.py switches versions atomically. Nothing is uploaded if the node already has this version.
 - name: Install the agents
   evernat.aws.nat_agents:
     library: "{{ __cluster_library }}"

@@ -1,35 +1,36 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Install Corosync and Pacemaker on a node, write their configuration and the related systemd units, and start them. Imported by setup.yml.
 - name: Configure and start Corosync and Pacemaker
   evernat.aws.host_state:
     packages: "{{ __cluster_packages }}"
     files:
-      # Its own restart when it dies, and that the kernel, short of memory, kills the agents and the cluster last. From the next start on.
-      # With fencing, also a bound for the end of a host.
+      # These drop-ins restart Corosync after a crash and make the OOM killer choose the cluster and its agents last.
+      # With fencing, they also limit the shutdown time. They take effect at the next start.
       - path: /etc/systemd/system/corosync.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'corosync.service.conf.j2') }}"
       - path: /etc/systemd/system/pacemaker.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'pacemaker.service.conf.j2') }}"
-      # Each start of Corosync brings it along, and it ends by itself.
+      # Lets a node that boots without its peer become active. Starts with Corosync and exits by itself.
       - path: /etc/systemd/system/evernat-alone.service
         content: "{{ lookup('ansible.builtin.template', 'alone.service.j2') }}"
         state: "{{ 'file' if __cluster_may_serve_alone else 'absent' }}"
-      # A new instance has its first interface alone.
+      # Attaches the NAT ENI at boot, because a replacement instance starts with only its primary ENI.
       - path: "{{ __cluster_attach_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'attach.service.j2') }}"
         state: "{{ 'file' if __cluster_attaches else 'absent' }}"
-      # By it, a host also knows that it is replaced if it is lost.
+      # Integrates with Auto Scaling. The agents also take this file as the sign that automatic replacement is enabled.
       - path: "{{ __cluster_group_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'group.service.j2') }}"
         state: "{{ 'file' if __cluster_wanted.hosts_replaced | bool else 'absent' }}"
       - path: "{{ __cluster_handover_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'handover.service.j2') }}"
         state: "{{ 'file' if __cluster_hands_over else 'absent' }}"
-      # Debian's images upgrade themselves each morning, both hosts within an hour. Nobody has asked for a move then.
+      # Debian's images run unattended upgrades each morning, on both nodes within an hour. That must not cause a failover.
       - path: /etc/systemd/system/apt-daily-upgrade.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'apt-daily-upgrade.service.conf.j2') }}"
-      # Others upgrade both hosts at once, too: a company's patch run. What the user has there stays.
+      # Patch management tools may also upgrade both nodes at once, so defer service restarts. A user's own policy-rc.d is kept.
       - path: /usr/sbin/policy-rc.d
         content: "{{ lookup('ansible.builtin.template', 'policy-rc.d.j2') }}"
         mode: "0755"
@@ -37,7 +38,7 @@
       # Ubuntu's images have needrestart. Debian's don't, but the user may install it.
       - path: /etc/needrestart/conf.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'needrestart.conf.j2') }}"
-      # For `evernat status`: where to log in. Hosts that are replaced tell themselves which instance they are.
+      # `evernat status` uses this to show where to log in. With automatic replacement, each node publishes its own instance ID.
       - path: /etc/evernat/hosts.json
         content: "{{ cluster_nodes | map('combine', {'instance_id': ''} if __cluster_wanted.hosts_replaced | bool else {}) | to_json }}"
       - path: /usr/share/bash-completion/completions/evernat
@@ -47,11 +48,11 @@
       - path: /etc/evernat/elastic_ip
         content: "{{ cluster_egress_ip }}\n"
         when: "{{ cluster_egress_ip != '' }}"
-      # For the agents and `evernat` (managed.py). No file means site.
+      # Read by agent/evernat/state/managed.py. A missing file means that the playbook site manages the cluster.
       - path: /etc/evernat/managed_by
         content: "{{ __cluster_wanted.managed_by }}\n"
         state: "{{ 'absent' if __cluster_wanted.managed_by == 'site' else 'file' }}"
-      # The first election would wait 20 s by Pacemaker's own settings. Those of a cluster that runs replace these.
+      # With Pacemaker's defaults, the first election would wait 20 s. The CIB of a running cluster replaces this one.
       - path: /var/lib/pacemaker/cib/cib.xml
         content: "{{ lookup('ansible.builtin.template', 'first_cib.xml.j2') }}"
         owner: hacluster
@@ -62,10 +63,10 @@
         secret: "{{ '' if __cluster_has_key else __cluster_key }}"
         mode: "0400"
         when: "{{ not __cluster_has_key }}"
-      # The last one: by it the next run knows that this host has a cluster of the pair's.
+      # Written last, because the next run takes this file as proof that the node is configured for this cluster.
       - path: /etc/corosync/corosync.conf
         content: "{{ lookup('ansible.builtin.template', 'corosync.conf.j2') }}"
-        validate: sh -c '! test -e /etc/corosync/authkey || exec corosync -t -c "$0"' %s  # it reads the key, too
+        validate: sh -c '! test -e /etc/corosync/authkey || exec corosync -t -c "$0"' %s  # corosync -t also reads the key
     services:
       - name: evernat-attach.service
         started: "{{ __cluster_attaches }}"

@@ -1,19 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A new key cannot be had without a restart. The resources are left as they are meanwhile: the kernel goes on forwarding.
-- name: Wait until Pacemaker has nothing left to do
+# Activate a new Corosync authentication key on a running cluster. Included by setup.yml.
+# This requires a restart. Maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
+- name: Wait until Pacemaker is idle
   ansible.builtin.command: crm_resource --wait --timeout {{ cluster_timeout | int }}s
   changed_when: false
 
 - name: Change the key in maintenance mode
   block:
-    - name: Begin the maintenance mode
+    - name: Enter maintenance mode
       ansible.builtin.command: crm_attribute --type crm_config --name maintenance-mode --update true
       changed_when: true
 
-    # Pacemaker must start once only. It starts with Corosync if it ran before; stopped again at once, it would owe the other host answers for a minute, and
-    # the interface would be taken for lost.
+    # Stop Pacemaker first so that it starts only once: a running Pacemaker restarts with Corosync. If it were stopped again right away, the peer
+    # would wait a minute for its replies and treat the ENI as lost.
     - name: Restart Corosync and Pacemaker
       ansible.builtin.systemd_service:
         name: "{{ item.name }}.service"
@@ -25,8 +26,9 @@
       loop_control:
         label: "{{ item.name }}: {{ item.state }}"
 
-    # Corosync's membership is not enough: a host that has not joined yet has lost its `barred`, and nobody asks its watcher for it.
-    - name: Wait until both hosts have joined
+    # Corosync membership is not enough. Until a node rejoins Pacemaker, it lacks the `barred` attribute that keeps it from taking over, and no
+    # monitor restores that attribute from its watcher.
+    - name: Wait until all nodes have joined
       ansible.builtin.command: "{{ __cluster_command }} status --json"
       register: __cluster_status
       changed_when: false
@@ -36,27 +38,27 @@
       delay: 1
 
   always:
-    # Only now: while the hosts have different keys, each is alone, and would take what the other one serves.
-    - name: Ask which hosts are in the cluster
+    # Leave maintenance mode only with all members present. Nodes with different keys are partitioned and would take over each other's resources.
+    - name: List the cluster members
       ansible.builtin.command: "{{ __cluster_command }} status --json"
       register: __cluster_status
       changed_when: false
       failed_when: false
 
-    - name: Check that both hosts see each other
+    - name: Check that all nodes are members
       ansible.builtin.assert:
         that: __cluster_members | sort == cluster_nodes | map(attribute='name') | sort
         fail_msg: >-
-          {{ inventory_hostname }}: the new key is written, but the hosts do not see each other. The cluster stays in maintenance mode, so there is
-          no failover. Restart corosync and pacemaker on both hosts. When crm_mon shows both online,
-          end it with: {{ __cluster_end_maintenance }}
+          {{ inventory_hostname }}: the new key is installed, but the nodes have not rejoined. The cluster stays in maintenance mode, so there is
+          no failover. Restart corosync and pacemaker on all nodes. When crm_mon shows them online,
+          leave maintenance mode with: {{ __cluster_end_maintenance }}
         quiet: true
 
-    - name: End the maintenance mode
+    - name: Leave maintenance mode
       ansible.builtin.command: "{{ __cluster_end_maintenance }}"
       changed_when: true
 
-- name: Wait until a host serves the clients
+- name: Wait until a node is active
   evernat.aws.nat_cluster:
     status: "{{ __cluster_command }}"
     timeout: "{{ cluster_timeout }}"

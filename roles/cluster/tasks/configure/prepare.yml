@@ -1,21 +1,23 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A host whose packages were there before runs Debian's cluster of one, with a CIB that holds a node of another name.
-- name: Stop the one-node cluster of the installation
+# Prepare a node that already has Corosync and Pacemaker for a new cluster, key, member or node address. Included by setup.yml.
+
+# Preinstalled packages run Debian's default one-node cluster, whose CIB contains a node with a different name.
+- name: Stop Debian's default one-node cluster
   evernat.aws.host_state:
     services:
       - {name: pacemaker.service, started: false}
       - {name: corosync.service, started: false}
   when: __cluster_is_new
 
-- name: Delete its state
+- name: Delete the state of the default cluster
   ansible.builtin.command: find /var/lib/pacemaker/cib /var/lib/corosync -mindepth 1 -print -delete
-  register: __cluster_forgotten
-  changed_when: __cluster_forgotten.stdout | default('') != ''
+  register: __cluster_deleted_state
+  changed_when: __cluster_deleted_state.stdout | default('') != ''
   when: __cluster_is_new
 
-- name: Read the key that a host has
+- name: Read the existing Corosync key
   ansible.builtin.slurp:
     src: /etc/corosync/authkey
   register: __cluster_slurped
@@ -24,8 +26,8 @@
   check_mode: false
   when: not __cluster_has_key
 
-# Pacemaker would try each service on a host that joins, and give up what that host can't have.
-- name: Tell Pacemaker what new hosts may serve, before they join
+# Without constraints, Pacemaker would probe every resource on a joining node and give up on those that the node cannot run.
+- name: Add constraints for new nodes before they join
   evernat.aws.nat_cluster:
     patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') }}"
     timeout: "{{ cluster_timeout }}"

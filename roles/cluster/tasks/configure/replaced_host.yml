@@ -1,19 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A running Corosync refuses another address for a link that it knows, and says so in its log alone. So it forgets a host that was replaced, and
-# all second links, first; the settings that come next bring them back. Nothing is restarted, and the quorum stays.
-- name: Ask which hosts are in the cluster
+# Remove outdated node addresses from a running Corosync, for example after an instance was replaced. Included by prepare.yml.
+# Corosync rejects a new address for an existing link and reports that only in its log. So these tasks first remove the replaced nodes and all
+# second links; corosync.yml then adds them back. Nothing restarts, and the cluster keeps quorum.
+- name: List the cluster members
   ansible.builtin.command: crm_node --partition
   register: __cluster_partition
   changed_when: false
 
-- name: Check that the host with the old address is gone
+- name: Check that the replaced node has left the cluster
   ansible.builtin.assert:
     that: __cluster_partition.stdout.split() | intersect(__cluster_replaced) | length == 0
     fail_msg: >-
-      {{ __cluster_replaced | join(' and ') }} is in the cluster with another address than cluster_nodes says. If it was replaced, terminate the old host or
-      stop its Corosync. The address of an existing host cannot be changed.
+      {{ __cluster_replaced | join(' and ') }} is in the cluster with an address that differs from cluster_nodes. The address of an existing node cannot
+      be changed. If the node was replaced, terminate the old instance or stop its Corosync.
     quiet: true
 
 - name: Configure Corosync without the old addresses
@@ -29,7 +30,7 @@
     __cluster_second_addresses: []
 
 # Corosync may refuse while another node's reload is in progress.
-- name: Have Corosync forget the old addresses
+- name: Reload Corosync without the old addresses
   ansible.builtin.command: corosync-cfgtool -R
   register: __cluster_reloaded
   until: __cluster_reloaded is succeeded

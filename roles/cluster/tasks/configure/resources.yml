@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Bring the cluster into service
+# Wait for the cluster members, update Pacemaker's configuration (the CIB) and wait until a node is active. Imported by setup.yml.
+# Only one node per cluster, the one where __cluster_speaks is true, updates the CIB.
+- name: Configure and start the cluster resources
   evernat.aws.nat_cluster:
-    # Corosync takes new settings while it runs, on both hosts at once: nothing is restarted and the interface stays.
+    # Corosync reloads its configuration on all nodes at once, without a restart or a failover.
     reread: "{{ __cluster_conf_read if __cluster_has_unread_conf else omit }}"
     members: "{{ [] if not __cluster_waits | bool or __cluster_had_members == __cluster_node_names | sort else __cluster_node_names }}"
     forget: "{{ __cluster_gone }}"

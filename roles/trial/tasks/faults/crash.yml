@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Nothing on the host is told: to the other one it is as a kernel that has panicked.
-- name: Reset the active host
+# Fault `crash` of the failover test, included by fault.yml: reset the active node without stopping its services.
+# To the standby, this is the same as a kernel panic.
+- name: Reset the active node
   ansible.builtin.command: systemd-run --on-active=1 systemctl reboot --force --force
   register: __trial_made
   changed_when: true

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# As the playbook `switchover` does it.
-- name: Move what it serves to the other host
+# Fault `planned_move` of the failover test, included by fault.yml: move client traffic to the standby, as the playbook switchover does.
+- name: Switch over to the standby
   ansible.builtin.include_role:
     name: evernat.aws.cluster
     tasks_from: move

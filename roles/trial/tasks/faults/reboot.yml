@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Reboot the active host
+# Fault `reboot` of the failover test, included by fault.yml: reboot the active node cleanly.
+- name: Reboot the active node
   ansible.builtin.command: systemd-run --on-active=1 systemctl reboot
   register: __trial_made
   changed_when: true

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Stop the instance of the active host
+# Fault `stop` of the failover test, included by fault.yml: stop the active node through the EC2 API, from the control node.
+- name: Stop the active instance
   amazon.aws.ec2_instance:
     instance_ids: ["{{ __trial_from_id }}"]
     state: stopped

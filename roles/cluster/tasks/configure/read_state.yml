@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What an earlier run has left, in one task. Of the key only a hash is told, beside a new one for a pair that has none, and both are in no log.
-- name: Look at the cluster on this host
+# Read the state of Corosync and Pacemaker on a node in one SSH round trip. Imported by setup.yml; vars/main.yml parses the output.
+# The script prints one line per finding. It also prints a hash of the current Corosync key and a random key for a new cluster, hence no_log.
+- name: Read the node's cluster state
   ansible.builtin.shell: |
     conf=/etc/corosync/corosync.conf key=/etc/corosync/authkey
     python3 -I -c 'import secrets; print("new", secrets.token_hex({{ __cluster_authkey_length // 2 }}))'

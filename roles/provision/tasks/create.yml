@@ -1,7 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Make the AWS objects
+# Create or update a NAT cluster's AWS resources and add its instances to the inventory. Imported by main.yml and remove_nodes.yml.
+# The nat_pair action reads the provision_* variables itself. vars/main.yml derives the SSH options below from the control node's setup.
+- name: Create the AWS resources
   evernat.aws.nat_pair:
     routes: "{{ 'without' if __provision_routes_come_last | default(false) else omit }}"
     egress_url: "{{ __provision_egress_url | default('') }}"
@@ -10,5 +12,5 @@
     key_files: "{{ __provision_key_files }}"
   register: __provision_shown
 
-- name: Hand the hosts over
+- name: Update the inventory
   ansible.builtin.import_tasks: inventory.yml

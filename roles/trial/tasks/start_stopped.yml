@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Start the NAT instance that the failover test has stopped, and update its address in the inventory. Included by recover.yml.
 - name: Wait until the instance is stopped
   amazon.aws.ec2_instance_info:
     instance_ids: ["{{ __trial_from_id }}"]
@@ -15,8 +16,8 @@
     state: started
     wait: false
 
-# Unless it has an Elastic IP, EC2 gives it another public address at each start.
-- name: Wait until it runs, and has its address
+# An instance without an Elastic IP gets a new public address at each start.
+- name: Wait until the instance is running and has an address
   amazon.aws.ec2_instance_info:
     instance_ids: ["{{ __trial_from_id }}"]
   register: __trial_started
@@ -24,7 +25,7 @@
   retries: "{{ __trial_wanted.timeout }}"
   delay: 1
 
-- name: Take down its new address
+- name: Update the node's address in the inventory
   ansible.builtin.add_host:
     name: "{{ __trial_from }}"
     ansible_host: "{{ __trial_started.instances[0][__trial_address_of] }}"

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A host that is told to shut down gives up what it serves before another one may have it. So it hands that over first.
-- name: Have the other hosts serve the clients of those that leave
+# Drain and terminate the instances that have `state: absent` in provision_hosts. Included by main.yml.
+# Draining comes first, because a node that shuts down releases its egress IPs before another node may take them.
+- name: Drain the nodes to be removed
   evernat.aws.nat_host_move:
     command: [/usr/local/bin/evernat, move, --json, "--from={{ item }}"]
   loop: "{{ __provision_shown.leaving }}"
@@ -10,10 +11,10 @@
   become: true
   become_user: root
   become_method: ansible.builtin.sudo
-  # The play's own variables are for the controller.
+  # Override the play's connection variables, which are for the control node.
   vars:
     ansible_connection: ssh
     ansible_become: true
 
-- name: Make the AWS objects
-  ansible.builtin.import_tasks: make.yml
+- name: Create the AWS resources
+  ansible.builtin.import_tasks: create.yml

@@ -1,21 +1,22 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Wait until the pair is sound
+# Wait until the cluster is healthy and each egress IP is on its preferred node. fault.yml and measure.yml include this before each measurement.
+- name: Wait until the cluster is healthy
   ansible.builtin.command: /usr/local/bin/evernat status --json
   register: __trial_status
   changed_when: false
-  until: __trial_sound
+  until: __trial_healthy
   retries: "{{ 5 if __trial_wanted.despite_troubles else __trial_wanted.timeout }}"
   delay: 1
-  failed_when: not __trial_sound and not __trial_wanted.despite_troubles
+  failed_when: not __trial_healthy and not __trial_wanted.despite_troubles
   delegate_to: "{{ __trial_hosts[0] }}"
   vars:
-    __trial_sound: >-
+    __trial_healthy: >-
       {{ __trial_said.served | default(false, true) and __trial_troubles | length == 0 and __trial_said.hosts | rejectattr('ready') | length == 0 }}
 
-# With a host per zone, each fault begins with both at work.
-- name: Bring each service home
+# In multi-AZ, each fault starts with all nodes active.
+- name: Fail back to the preferred nodes
   ansible.builtin.include_role:
     name: evernat.aws.cluster
     tasks_from: move
@@ -26,6 +27,6 @@
     cluster_timeout: "{{ __trial_wanted.timeout }}"
   when: __trial_is_away
 
-- name: Wait until the pair is sound with each service at home
-  ansible.builtin.include_tasks: wait_until_sound.yml
+- name: Wait until the cluster is healthy after failback
+  ansible.builtin.include_tasks: wait_until_healthy.yml
   when: __trial_is_away
