@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab: an AWS in one process, a VPC in network namespaces, Debian hosts with systemd."""
+"""The lab: an in-process AWS emulator, a VPC built from network namespaces, and Debian hosts with systemd."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a user's account holds before the pair is built: a VPC with a public and a private subnet, and a key pair.
+"""The resources that a user has before deployment: a VPC with a public and a private subnet, and a key pair.
 
-On demand it has the same subnets in further availability zones, too.
+The same subnets can optionally be created in additional Availability Zones.
 """
 
 from __future__ import annotations

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=bash
 #
-# Sourced by the commands of lab/ and tests/: makes sure that what they need is there.
-#   bootstrap KIND        a cached virtualenv in $VENV, with the collection amazon.aws in $VENV/collections. REQUIREMENTS has the kinds
-#                         ANSIBLE_BUNDLE, ANSIBLE_CORE: other releases than the newest, with a virtualenv of their own
-#   copy_collection TREE [PATH...]  what is shipped, and those paths, as a collection in TREE, with amazon.aws beside it (after bootstrap)
-#   need_packages NAME... Debian packages, installed when missing (root), named when they cannot be
+# Dependency setup, sourced by the scripts in lab/ and tests/.
+#   bootstrap KIND        create a cached virtualenv in $VENV, with amazon.aws in $VENV/collections. REQUIREMENTS lists the kinds
+#                         ANSIBLE_BUNDLE, ANSIBLE_CORE: select a release other than the latest, in a separate virtualenv
+#   copy_collection TREE [PATH...]  copy the shipped files and each PATH into TREE as a collection, next to amazon.aws (after bootstrap)
+#   need_packages NAME... install missing Debian packages (as root), or report those that cannot be installed
 
 EVERNAT_ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 if [ "$(id -u)" -eq 0 ]; then

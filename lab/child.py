@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A program that runs beside this one, prints lines, and ends when its standard input is closed."""
+"""Manage a child process that prints lines and exits when its standard input is closed."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host's Pacemaker says of the pair, read from `crm_mon`."""
+"""Parse the cluster status from a host's `crm_mon` output."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The main job: install the collection, build a pair, cut the active host's power, show what the client saw.
+"""Demo: install the collection, deploy a cluster, power off the active node and report the impact on the client.
 
-Writes lab/out/demo.json and lab/out/demo.svg. Ends with 0 only if traffic came back through the other host with the
-same address, after one move, and no established connection died.
+Writes lab/out/demo.json and lab/out/demo.svg. Exits with 0 only if traffic resumed through the other node with the same
+egress IP, after exactly one failover, and every established connection survived.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host's journal says."""
+"""Read a host's systemd journal."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab as one thing: the emulated AWS decides, the fabric and the hosts follow.
+"""The complete lab: keep the network fabric and the hosts in sync with the state of the AWS emulator.
 
 with Lab(LabSettings(name="demo")) as lab:
     lab.operator.playbook("evernat.aws.site", "-e", f"@{lab.pair_file}")
@@ -44,8 +44,8 @@ from lab.hosts import image
 from lab.hosts.errors import HostError
 from lab.hosts.host import File, Host
 from lab.hosts.wait import wait_until
+from lab.network_mapping import interface_of, network_of
 from lab.operator import Operator, furnish, unfurnish
-from lab.picture import interface_of, network_of
 from lab.vpc.fabric import API_ADDRESS, METADATA_ADDRESS, SERVER_ADDRESSES, Fabric
 from lab.vpc.latency import DEFAULT_SECONDS
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Do something inside a network namespace of `ip netns`, from a process that stays outside."""
+"""Run code inside an `ip netns` network namespace without moving the whole process into it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The operator: builds and installs the collection as a user would, and runs playbooks from a namespace of its own."""
+"""The control node: build and install the collection as a user would, and run playbooks in a dedicated namespace."""
 
 from __future__ import annotations
 

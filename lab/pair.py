@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pair that the collection builds on a lab: what it is made with, what its hosts say, when it is whole again."""
+"""A cluster deployed on a lab by the collection: its variables, node status, and waits for recovery."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commits that count as released, and their files out of git's history."""
+"""List the release commits, and extract their files from the Git history."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Results as text. Pure."""
+"""Format results as text. No I/O."""
 
 from __future__ import annotations
 

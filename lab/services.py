@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair whose hosts have clients of their own, each in a zone of its own: who serves whom, and what clients see."""
+"""A per-zone cluster on a lab: find the active node for each AZ, and observe each AZ's client traffic."""
 
 from __future__ import annotations
 

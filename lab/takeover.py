@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The phases of a move of the interface, read from the journals of the hosts that lost it and took it. Pure.
+"""Derive the phases of an ENI failover from the journals of the old and the new active node. No I/O.
 
-Corosync tells when the lost host was out of the membership, Pacemaker when it had an action carried out, the agent's
-lines when it asked EC2 for what. Moments are monotonic seconds: the hosts and the client share one machine's clock.
+Corosync logs when the failed node left the membership, Pacemaker when it ran an action, and the agent when it made each
+EC2 call. Timestamps are monotonic seconds: the hosts and the client share one machine's clock.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab to try playbooks in: an account with a VPC, a client and an internet, and the collection, installed.
+"""Start a lab for trying out playbooks: an account with a VPC, a client, an internet and the installed collection.
 
-Stays until Ctrl-C; with --detach until --down. Prints how to run a command as the operator of that account.
+Runs until Ctrl-C, or with --detach until --down. Prints how to run a command as the operator of that account.
 """
 
 from __future__ import annotations

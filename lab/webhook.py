@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Somebody on a lab's internet who wants to be told: a server that keeps what it is posted."""
+"""A webhook receiver on the lab's internet that records POST requests."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Read by ansible-test. The engine also runs on the NAT hosts, whose oldest Python is 3.9.
+# Configuration for ansible-test. _evernat_core also runs on the NAT instances, whose oldest Python is 3.9.
 modules:
   python_requires: ">=3.9"

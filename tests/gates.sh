@@ -3,28 +3,28 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # tests/gates.sh lint     reuse, ruff, mypy, shellcheck, import-linter, ansible-lint (profile production)
-# tests/gates.sh docs     the website of modules and roles, antsibull-changelog, antsibull-docs, galaxy-importer
-# tests/gates.sh sanity   ansible-test sanity, on every Python that is found
-# tests/gates.sh units    ansible-test units, on the oldest Python that is found: `tests/run python` has this one
-# tests/gates.sh cores    with each other ansible-core that is supported: what may differ of both, and the playbooks against an emulated AWS
+# tests/gates.sh docs     the module and role docsite, antsibull-changelog, antsibull-docs, galaxy-importer
+# tests/gates.sh sanity   ansible-test sanity, on every available Python
+# tests/gates.sh units    ansible-test units, on the oldest available Python; `tests/run python` covers the default one
+# tests/gates.sh cores    for each other supported ansible-core: version-dependent sanity and unit tests, and playbooks against the emulator
 #
-# ansible-test and ansible-lint want the path ansible_collections/NAMESPACE/NAME: they work on a copy of what is shipped
-# (ansible-test with its unit tests), with amazon.aws beside it, and with a HOME of their own for each gate, which keeps ansible-test's virtualenvs.
+# ansible-test and ansible-lint require the path ansible_collections/NAMESPACE/NAME, so they run on a copy of the shipped files
+# (plus the unit tests for ansible-test), next to amazon.aws. Each gate has its own HOME, which caches ansible-test's virtualenvs.
 set -eu
 cd "$(dirname "$0")/.."
 . lab/bootstrap.sh
 
-# From the lowest that meta/runtime.yml allows.
+# Starts at the minimum version in meta/runtime.yml.
 CORES="2.18 2.19 2.20 2.21 2.22"
-# What asks ansible-core itself. Other sanity tests read our files alone, and the agents never meet it: once is enough.
+# Tests that depend on ansible-core. Other sanity tests only read our files, and the agents do not use it, so those run once.
 UNITS_OF_CORE=tests/unit/plugins/
 ASKS_CORE=(--test ansible-doc --test compile --test import --test runtime-metadata --test validate-modules)
-# A pair made, applied again and removed, of each kind; for the oldest ansible-core with the release of `ansible` that has amazon.aws 11.3.0.
+# Create, reapply and remove a cluster of each topology. The oldest ansible-core uses the `ansible` release with amazon.aws 11.3.0.
 USES_AMAZON=(tests/roles/test_lifecycle.py tests/roles/test_services.py)
 OLDEST_BUNDLE=14.0.0
 OF_ANSIBLE_TEST=(tests/unit tests/sanity tests/config.yml)
 
-# make_tree [PATH...]: with these paths beside what is shipped.
+# make_tree [PATH...]: copy the shipped files and each PATH into a temporary collection tree.
 make_tree() {
   tree=$(mktemp -d)
   trap 'rm -rf "$tree"' EXIT
@@ -33,13 +33,13 @@ make_tree() {
   export HOME=$EVERNAT_CACHE/gates-home-$gate ANSIBLE_COLLECTIONS_PATH=$tree
   mkdir -p "$HOME"
   exec 8>"$HOME/lock"
-  flock 8 # two runs at once would make the same virtualenv of ansible-test's at once
+  flock 8 # concurrent runs would race to create the same ansible-test virtualenv
   cd "$collection"
-  # Galaxy and its linter want the address at which a release is published. Who publishes one puts it in; until then there is none.
+  # Galaxy and its linter require a repository URL. The publisher of a release sets it; use a placeholder until then.
   grep -q '^repository:' galaxy.yml || echo 'repository: https://example.com/evernat.aws' >>galaxy.yml
 }
 
-# ansible-test fetches get-pip.py from a server of its own. In its cache it takes any: the pip that Python brings along will do.
+# ansible-test downloads get-pip.py from its own server unless one is cached. Cache a script that installs Python's bundled pip.
 put_get_pip() {
   local requirements versions version
   requirements=$("$VENV/bin/python" -c 'import ansible_test; print(list(ansible_test.__path__)[0])')/_internal/python_requirements.py
@@ -51,7 +51,7 @@ put_get_pip() {
   done
 }
 
-# Other Pythons, installed side by side. pyenv's shims must not be found: they exit with 127 for a version that is not chosen.
+# Add other installed Python versions to PATH. Exclude pyenv's shims, which exit with 127 for a version that is not selected.
 find_pythons() {
   local own=$1 version found path=$VENV/bin
   for version in 3.9 3.10 3.11 3.12 3.13 3.14; do
@@ -74,7 +74,7 @@ oldest_python() {
 
 say_licences() { "$VENV/bin/reuse" lint --lines && echo "every file says whose it is and under which licence"; }
 
-# What Galaxy does with an upload. It ends with 0 whatever it finds, so a warning is an error here. The gate lint runs ansible-lint.
+# Run Galaxy's upload checks. The importer always exits with 0, so treat any warning as an error. The lint gate runs ansible-lint.
 import_to_galaxy() {
   "$VENV/bin/ansible-galaxy" collection build --output-path "$tree" . >"$tree/build.log"
   cat >"$tree/importer.cfg" <<'EOF'
@@ -85,7 +85,7 @@ run_ansible_doc = True
 run_ansible_lint = False
 run_ansible_test = False
 EOF
-  # It sets its own path of collections: amazon.aws is found as a part of Python's.
+  # The importer overrides the collections path, so provide amazon.aws through PYTHONPATH.
   (cd "$tree" && GALAXY_IMPORTER_CONFIG=$tree/importer.cfg PYTHONPATH=$VENV/collections \
     "$VENV/bin/python" -m galaxy_importer.main evernat-aws-*.tar.gz) >"$tree/importer.log" 2>&1 || true
   if grep -q '^Importer processing completed successfully' "$tree/importer.log" && ! grep -qE '^(WARNING|ERROR|CRITICAL)' "$tree/importer.log"; then
@@ -96,7 +96,7 @@ EOF
   fi
 }
 
-# check NAME COMMAND...: the gate goes on after a check that fails, and names it at its end.
+# check NAME COMMAND...: run a check. On failure, the gate continues and reports NAME at the end.
 check() {
   printf '%s: ' "$1"
   "${@:2}" || failed+=("$1")
@@ -115,7 +115,7 @@ gate_lint() {
   scripts=$(git ls-files ':!*.j2' | while IFS= read -r file; do
     if [ -f "$file" ] && head -n 1 "$file" | grep -Eq '^#!.*(bash|/sh)( |$)'; then echo "$file"; fi
   done)
-  # shellcheck disable=SC2086 # one name a line, none with a space
+  # shellcheck disable=SC2086 # one name per line, without spaces
   check shellcheck shellcheck -x $scripts
   make_tree
   check import-linter env "PYTHONPATH=agent:$tree" "$VENV/bin/lint-imports" --no-cache
@@ -144,7 +144,7 @@ gate_units() {
   "$VENV/bin/ansible-test" units --color no --venv --python "$(oldest_python)"
 }
 
-# The Pythons that a line of ansible-core runs on, newest first.
+# Print the Python versions that an ansible-core series supports, newest first.
 pythons_of() {
   case $1 in
     2.18 | 2.19) echo 3.13 3.12 3.11 ;;
@@ -153,7 +153,7 @@ pythons_of() {
   esac
 }
 
-# Each has a virtualenv of its own. The oldest one has the oldest amazon.aws that galaxy.yml allows, too.
+# Each version has its own virtualenv. The oldest also uses the oldest amazon.aws that galaxy.yml allows.
 gate_cores() {
   local line python own missing=()
   own=$("$VENV/bin/python" -c 'import ansible.release; print(ansible.release.__version__.rpartition(".")[0])')

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2, Auto Scaling, IAM, STS and IMDS on loopback or in a namespace.
+"""An emulator of EC2, Auto Scaling, IAM, STS and IMDS that listens on loopback or in a network namespace.
 
-It is moto, made as strict as AWS where this project touches it.
+The emulator is moto, patched to be as strict as AWS for the features that this project uses.
 """
 
 from __future__ import annotations

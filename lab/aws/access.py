@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How to reach an emulated account: as the operator, or with credentials that its IMDS gave."""
+"""Connect to an emulated account as the operator, or with instance credentials from its IMDS."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Public addresses: Elastic IPs that are moved, not doubled, and the ones that instances get at launch."""
+"""Emulate public IPs: Elastic IPs, which have at most one association, and addresses auto-assigned at launch."""
 
 from __future__ import annotations
 

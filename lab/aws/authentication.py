@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who calls: the key of a request, its signature (SigV4), its age."""
+"""Authenticate a request by its access key, SigV4 signature and timestamp."""
 
 from __future__ import annotations
 

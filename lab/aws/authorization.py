@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a role may do: each resource of a call is put to the role's policies, with the context of the call."""
+"""Authorize a call: evaluate the role's policies for each resource, with the request context."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from typing import Any
 
-from lab.aws import emulation, policy, scaling, stacks, store
+from lab.aws import emulation, policy, s3, scaling, stacks
 from lab.aws.authentication import Caller, Denied
 from lab.aws.settings import ACCOUNT_ID, AwsSettings
 from lab.aws.validation import request_tags
@@ -178,7 +178,7 @@ def _attributes(action: str, parameters: Parameters) -> dict[str, list[str]]:
 def demands(service: str, action: str, parameters: Parameters, backend: Any) -> Iterator[tuple[str, Resource]]:
     """Each right that a call needs, with the resource on which: the call's own, and those that AWS asks for with it."""
     if service == "s3":
-        yield from ((name, Resource(arn, keys)) for name, arn, keys in store.demands(parameters))
+        yield from ((name, Resource(arn, keys)) for name, arn, keys in s3.demands(parameters))
         return
     name = f"{ACTIONS_OF.get(service, service)}:{action}"
     for resource in resources(service, action, parameters, backend):

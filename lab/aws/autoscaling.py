@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Auto Scaling's API: what calls ask for, what AWS refuses, and what it tells. `scaling` does the rest.
+"""The Auto Scaling API: request parsing, validation and responses. `scaling` implements the background activity.
 
-"Guide" is the user guide of Amazon EC2 Auto Scaling. Launch configurations, scaling policies, load balancers and warm
-pools are not emulated: their calls are answered with LabNotImplemented. `lifecycle_api` adds the lifecycle hooks.
+"Guide" is the Amazon EC2 Auto Scaling user guide. Launch configurations, scaling policies, load balancers and warm
+pools are not emulated: their calls fail with LabNotImplemented. `lifecycle_api` adds the lifecycle hooks.
 """
 
 from __future__ import annotations

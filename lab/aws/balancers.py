@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Load balancers, as far as EC2 shows them: an interface and a public address of AWS's own in each subnet."""
+"""Emulate load balancers as they appear in EC2: an ENI and an AWS-managed public IP in each subnet."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The log of every call: who, what, what came of it, when. It holds no secrets."""
+"""The API call log: caller, action, outcome and time. It contains no secrets."""
 
 from __future__ import annotations
 

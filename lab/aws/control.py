@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The paths below /_lab/: what tests in other processes need of the emulator's object."""
+"""The control endpoints under /_lab/, which give tests in other processes access to the emulator."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""moto, pinned and patched: imported here first, so that its switches are set before it looks at them."""
+"""Load the pinned and patched moto. It is imported here first, so that its options are set before it reads them."""
 
 from __future__ import annotations
 
@@ -52,14 +52,14 @@ def prepare() -> None:
         nat_gateways,
         network,
         routes,
-        store,
+        s3,
         volumes,
         zones,
     )  # fmt: skip
 
     parts = (
         filters, zones, addresses, interfaces, instances, nat_gateways, balancers, routes, network, images, guards,
-        launch_templates, autoscaling, lifecycle_api, store, bucket_lifecycle, volumes,
+        launch_templates, autoscaling, lifecycle_api, s3, bucket_lifecycle, volumes,
     )  # fmt: skip
     for part in parts:
         part.apply()

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2's refusals, as moto's exception class that its serialiser knows."""
+"""EC2 errors, based on the exception class that moto can serialize."""
 
 from __future__ import annotations
 

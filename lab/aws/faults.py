@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Faults on purpose: which calls they hit, and how often."""
+"""API fault injection rules: the calls that a fault matches, and how often it applies."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Filters of Describe calls: any of the filter's values matches any of the object's, with * and ? as wildcards."""
+"""Filters of Describe calls: a filter matches if any of its values matches any resource value (wildcards: * and ?)."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The way of a call: read it, let faults hit it, know the caller, carry it out on moto, log it."""
+"""The request pipeline: parse a call, inject faults, authenticate the caller, dispatch to moto and log the result."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import cloudformation, emulation, guards, signals, store, validation
+from lab.aws import cloudformation, emulation, guards, s3, signals, validation
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Origin, Policies, authorize
 from lab.aws.calls import Call, CallLog, without_secrets
+from lab.aws.delayed_visibility import Unseen
 from lab.aws.faults import IMDS, Fault, Faults
 from lab.aws.imds import TOKEN_PATH, Metadata, limit_hops
 from lab.aws.policy import PolicyError
 from lab.aws.settings import ACCOUNT_ID
 from lab.aws.stale import Memory, tags_addresses
-from lab.aws.unseen import Unseen
 from lab.aws.world import Closed, World
 
 log = logging.getLogger("lab.aws")
@@ -130,7 +130,7 @@ def read_request(environ: dict[str, Any]) -> Request:
     if signals.is_signal(environ):
         parameters = signals.parameters(environ, body)
     elif signed and signed.service == "s3":
-        parameters = store.parameters(environ)
+        parameters = s3.parameters(environ)
     else:
         parameters = dict(parse_qsl(text, keep_blank_values=True))
     return Request(environ, body, parameters, signed)
@@ -268,12 +268,12 @@ class Gateway:
             source = request.environ.get("REMOTE_ADDR", "")
             documents = self._policies.of(caller.session.role_arn)
             if request.service == "s3":
-                documents = [*documents, *store.bucket_policies(request.parameters)]
+                documents = [*documents, *s3.bucket_policies(request.parameters)]
             is_trusted = self._world.settings.loopback_is_secure and source.startswith("127.")
             origin = Origin(source, is_trusted or request.environ["wsgi.url_scheme"] == "https")
             authorize(caller, documents, request.service, request.action, request.parameters, backend, origin)
         if request.service == "s3":
-            store.check(request.parameters, request.headers)
+            s3.check(request.parameters, request.headers)
 
     def _serve(self, request: Request) -> Reply:
         if request.service == "cloudformation":

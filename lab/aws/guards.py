@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an account, an organisation or a VPC's owner forbids.
+"""Emulate restrictions imposed by an account, an organization or a VPC owner.
 
-VPC Block Public Access, Allowed AMIs, encryption controls, and VPCs of another account (`vpc_owner`).
+These are VPC Block Public Access, Allowed AMIs, encryption controls, and VPCs shared by another account (`vpc_owner`).
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the emulator tells to whoever realises its instances and network."""
+"""Callbacks from the emulator to the backend that implements its instances and network."""
 
 from __future__ import annotations
 

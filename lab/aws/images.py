@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The images that an account finds: Debian's, one of which is so old that EC2 shows it on demand only, and its own."""
+"""Emulate AMIs: the account's own and Debian's, including a deprecated one that EC2 lists only on request."""
 
 from __future__ import annotations
 

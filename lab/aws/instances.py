@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Instances: checked when they are launched, with states that take time, and what their end does to interfaces."""
+"""Emulate instances: launch validation, timed state transitions, and the effect of termination on ENIs."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Network interfaces: one attachment at most, states that take time, addresses that are checked."""
+"""Emulate ENIs: at most one attachment, timed state transitions, and address validation."""
 
 from __future__ import annotations
 

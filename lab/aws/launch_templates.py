@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Launch templates: their own tags are no part of what they launch, and can be changed. Versions can inherit."""
+"""Emulate launch templates: version inheritance, and mutable template tags that do not propagate to instances."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Listening sockets, in a named network namespace if asked for, and a threaded WSGI server on each."""
+"""Listening sockets, optionally in a named network namespace, each with a threaded WSGI server."""
 
 from __future__ import annotations
 

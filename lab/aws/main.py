@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The API alone: python -m lab.aws.main --port PORT. It says `ready` when it serves, and ends on SIGTERM or ^C."""
+"""Run the API emulator standalone: python -m lab.aws.main --port PORT.
+
+It prints `ready` once it accepts requests, and exits on SIGTERM or Ctrl-C.
+"""
 
 from __future__ import annotations
 

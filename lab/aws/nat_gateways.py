@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Managed NAT gateways: they come and go over time, and AWS alone manages their interface and Elastic IP."""
+"""Emulate NAT gateways: timed creation and deletion, and an ENI and Elastic IP that only AWS can modify."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""VPCs, subnets, gateways and security groups: no default VPC, and nothing goes while something depends on it."""
+"""Emulate VPCs, subnets, gateways and security groups, with dependency checks on deletion and no default VPC."""
 
 from __future__ import annotations
 

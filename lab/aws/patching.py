@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How moto's code is replaced: by assignment, once, and only where the thing replaced exists."""
+"""Monkey-patching helpers for moto. Each patch is applied once, and its target must exist."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The decision of an IAM policy on one action, one resource and one context. Pure; what it doesn't know it refuses."""
+"""Evaluate an IAM policy for one action, resource and context. No I/O; unsupported elements are rejected."""
 
 from __future__ import annotations
 

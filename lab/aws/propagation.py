@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What packets see of the account: a change of an association or a route is told at once, and takes effect later."""
+"""Emulate data plane propagation: the API reports a changed association or route before it affects packets."""
 
 from __future__ import annotations
 

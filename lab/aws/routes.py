@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Routes: checked when they are made, and `blackhole` while their target is not there."""
+"""Emulate routes: validation on creation, and the `blackhole` state while the target is missing."""
 
 from __future__ import annotations
 

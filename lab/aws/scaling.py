@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Auto Scaling does by itself: it looks after each group's instances, ends them, and launches others.
+"""Auto Scaling's background activity: monitor each group's instances, terminate them and launch replacements.
 
-A launch is a RunInstances like any other: it is checked, and the hooks boot its host. "Guide" is the user guide of
-Amazon EC2 Auto Scaling.
+A launch is an ordinary RunInstances call: it is validated, and the hooks boot its host. "Guide" is the Amazon EC2 Auto
+Scaling user guide.
 """
 
 from __future__ import annotations

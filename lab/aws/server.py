@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The emulated AWS: one object that listens, is told what to do wrong, and tells what it was asked."""
+"""The emulator's main class, which serves the APIs, accepts injected faults and exposes the call log."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What can be set on the emulated AWS, and the names and ids that its users need to know."""
+"""Emulator settings, and the names and IDs that its callers need."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A frozen picture of what the account holds, for those who realise it or look at it."""
+"""An immutable snapshot of the account's resources, for code that implements or inspects them."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Spot instances of one-time requests, which Auto Scaling has alone: when there are any, and how EC2 takes one back.
+"""Emulate Spot capacity and interruptions for one-time requests, the only type that Auto Scaling uses.
 
 Persistent requests, whose instances can be stopped, are not emulated.
 """

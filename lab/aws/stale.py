@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads that lag behind: for each Describe that was ever made, what its answer was at every moment.
+"""Emulate stale reads by recording the response history of each distinct Describe request.
 
-EC2 is eventually consistent. A question asked for the first time has no history here, and is answered truly. What a
-host has asked before is known also from the time when reads did not lag.
+EC2 is eventually consistent. A new request has no history, so it gets the current state. History for a host's requests
+is recorded even while stale reads are disabled.
 """
 
 from __future__ import annotations

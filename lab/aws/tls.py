@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A certificate authority of the lab's own, and server certificates signed by it."""
+"""The lab's private certificate authority, and the server certificates that it signs."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What EC2, IAM and CloudWatch check before they look at any object: parameters, names of filters, tags and names.
+"""Validate parameters, filter names, tags and names, as EC2, IAM and CloudWatch do before any resource lookup.
 
-The rules come from botocore's models, or stand here with their words out of the API reference.
+The rules come from botocore's models, or are quoted here from the API reference.
 """
 
 from __future__ import annotations

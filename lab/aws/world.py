@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the patches on moto share: the settings, the hooks, the one lock, and the work that comes after a call."""
+"""State shared by the moto patches: settings, hooks, the global lock, and work deferred until after a call."""
 
 from __future__ import annotations
 

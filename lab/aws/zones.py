@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Local Zones: an account opts in to them, and their public addresses are of a network border group of their own."""
+"""Emulate Local Zones: account opt-in, and a separate network border group for their public IPs."""
 
 from __future__ import annotations
 

@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs in the emulated PC, whose clock counts instructions: what a host's kernel spends on packets and connections.
+"""Measure the kernel cost of packets and connections. Runs in the QEMU VM, whose clock counts instructions.
 
-Its argument is an `Order` as JSON, and it prints the samples, a list of `Sample` as JSON. Each data path has a client,
-a VPC, a host and a server of its own, as network namespaces. As in a VPC, all that the host forwards comes and leaves
-by one link. Beside them stands the same with a wire in the host's place: what that one needs is to be subtracted.
+The argument is an `Order` as JSON, and the output is a JSON list of `Sample`. Each data path has its own client, VPC,
+host and server namespaces. As in a VPC, forwarded traffic enters and leaves the host on one link. The same topology
+with a direct link in place of the host gives the baseline to subtract.
 
-One CPU does all. While a program sends a packet, the kernel brings it to its end, so nobody ever waits for one.
+There is a single CPU. The kernel delivers a packet during the sender's system call, so no process waits for one.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""lab/bench: runs one benchmark, writes its figures as JSON with date, versions and delays beside them.
+"""lab/bench: run one benchmark and write its results as JSON, with the date, versions and delays.
 
-lab/bench [NAME] [OPTIONS]; without a name: takeover.
+lab/bench [NAME] [OPTIONS]; the default NAME is takeover.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from lab.benchmark import (
     takeover,
     zones,
 )
-from lab.benchmark.figures import delays_of, save
+from lab.benchmark.results import delays_of, save
 from lab.hosts.errors import HostError
 from lab.lab import OUT, Delays, LabError
 from lab.operator import PlaybookFailed

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Many moves: planned ones and power cuts in turns, on several pairs side by side, so that the machine is busy.
+"""Stress test: alternate switchovers and power failures on several clusters concurrently, to load the machine.
 
-None is to have a start that fails, and none to cost a connection.
+No resource start may fail, and no connection may be lost.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from dataclasses import asdict
 from typing import Any
 
 from lab.benchmark.contenders.ours import Ours
-from lab.benchmark.figures import delays_of, summary
+from lab.benchmark.results import delays_of, summary
 from lab.benchmark.runs import POWER_CUT, SWITCHOVER, Run
 from lab.benchmark.takeover import BUILD_LIMIT, GIVE_UP_AFTER, RESTORE_LIMIT, RUN_LIMIT, told
 from lab.benchmark.worker import Task, Worker, WorkerError, say

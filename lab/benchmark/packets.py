@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packets: how many instructions a NAT host's kernel spends on a small packet, and on a short TCP connection.
+"""Count the instructions that a NAT instance's kernel spends on a small packet and on a short TCP connection.
 
-An emulated PC with Debian's own kernel counts them, so other work on this machine changes nothing. It compares the
-pair's data paths with plain forwarding and with other NAT hosts (`PATHS`). What the client, the VPC and the server need
+A QEMU VM with Debian's kernel counts them, so other load on this machine does not affect the result. The cluster's data
+paths are compared with plain forwarding and with other NAT instances (`PATHS`). The cost of the client, VPC and server
 is subtracted (lab/benchmark/instructions.py).
 """
 
@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 
 from lab import ROOT
 from lab.account import FLOATING_ADDRESS, PRIVATE_CIDR
-from lab.benchmark.figures import median, names_of, versions
 from lab.benchmark.instructions import CLIENT, GATEWAY, WIRE, DataPath, Order, Sample
+from lab.benchmark.results import median, names_of, versions
 from lab.hosts import image
 from lab.lab import LabError
 from lab.pc import disk

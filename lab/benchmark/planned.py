@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Planned moves as an operator makes them: the playbooks switchover and upgrade, in turns, under the client's traffic.
+"""Measure planned maintenance: run the switchover and upgrade playbooks alternately under client traffic.
 
-Each is to move the interface once, and to cost no connection.
+Each run must move the floating ENI exactly once and lose no connection.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from lab.benchmark.figures import delays_of, summary
+from lab.benchmark.results import delays_of, summary
 from lab.lab import Lab, LabSettings
 from lab.operator import PlaybookFailed
 from lab.pair import Pair

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts that are terminated, one by one, and come back by themselves: how long it takes, and what the clients see.
+"""Terminate instances one at a time, and measure the time to replace them and the impact on clients.
 
-Nobody does anything: the host's Auto Scaling group launches the next one. With `--zones 2`, each host has clients.
+The instance's Auto Scaling group launches the replacement without operator action. With `--zones 2`, each instance has
+clients.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from lab.benchmark.figures import delays_of, summary
+from lab.benchmark.results import delays_of, summary
 from lab.cluster import wait_for
 from lab.lab import Lab, LabSettings
 from lab.pair import Pair

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pure: the runs of the takeover benchmark, summed up, and what a record of them lacks."""
+"""Summarize the runs of the failover benchmark, and check a result record for completeness. No I/O."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from lab.benchmark.figures import summary
+from lab.benchmark.results import summary
 
 POWER_CUT, FREEZE, SWITCHOVER = "power cut", "freeze", "switchover"
 FAULTS = (POWER_CUT, FREEZE, SWITCHOVER)

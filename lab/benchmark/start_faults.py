@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Faults at each step of a start on one host, so many times; the next time that step goes well."""
+"""Make a chosen step of a resource start fail a given number of times on one host, and then succeed."""
 
 from __future__ import annotations
 

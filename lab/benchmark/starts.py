@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts that fail: at each of their steps, one time and three times, then one succeeds, on that host or on the other.
+"""Measure recovery from failed starts: each step fails once or three times, then a start succeeds on either host.
 
-Power cuts, after which only that host is there, and planned moves, in turns. Each connection is to live, and the outage
-is to grow by what the failed tries took and 2 s at most. A failed try is over when nothing of it is left: a failed
-start ends with the stop after it, and with EC2's detach of what it had attached.
+Runs alternate between power failures, which leave only the affected host, and switchovers. Every connection must
+survive, and downtime may grow by at most the duration of the failed attempts plus 2 s. A failed attempt includes its
+cleanup: the subsequent stop, and EC2's detach of any ENI that it attached.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from lab.benchmark.figures import delays_of, median, summary
+from lab.benchmark.results import delays_of, median, summary
 from lab.benchmark.runs import POWER_CUT, SWITCHOVER
 from lab.benchmark.start_faults import STEPS
 from lab.hosts.errors import HostError

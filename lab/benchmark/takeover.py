@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The takeover beside the peers: outage, flows that survive, cost of standing by.
+"""Compare failover with other systems: downtime, surviving flows and standby overhead.
 
-Every contender has a lab of its own, with the same delays and the same client. They take turns: in each round every
-contender meets every fault once. Figures are saved after each run; --resume goes on from there.
+Each contender has its own lab, with the same delays and the same client. Runs are interleaved: each round injects every
+fault once into every contender. Results are saved after each run; --resume continues from there.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from dataclasses import asdict
 from typing import Any
 
 from lab.benchmark import runs
+from lab.benchmark.chart import takeover_svg
 from lab.benchmark.contenders.clusterlabs import ClusterLabs, ClusterLabsSap
 from lab.benchmark.contenders.contender import FREEZE_SECONDS, Contender
 from lab.benchmark.contenders.fcknat import FckNat
@@ -27,8 +28,7 @@ from lab.benchmark.contenders.keepalived import Keepalived, KeepalivedRoute
 from lab.benchmark.contenders.ours import Ours
 from lab.benchmark.contenders.released import FirstRelease, LastRelease
 from lab.benchmark.contenders.zones import Zones
-from lab.benchmark.figures import delays_of, names_of, save
-from lab.benchmark.picture import takeover_svg
+from lab.benchmark.results import delays_of, names_of, save
 from lab.benchmark.runs import FAULTS, POWER_CUT, SWITCHOVER, Run
 from lab.benchmark.worker import Task, Worker, WorkerError, say
 from lab.lab import QUICK_DELAYS, Delays, LabError, LabSettings

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A process for each contender: the emulated AWS is global to a process, and the contenders take turns.
+"""A worker process per contender, because the AWS emulator is process-global and the runs are interleaved.
 
-The command asks (build, steady, measure, restore), one contender at a time; the labs stay up between the rounds.
+The parent sends requests (build, steady, measure, restore) to one contender at a time. Labs stay up between rounds.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Several labs at once, each in a process of its own: a process holds one emulated AWS at a time."""
+"""Run several labs concurrently in separate processes, because a process can run only one AWS emulator at a time."""
 
 from __future__ import annotations
 

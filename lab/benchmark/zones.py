@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts in two or three availability zones, all at work: power cuts and planned moves, each host by turns.
+"""Measure power failures and switchovers of each node of an active-active cluster in two or three AZs.
 
-The clients of the lost host are to keep their address and all connections, those of the others to lose no packet.
-With `--zones 2,3` both kinds stand side by side, and take turns.
+The failed node's clients must keep their egress IP and all connections; other clients must lose no packets. With
+`--zones 2,3`, both clusters are deployed and their runs are interleaved.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from lab.benchmark.figures import delays_of, median, names_of, summary
+from lab.benchmark.results import delays_of, median, names_of, summary
 from lab.benchmark.runs import POWER_CUT, SWITCHOVER
 from lab.benchmark.workers import workers
 from lab.hosts import image

@@ -4,8 +4,8 @@
 #
 # boot.sh IMAGE STATE_DIR HOSTNAME WITHHELD <files.tar
 #
-# Becomes PID 1 of a host. Its caller has made the namespaces (mount, uts, ipc, pid, cgroup; the network's is a named one).
-# The tar on stdin is unpacked onto the host's disk. What is mounted here is seen by nobody outside, and ends with the host.
+# Run as PID 1 of a host. The caller creates the namespaces (mount, uts, ipc, pid, cgroup, and a named network namespace).
+# The tar archive on stdin is extracted onto the host's disk. Mounts are private to the host and disappear when it stops.
 set -eu
 image=$1 state=$2 hostname=$3 withheld=$4
 root=$state/root

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The few operations on cgroup v2 that a host needs; v1 controllers beside it (hybrid) do no harm.
+"""The cgroup v2 operations that a lab host needs. Hybrid systems with v1 controllers are supported.
 
-Those that may be v1's are `cpu` and `memory`: a controller serves one hierarchy, and the machine has decided which.
+`cpu` and `memory` may be v1 controllers: each belongs to one hierarchy, which the machine's configuration determines.
 """
 
 from __future__ import annotations

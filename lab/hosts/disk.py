@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small disk for some folders of a host that can be full, read-only or frozen: the host's own is the machine's."""
+"""A small file system for selected directories of a host, which tests can fill, make read-only or freeze.
+
+The host's root disk cannot be used for this, because it is on the machine's file system.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What can go wrong with a host."""
+"""Exceptions raised by lab hosts."""
 
 from __future__ import annotations
 

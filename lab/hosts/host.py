@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A host: systemd as PID 1 of namespaces of its own, on a disk that is a layer over an image.
+"""A lab host: a container with systemd as PID 1 and an overlay root file system on top of an image.
 
-It has power (a cgroup of processes), a disk (an overlay that outlives the power) and a place in the network (a named
-network namespace, which its owner makes, and which outlives the host). Times are seconds.
+A cgroup of processes models its power state. The overlay persists across power cycles. The caller creates the named
+network namespace, which outlives the host. Times are in seconds.
 """
 
 from __future__ import annotations

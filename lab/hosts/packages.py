@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is in Debian's packages, without an installation."""
+"""Extract Debian packages without installing them."""
 
 from __future__ import annotations
 

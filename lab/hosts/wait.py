@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Waiting with a deadline."""
+"""Wait for a condition with a deadline."""
 
 from __future__ import annotations
 

@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An emulated PC with Debian's own kernel: the lab's hosts share this machine's kernel."""
+"""A QEMU VM that runs Debian's kernel. Ordinary lab hosts share this machine's kernel."""

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The disk of an emulated PC: the lab's host image, made a NAT host by the roles, and Debian's cloud kernel.
+"""Build the VM's disk from the lab host image, the NAT configuration from the roles, and Debian's cloud kernel.
 
-The roles run on a host of the lab, over ssh, as they do for a user. What they wrote goes into the PC. One of another
-architecture has that one's programs, out of the same packages.
+The roles run over SSH on a lab host, as they do for a user, and the files that they write are copied into the VM. A VM
+of another architecture gets that architecture's builds of the same packages.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Makes a NAT host of a fresh one, with the agents and without a cluster. The folder `other` keeps what the router's files are for other kinds of pair.
+# Configure a fresh host for NAT, with the agents but no cluster. The directory `other` gets the router files for other cluster variants.
 - name: Set up a host that can take the interface
   hosts: all
   become: true

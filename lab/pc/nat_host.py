@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A NAT host on Debian's own kernel: an emulated PC that is an instance of the emulated EC2.
+"""A NAT instance on Debian's kernel: a QEMU VM that backs an instance of the emulated EC2.
 
-What EC2 attaches is plugged into the PC while it runs, and what it detaches is pulled out.
+Attaching an ENI hot-plugs a device into the VM, and detaching it removes the device.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An emulated PC, without hardware acceleration, into which a network interface can be plugged while it runs.
+"""A QEMU VM without hardware acceleration that supports network interface hot-plugging.
 
-Its networks end in QEMU: they lead to two of this program's own ports on loopback, and nowhere else.
+Its networks terminate in QEMU and reach only two loopback ports of this process.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs in the emulated PC: takes commands from a serial port, one JSON line each, and answers with what became of them.
+"""The guest agent of the VM: read commands from a serial port, one JSON line each, and return their results.
 
-{"argv": [...], "environment": {...}, "timeout": SECONDS} gives {"returncode": ..., "stdout": ..., "stderr": ...}; a
-command that did not end in time has the return code null.
+{"argv": [...], "environment": {...}, "timeout": SECONDS} returns {"returncode": ..., "stdout": ..., "stderr": ...}. The
+return code is null if the command timed out.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""User Mode Linux out of Debian's newest kernel source, built once: it takes ten minutes on two cores."""
+"""Build User Mode Linux from Debian's latest kernel source, and cache it: a build takes ten minutes on two cores."""
 
 from __future__ import annotations
 

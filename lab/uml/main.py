@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""lab/own-kernel COMMAND...: runs a command of this repository on a kernel of its own (User Mode Linux).
+"""lab/own-kernel COMMAND...: run a command from this repository on a separate kernel (User Mode Linux).
 
-Its clock skips the time in which all processes wait, and stands while they work. So the lab needs no quiet machine, and
-has what the machine's kernel may lack, such as flowtables. What the command writes to lab/out stays, all else is gone.
+The virtual clock skips ahead while all processes are idle, and pauses while they run. The lab therefore tolerates a
+busy machine, and gets features that the machine's kernel may lack, such as flowtables. Only writes to lab/out persist.
 """
 
 from __future__ import annotations

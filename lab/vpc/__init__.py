@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The VPC as network namespaces (fabric) and the client whose packets tell the truth (traffic)."""
+"""A VPC built from network namespaces (fabric), and a client that measures connectivity with real packets (traffic)."""

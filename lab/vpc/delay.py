@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packets that arrive late: a relay in user space, as not every kernel has a queue that can delay.
+"""Delay packets with a user-space relay, because not every kernel has a qdisc that can add delay.
 
-The relay sees a packet as it enters the router, which must lose it (Fabric.cut), and puts it onto the link where it was
-to go when its time has come.
+The relay captures a packet as it enters the router, which must drop the original (Fabric.cut), and sends it on the
+destination link after the delay.
 """
 
 from __future__ import annotations

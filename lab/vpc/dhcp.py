@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""DHCP as a VPC's router answers it: whoever asks on an interface's link is told the interface's primary address.
+"""The VPC router's DHCP server, which offers an ENI's primary IP to any client on its link (RFC 2131, 2132).
 
-One that is detached keeps its address, so a lease is only a date by which the host asks again. (RFC 2131, 2132)
+A detached ENI keeps its address, so the lease time only determines when the host renews.
 """
 
 from __future__ import annotations

@@ -4,13 +4,13 @@
 
     evernat-NAME-vpc     the VPC's router (a device for each interface) and the internet gateway
     evernat-NAME-inet    servers at 192.0.2.10 and 192.0.2.20, the EC2 endpoint's address 192.0.2.100
-    evernat-NAME-oper    the operator, 192.0.2.50, on a link of its own
-    evernat-NAME-host-*  one for each host, made anew at each power_on, as a boot makes a new kernel
+    evernat-NAME-oper    the operator, 192.0.2.50, on a dedicated link
+    evernat-NAME-host-*  one for each host, recreated at each power_on, because a boot resets kernel state
     evernat-NAME-nat-*   one for each managed NAT gateway of the applied network
     evernat-NAME-client  (or another name) one for each client
 
-All that the fabric makes hangs on these names: `Fabric(NAME).down()` in a new process removes it, however the old
-one died.
+Everything that the fabric creates belongs to these namespaces, so `Fabric(NAME).down()` in a new process removes it
+regardless of how the previous process exited.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from ipaddress import IPv4Address
 from types import TracebackType
 
 from lab import netns
-from lab.vpc import dhcp, latency, namespaces, nat_gateway, rules, tracking
+from lab.vpc import conntrack, dhcp, latency, namespaces, nat_gateway, rules
 from lab.vpc.faults import PARTNERS, Cut, Fault, Isolation, LinkKind, Links, ZoneCut, ZoneLoss, faults_ruleset
 from lab.vpc.network import Ingress, Interface, NatGateway, Network, SecurityGroup
 
@@ -446,7 +446,7 @@ class Fabric:
         lets its next packet in.
         """
         if rules.untracked_protocols(interface, self._complete()) != ["tcp", "udp"]:
-            tracking.forget(self.vpc_netns, interface.private_ips)
+            conntrack.forget(self.vpc_netns, interface.private_ips)
 
     def _complete(self) -> Network:
         """The applied network with endpoints and clients in it. NAT gateways have no security group: all is open."""

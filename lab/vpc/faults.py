@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pure: faults of the network between hosts and the world, as an nft table of their own beside the VPC's rules."""
+"""Render faults of the hosts' network as an nftables table separate from the VPC rules. No I/O."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ICMP errors about a packet, as AWS's internet gateway hands them over: they tell of the private address.
+"""Build ICMP errors as an AWS internet gateway delivers them, with the private address in the embedded packet.
 
-The fabric's own gateway rewrites outer addresses alone, so an error of the lab's internet would be about a public
-address, which no host knows.
+The fabric's gateway rewrites only outer headers, so an error from the lab's internet would refer to a public address
+that no host has.
 """
 
 from __future__ import annotations

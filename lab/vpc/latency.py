@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Zones are apart: packets from one to another arrive later. A relay in user space, as not every kernel can delay.
+"""Add inter-AZ latency with a user-space relay, because not every kernel can delay packets.
 
-    forward hook, after all judgement    marks what goes from zone to zone
-    egress hook of each interface's link hands what is marked to the relay, instead of putting it on the link
-    relay, a process of its own          keeps each frame for its time, then puts it onto that link
+    forward hook, after all filtering    marks inter-AZ packets
+    egress hook of each interface's link redirects marked packets to the relay
+    relay, a separate process            delays each frame, then sends it on that link
 
-Segments stay as large as the sender made them (virtio headers go along), so a bulk download costs few frames.
+Segments keep their original size (virtio headers are passed through), so a bulk download needs few frames.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Named network namespaces: make, list, delete; and the batch tools `ip` and `nft` inside them."""
+"""Create, list and delete named network namespaces, and run `ip` and `nft` batches in them."""
 
 from __future__ import annotations
 

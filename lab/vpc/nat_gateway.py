@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pure: what a managed NAT gateway is inside its namespace.
+"""Generate the namespace configuration that emulates a managed NAT gateway. No I/O.
 
-As AWS documents it: a connection that it does not know, as after 350 idle seconds, gets an RST; what comes unasked from
-outside gets nothing, pings too; its ports are 1024 to 65535; it translates TCP, UDP and ICMP.
+As AWS documents, an unknown connection, for example after 350 idle seconds, gets an RST. Unsolicited inbound traffic,
+including pings, is dropped. The gateway translates TCP, UDP and ICMP, and uses ports 1024 to 65535.
 """
 
 from __future__ import annotations

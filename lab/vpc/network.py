@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The picture of one VPC that the fabric realises: frozen values without behaviour of their own.
+"""The immutable data model of the VPC that the fabric implements.
 
-Addresses, CIDR blocks and MACs are strings as EC2 writes them ("10.0.1.5", "10.0.1.0/24", "02:00:0a:00:01:64").
+Addresses, CIDR blocks and MACs are strings in EC2's format ("10.0.1.5", "10.0.1.0/24", "02:00:0a:00:01:64").
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pure: from a Network to what the kernel must hold: routes and rules for ip(8), rulesets for nft(8).
+"""Translate a Network into kernel configuration: routes and rules for ip(8), and rulesets for nft(8). No I/O.
 
-The VPC is a router without layer 2 (as on AWS): each interface is a device of the router, with a /32 route to each of
-its private addresses. Free addresses are blackholes, so nothing answers for them. Those of an interface without a link
-lead into the void: the VPC answers ARP for them, as it does for every interface it knows, and packets get lost.
+As on AWS, the VPC is a router without layer 2: each ENI is a router device, with a /32 route to each of its private
+IPs. Unassigned addresses are blackholed, so nothing answers for them. For an ENI without a link, the VPC answers ARP,
+as it does for every ENI, and drops the packets.
 
     a packet from an interface: prerouting raw   source check, metadata service, nothing else link-local; flows that
                                                  security groups don't track
@@ -14,9 +14,9 @@ lead into the void: the VPC answers ARP for them, as it does for every interface
                                 postrouting      internet gateway: private to public source, stateless
     a packet from the internet: prerouting raw   internet gateway: public to private destination, stateless
 
-Security groups keep state, as AWS documents it: a flow is tracked, unless its protocol (TCP or UDP) is open to and from
-0.0.0.0/0 on all ports. A tracked flow's state belongs to the attachment (see `Fabric.unplug`); a packet in the middle
-of a flow that is not known counts as a new one's, and needs an ingress rule.
+Security groups are stateful, as AWS documents: a flow is tracked unless its protocol (TCP or UDP) is open to and from
+0.0.0.0/0 on all ports. A tracked flow's state belongs to the attachment (see `Fabric.unplug`). A mid-stream packet of
+an unknown flow counts as a new flow and needs an ingress rule.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A TCP segment put onto an interface's wire, past the VPC's router: that hands over none for link-local addresses."""
+"""Inject a TCP segment directly on an ENI's link, because the VPC router does not forward to link-local addresses."""
 
 from __future__ import annotations
 

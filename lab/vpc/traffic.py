@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Traffic of a client through the fabric: starts the servers and the client, follows what the client writes down.
+"""Generate client traffic through the fabric: start the servers and the client, and follow the client's log.
 
 traffic = Traffic(fabric, Path("run.jsonl"))
 traffic.start(deadline)

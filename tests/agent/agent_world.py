@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A little world for the real agent processes: two hosts and a VPC as network namespaces, and the emulated EC2.
+"""A test environment for real agent processes: two hosts and a VPC as network namespaces, and the emulated EC2.
 
-What attach and detach do to a host's links is done here, by the emulator's hooks. The hosts are plain namespaces,
-without systemd and Pacemaker: tests/e2e has those.
+Emulator hooks apply each attach and detach to the host's links. The hosts are plain namespaces without systemd or
+Pacemaker; tests/e2e covers those.
 """
 
 from __future__ import annotations

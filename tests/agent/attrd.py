@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stand-ins for attrd_updater, which keeps attributes as files and notes its writes with the time, and cibadmin."""
+"""Fakes of cibadmin and attrd_updater. The latter stores attributes in files and logs each write with a timestamp."""
 
 from __future__ import annotations
 

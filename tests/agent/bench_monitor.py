@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a monitor of a healthy ENI costs, beside `python3 -c pass`: wall time and memory, median of 50 (as root).
+"""Compare the wall time and memory of a healthy ENI's monitor with `python3 -c pass` (median of 50; needs root).
 
-The agent serves in a network namespace against the emulated EC2. Measured are whole processes, from the starter on.
-Ends with 1 if a monitor takes more than 60 ms of CPU time or 20 MiB. That holds where Python starts within 10 ms. Other
-work on the machine lengthens both, so the two take turns, and where Python takes longer the monitor may as well.
+The agent runs in a network namespace against the emulated EC2. Each sample covers the whole process, including the
+shell wrapper. Exits with 1 if a monitor exceeds 60 ms of CPU time or 20 MiB. That limit assumes that Python starts
+within 10 ms. Other load slows both commands, so they are interleaved, and the limit grows with Python's startup time.
 """
 
 from __future__ import annotations

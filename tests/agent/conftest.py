@@ -1,5 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
+"""Fixtures that provide the two-host environment for the agent tests."""
+
 from __future__ import annotations
 
 from collections.abc import Iterator

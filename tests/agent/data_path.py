@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The role router's own rules in a network namespace, between a client and two servers of the internet.
+"""Load the router role's rules in a network namespace between a client and two internet servers.
 
-Client, host and internet are one namespace each. What the agents would configure on the host is written here.
+The client, the host and the internet each have a namespace. This module configures the host in place of the agents.
 """
 
 from __future__ import annotations

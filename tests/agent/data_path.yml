@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Writes what the role router would write on a host, into the folder `out`.
+# Render the router role's files into the directory `out`.
 - name: Write the data path of a host
   hosts: all
   connection: local

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files of Debian packages that the tests read: the packages are unpacked into the cache, not installed."""
+"""Files from Debian packages that the tests read. The packages are extracted into the cache, not installed."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agents of an earlier release, as its role has installed them."""
+"""Lay out the agents of an earlier release as its role installed them."""
 
 from __future__ import annotations
 

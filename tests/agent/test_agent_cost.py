@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A monitor stays within its budget of CPU time and memory."""
+"""Test that a monitor stays within its CPU time and memory budget."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The slow check as processes: the watcher's daemon asks the emulated EC2, and eni's monitor shows what it found."""
+"""Test the drift check with real processes: the watcher queries the emulated EC2, and the eni monitor reports drift."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ocf:evernat:eni while EC2 or the metadata service is down, throttled, hanging or denying; and with lost replies."""
+"""Test ocf:evernat:eni when EC2 or IMDS is down, throttles, hangs, denies access or loses responses."""
 
 from __future__ import annotations
 

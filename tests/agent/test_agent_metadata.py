@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agents' meta-data against the schemas of those who read it.
+"""Validate the agents' OCF metadata against the schemas of its consumers.
 
-resource-agents' and pcs's are taken from their Debian packages. The former's are of OCF 1.0, so what OCF 1.1 added is
-left out for them: the attribute reloadable, and the action reload-agent. OCF 1.1's own ra-api.rng is under the GNU Free
-Documentation License and in no package, so its rules are put in our own words here.
+The resource-agents and pcs schemas come from their Debian packages. The resource-agents schemas cover OCF 1.0, so the
+OCF 1.1 additions are removed first: the reloadable attribute and the reload-agent action. The OCF 1.1 ra-api.rng is
+under the GNU Free Documentation License and is not packaged, so its rules are reimplemented here.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""resource-agents' own ocf-tester on both agents, in a host's namespace."""
+"""Run ocf-tester from resource-agents on both agents, in a host's namespace."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ocf:evernat:eni as a process in a host's namespace: moves, local faults, interruptions."""
+"""Test ocf:evernat:eni as a process in a host's namespace: ENI moves, local faults and interruptions."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real kernel renames the ENI's link while the agent works on it: `eth0` becomes `ens6`, as by udev."""
+"""Test the agent while a real kernel renames the ENI's link from `eth0` to `ens6`, as udev does."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Repair in place: what damages the data path of the holder is gone after its next monitor, and nothing was moved."""
+"""Test in-place repair: the next monitor restores the active node's data path without a failover."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ocf:evernat:watch as a process in a host's namespace, with a stand-in for Pacemaker's attribute daemon."""
+"""Test ocf:evernat:watch as a process in a host's namespace, with a fake Pacemaker attribute daemon."""
 
 from __future__ import annotations
 

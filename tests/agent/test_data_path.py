@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the role router's rules do to packets, of all three kinds."""
+"""Test how all three variants of the router role's rules handle packets."""
 
 from __future__ import annotations
 

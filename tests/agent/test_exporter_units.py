@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The exporters' services, as the role monitoring names them, are those of Debian's packages."""
+"""Test that the exporter unit names in the monitoring role match those in Debian's packages."""
 
 from __future__ import annotations
 

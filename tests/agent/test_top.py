@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat top` on a host with the role's own rules: what it shows is what the client has sent, to the packet."""
+"""Test that `evernat top` reports exactly the packets that the client sent through the role's rules."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from data_path import ENI_ADDRESS, SERVERS, run
-from test_as_client import Host
+from test_trace import Host
 
 pytestmark = pytest.mark.root
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules of the role router for an egress IP without clients, and a change of the clients under traffic."""
+"""Test the router role's rules for an egress IP without clients, and a change of clients under traffic."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands of the manual, with the place where each is run: the word behind `console` of its block."""
+"""Extract the commands from the manual. The word after `console` in a code fence specifies where they run."""
 
 from __future__ import annotations
 

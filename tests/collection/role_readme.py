@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table of variables in each role's README, made from the role's argument_specs.
+"""Generate the variable table in each role's README from its argument_specs.
 
-`python3 tests/collection/role_readme.py` writes it, test_specs.py compares it.
+`python3 tests/collection/role_readme.py` writes the tables, and test_specs.py checks that they are current.
 """
 
 from __future__ import annotations

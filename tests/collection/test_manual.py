@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the manual says is what there is: links, files, commands that are tested, and a section for each trouble."""
+"""Test the manual: links and files exist, commands are covered by tests, and each problem has a section."""
 
 from __future__ import annotations
 

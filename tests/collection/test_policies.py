@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The IAM policies that users attach: AWS judges them as they are meant, and they leave no way to more rights.
+"""Test that the IAM policies that users attach evaluate as intended and allow no privilege escalation.
 
 tests/roles/test_operator_policy.py runs the playbooks with them.
 """

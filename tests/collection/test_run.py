@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command tests/run: green if all that it was told to run has passed."""
+"""Test tests/run, which succeeds only if everything requested has passed."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from test_copies import ROOT
+from test_duplicated_values import ROOT
 
-ONE = "tests/collection/test_copies.py::test_the_floor_of_ansible_core"
+ONE = "tests/collection/test_duplicated_values.py::test_the_floor_of_ansible_core"
 
 
 def run(*command: str, **environment: str) -> subprocess.CompletedProcess[str]:

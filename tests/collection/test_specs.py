@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""meta/argument_specs.yml is a role's documentation: it must say what defaults/main.yml does, and name what is read.
+"""Test that each role's meta/argument_specs.yml matches defaults/main.yml and documents the variables in use.
 
-The README has it as a table.
+The role's README contains the same data as a table.
 """
 
 from __future__ import annotations

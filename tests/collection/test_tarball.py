@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tarball of a release: the same bytes each time, the product alone, and of use with nothing but amazon.aws."""
+"""Test that the release tarball is reproducible, contains only the product, and depends only on amazon.aws."""
 
 from __future__ import annotations
 

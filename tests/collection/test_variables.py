@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each variable that a role or a playbook reads is one that somebody sets. `| default()` would hide a misspelt one."""
+"""Test that every variable that a role or playbook reads is defined somewhere. `| default()` would hide a typo."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the README's commands reach on the internet: the registries of Python packages and of collections, and git.
+"""Mock servers for the README's commands: a Python package index, a collection registry and a Git remote.
 
-The registries have their own names. They answer out of folders, and only what `pip install` and `ansible-galaxy
-collection install` ask.
+The mock registries use the real host names. They serve local directories, and implement only the requests that
+`pip install` and `ansible-galaxy collection install` make.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a fresh Debian to a pair whose client has the internet, and back, by the README's commands as they stand there.
+"""Run the README's commands verbatim on a fresh Debian system, from installation to a working NAT and teardown.
 
-Whoever types them is an ordinary user with sudo, in a clone of this repository. The examples get the ids of his VPC,
-and nothing else.
+They run as an ordinary user with sudo, in a clone of this repository. Only the IDs from the user's VPC are substituted
+into the examples.
 """
 
 from __future__ import annotations

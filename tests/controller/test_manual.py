@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the manual tells to type on the controller is typed there, in their order, from an account without a pair on.
+"""Run the manual's control node commands in order, starting from an account without a cluster.
 
-The pair begins on Debian 12. The host that is replaced comes back with Debian 13, and takes over from the older one.
+The cluster starts on Debian 12. The replacement node runs Debian 13 and takes over from the older node.
 """
 
 from __future__ import annotations

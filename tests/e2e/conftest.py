@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One pair for most end-to-end tests: built once a process by the collection's own playbook, sound before each test."""
+"""The cluster shared by most end-to-end tests: deployed once per process by the playbook, healthy before each test."""
 
 from __future__ import annotations
 

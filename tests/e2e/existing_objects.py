@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts, an interface, its Elastic IP and their groups, made as Terraform would: nothing carries the pair's tag."""
+"""Create instances, an ENI, its Elastic IP and security groups as Terraform would, without the cluster's tag."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A host for each availability zone, with all that it needs, made as Terraform would: as docs/networking.md says."""
+"""Create an instance and its dependencies in each AZ as Terraform would, following docs/networking.md."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Labs of several worker processes side by side: a name of its own for each, that tells which run it belongs to."""
+"""Generate a unique lab name for each parallel test worker. The name identifies the test run."""
 
 from __future__ import annotations
 

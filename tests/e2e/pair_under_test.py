@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A built pair, and what the end-to-end tests alone ask of it."""
+"""A deployed cluster, with the helpers that only the end-to-end tests need."""
 
 from __future__ import annotations
 

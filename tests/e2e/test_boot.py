@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts of both kinds of pair boot as on EC2, with cloud-init, and are in the cluster soon after.
+"""Test that nodes of both topologies boot with cloud-init, as on EC2, and join the cluster promptly.
 
-cloud-init asks the metadata service at each boot, and netplan has the boot wait for what cloud-init wrote at the first.
+cloud-init queries IMDS at every boot, and netplan blocks the boot on the network configuration that cloud-init wrote at
+first boot.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Established connections live through each takeover: 20 long TCP connections, a download, a UDP exchange."""
+"""Test that established connections survive each failover: 20 long TCP connections, a download and a UDP exchange."""
 
 from __future__ import annotations
 

@@ -1,8 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts that Terraform made in two availability zones become a pair. test_migration.py has those that share an
-interface.
-"""
+"""Test building a cluster from Terraform-created instances in two AZs. test_migration.py covers the floating ENI."""
 
 from __future__ import annotations
 

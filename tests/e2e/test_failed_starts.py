@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A start that fails is followed by the next one at once, and that finds the connections.
+"""Test that a failed start is retried immediately and that the retry preserves the connections.
 
-`lab/bench starts` has each step.
+`lab/bench starts` covers a failure at each step.
 """
 
 from __future__ import annotations

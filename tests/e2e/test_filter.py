@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The interface's security group lets TCP and UDP in, so that AWS tracks none: the hosts' own rules are the filter."""
+"""Test the nodes' inbound firewall. The ENI's security group admits TCP and UDP to avoid AWS connection tracking."""
 
 from __future__ import annotations
 

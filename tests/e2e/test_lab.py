@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab cleans up after itself, also after a run that was killed half-way."""
+"""Test that the lab cleans up its resources, even after a run is killed."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the manual tells to type on a host is typed on one, in their order."""
+"""Run the manual's node commands in order on a NAT instance."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a VPC has before the pair, and after it: a NAT gateway, Terraform's objects, an Elastic IP of the user's own.
+"""Test migration to and from a cluster with existing resources: a NAT gateway, Terraform resources, an Elastic IP.
 
-The tests are steps in one VPC, in their order. From the second one on they are those of docs/migration.md.
+The tests share one VPC and run in order. All but the first follow docs/migration.md.
 """
 
 from __future__ import annotations

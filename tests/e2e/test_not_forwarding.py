@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients that are cut off by somebody else's doing, on a pair that looks sound: all who judge the pair name it."""
+"""Test that every health report detects clients blocked by an external change while the cluster appears healthy."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from pair_under_test import PairUnderTest
-from test_own_rules import INSTALL
+from test_user_firewall_rules import INSTALL
 from test_verify import failures, on_holder
 
 from lab import netns

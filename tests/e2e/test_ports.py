@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Source ports, which servers see: one for all that a UDP socket sends, and given back when a connection is closed."""
+"""Test source port translation: a UDP socket keeps one port, and a closed connection releases its port."""
 
 from __future__ import annotations
 

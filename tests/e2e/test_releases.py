@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair that an earlier release has built is taken over by this one, whole, and its clients notice nothing.
+"""Test a full upgrade of a cluster deployed by an earlier release, with no impact on clients.
 
-Then it does its work: a planned move, a power cut, and a terminated host that comes back.
+The upgraded cluster must then handle a switchover, a power failure and the replacement of a terminated instance.
 """
 
 from __future__ import annotations

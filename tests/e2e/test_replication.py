@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The replica of the connections: nothing in it goes stale, and one variable switches it off."""
+"""Test conntrack replication: the replica has no stale entries, and one variable disables it."""
 
 from __future__ import annotations
 

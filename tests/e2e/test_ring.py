@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three hosts in three availability zones, each the stand-in of another one: what the clients of all zones see."""
+"""Test client connectivity with three nodes in three AZs, where each node is the standby for another."""
 
 from __future__ import annotations
 

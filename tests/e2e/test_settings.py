@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Settings changed on a pair that serves: key and token, fencing, replication. Steps on one pair, in order."""
+"""Test changing the key, token, fencing and replication on a live cluster. The tests share it and run in order."""
 
 from __future__ import annotations
 

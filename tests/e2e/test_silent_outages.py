@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Outages that look like silence from the hosts: `evernat status` and metrics, and so the alerts, tell each in time.
+"""Test that `evernat status`, metrics and thus alerts promptly report outages that nodes see only as missing traffic.
 
-Nobody touches the hosts. A client opens a connection every half second, and stops when it has no answer for a while.
+The nodes are not modified. A client opens a connection every half second, and stops after a period without replies.
 """
 
 from __future__ import annotations

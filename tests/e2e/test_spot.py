@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""AWS takes a spot instance back while it serves: it gives the interface up in time, and the pair is whole again."""
+"""Test a Spot interruption of the active node: it releases the floating ENI in time, and the cluster recovers."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat status` on a real pair: each trouble is named in one line, and none where all is well."""
+"""Test that `evernat status` on a real cluster prints one line per problem, and none when the cluster is healthy."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook `switchover`: one move between two verifications, and none where the other host is not fit."""
+"""Test that the `switchover` playbook verifies, switches once and verifies again, and refuses an unhealthy standby."""
 
 from __future__ import annotations
 

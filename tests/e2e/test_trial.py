@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook `trial`: its client sees what the lab's own one sees, and nothing of it is left."""
+"""Test that the `trial` playbook's measurements match those of the lab's client, and that it cleans up."""
 
 from __future__ import annotations
 

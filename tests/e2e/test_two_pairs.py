@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two pairs in one VPC, out of one inventory: on Debian 13 with iptables, and on Debian 12 with nftables.
+"""Test two clusters in one VPC and one inventory: Debian 13 with iptables, and Debian 12 with nftables.
 
-None of their hosts has a public address: they reach EC2, and the operator reaches them, within the VPC. The interfaces
-have three and two. The tests are steps, from an account without a pair to one without a trace of them.
+No instance has a public IP: EC2 API and operator traffic stay within the VPC. The floating ENIs have three and two
+public IPs. The tests run in order, from an account without a cluster to complete teardown.
 """
 
 from __future__ import annotations

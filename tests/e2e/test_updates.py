@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Debian's unattended upgrades on both hosts at once, with a newer Corosync among them: nobody asked for a move."""
+"""Test that unattended upgrades on both nodes at once, including a newer Corosync, cause no failover."""
 
 from __future__ import annotations
 

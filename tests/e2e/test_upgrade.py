@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook `upgrade`: both hosts boot, the interface moves once, and nobody's connection dies."""
+"""Test the `upgrade` playbook: both nodes reboot, the floating ENI moves once, and all connections survive."""
 
 from __future__ import annotations
 

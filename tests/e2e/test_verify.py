@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbook `verify` names each of these troubles in one line, also when there are several at once."""
+"""Test that the `verify` playbook reports each problem in one line, even when several occur together."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What two clients see while a playbook runs."""
+"""Record the traffic of two clients while a playbook runs."""
 
 from __future__ import annotations
 

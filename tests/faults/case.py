@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cases as data: faults.yml says what is done to the pair, and what has to come of it. README.md has its words.
+"""Load the cases in faults.yml, which define faults and expected outcomes. README.md describes the format.
 
-Pure, but for reading the file. A case's name begins with its row of the fault table. `vary` makes several cases of one.
+The only I/O is reading the file. A case name starts with its row in the fault table. `vary` expands one case into
+several.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pure: what a history breaks of the invariants that hold for every case, and of what its case expects.
+"""Check a history against the global invariants and the expectations of its case. No I/O.
 
-A history that lacks what an invariant needs is a violation itself (I0): nothing seen is not the same as nothing wrong.
+A history that lacks the data for an invariant is itself a violation (I0), because missing data proves nothing.
 """
 
 from __future__ import annotations

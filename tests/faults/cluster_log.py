@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host's journal tells of the cluster, as events of a history. Pure."""
+"""Parse the cluster messages in a host's journal into history events. No I/O."""
 
 from __future__ import annotations
 

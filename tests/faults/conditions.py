@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a step of a case can wait for, by the names that cases use. In vain: HostTimeout or TrafficError."""
+"""The named conditions that a case step can wait for. A timeout raises HostTimeout or TrafficError."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What is done to a pair, and what has to come of it: README.md has the words. A case's name begins with its row of the fault table.
+# Faults and their expected outcomes; README.md describes the format. A case name starts with its row in the fault table.
 
 H1-power-cut:
   title: The holder loses its power

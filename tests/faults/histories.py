@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Histories made by hand, for the checker's tests: a good takeover, and a good case in which nothing moves."""
+"""Synthetic histories for the checker's tests: a valid failover, and a valid case without a failover."""
 
 from __future__ import annotations
 

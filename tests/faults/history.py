@@ -1,34 +1,34 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run as a row of events, each with its moment in seconds of the machine's monotonic clock. One JSON object a line.
+"""The event history of one run, as JSON Lines, with timestamps in seconds on the machine's monotonic clock.
 
-The first line says what was run, the last how many lines there are before it: a history without its end is told from
-a whole one. Where hosts have clients of their own, "run" has "services", and attachment, path, outage and client tell
-their "service": the Elastic IP leads to the instance. A line has "t", "kind", and:
+The first line describes the run. The last line counts the preceding lines, so truncation is detectable. For a per-zone
+cluster, "run" has "services", and attachment, path, outage and client events have a "service"; an attachment then means
+that the Elastic IP is associated with the instance. Each line has "t", "kind", and:
 
     run          "case", "title", "row", "fencing" (off, on), "traffic", "forget" (the operator cleans up failed
-                 actions), "holder", "standby" (instances), "spans" (seconds of each word of an outage), "timeouts"
+                 actions), "holder", "standby" (instances), "spans" (seconds for each outage keyword), "timeouts"
                  (seconds of each operation: {"eni start": 180}), "expect" (of the case)
-    phase        "name": steady, fault, healed, sound (both members, one holder, replicas whole), clean (no failed
+    phase        "name": steady, fault, healed, sound (both members, one holder, replicas synced), clean (no failed
                  action either), over
     inject       "number", "do", "at", "hosts" (instances), "options"; heal: "number", when it is over
     awaited      "until" a condition, for "seconds"; whether it "held" in the end
-    attachment   "instance" that EC2 says it is attached to, or null when it is free
-    power        "instance" that EC2 has stopped, or is about to boot: "on". A power cut of the lab's is an injection
-    path         "host": "link", "address", "forwarding" of the floating interface in its kernel. It came to be so
+    attachment   "instance" that the ENI is attached to according to EC2, or null if detached
+    power        "instance" that EC2 has stopped, or is about to boot: "on". A lab power failure is an inject event
+    path         "host": "link", "address", "forwarding" of the floating interface in its kernel. The change happened
                  between "after" and "t"
-    blind        "host": of "what" events were lost before "t"
-    call         as lab.aws.calls has it: "host", "service", "action", "params", "outcome", "duration", "mutates"
+    blind        "host": events of type "what" were lost before "t"
+    call         as in lab.aws.calls: "host", "service", "action", "params", "outcome", "duration", "mutates"
     called       "count": how many calls there are in this history
-    operation    "host", "resource", "task", "began" (null: not told), "rc" (null: no answer), "result"
-    unanswered   "host", "resource", "task": asked for at "t", and no result
-    agent        "host", "resource", "task", "rc", "text": what an agent told of itself
+    operation    "host", "resource", "task", "began" (null: not logged), "rc" (null: no answer), "result"
+    unanswered   "host", "resource", "task": requested at "t", with no result
+    agent        "host", "resource", "task", "rc", "text": an agent's own log message
     membership   "host" saw these "members"
-    log          "host", "source", "text": a line of ours, or one that the case asks for
-    journal      "host", "lines" that were read, and whether it "begins" with what the observer had written into it
+    log          "host", "source", "text": an evernat log line, or one that the case expects
+    journal      "host", "lines" that were read, and whether it "begins" with the observer's marker
     outage       of the client's UDP probes: "began", "ended" (null: never), "lost"
     client       "began", "ended", "sent", "lost", "flows", "survived", "died" (how each of the others ended),
-                 "last_data" (when each of these had some), "stalls" (when it stood still itself),
+                 "last_data" (when each of these last carried data), "stalls" (pauses of the client itself),
                  "egress" (addresses that servers saw), "elastic_ip"
     secret       "what" was found, and "where"
     route        of a service: the default route of this "table" leads to the "target" from now on
@@ -36,7 +36,7 @@ their "service": the Elastic IP leads to the instance. A line has "t", "kind", a
     arrived      of a service: "count" of its client's probes that reached the internet
     searched     for secrets: how many "lines" of journals, "commands" and "files", and how many "secrets" are known
     state        at the end: "host", "online", "eni_on", "watchers", "failures", "whole" (its replica), or "error"
-                 Where there are services: "served" has the hosts on which each is active, and "troubles" what is told
+                 Per-zone clusters add "served" (the active hosts of each service) and "troubles" (reported problems)
     end          "events": how many lines there are before this one
 """
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host's kernel does with the floating address, from its own events: link up, address on it, forwarding.
+"""Track the floating ENI's link state, address and forwarding flag from a host's netlink events.
 
-Netlink tells every change in order, so nothing between two samples is missed. It does not tell when: a change came
-after the last moment at which nothing was left to read (`after`), and before it was read (`t`).
+Netlink reports every change in order, so none is missed between samples. Events have no timestamp: a change happened
+after the socket was last empty (`after`) and before the event was read (`t`).
 """
 
 from __future__ import annotations

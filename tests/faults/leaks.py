@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks for the pair's secrets where others could read them: journals, command lines, files that anybody may read."""
+"""Scan journals, command lines and world-readable files for leaked cluster secrets."""
 
 from __future__ import annotations
 

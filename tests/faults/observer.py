@@ -1,10 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Watches one case on a running pair, and fills its history: all moments are of this machine's monotonic clock.
+"""Record the history of one case on a running cluster. All timestamps use this machine's monotonic clock.
 
-While the case runs only what cannot be asked for later is collected: the attachment as EC2 tells it, and what the
-hosts' kernels do with the floating interface. The rest is read at the end: the client's record, EC2's call log and
-the hosts' journals, whose lines carry the same clock.
+Only transient state is collected during the case: the ENI attachment in EC2, and the ENI's state in each host's kernel.
+The rest is read at the end: the client's record, the EC2 call log and the hosts' journals, which use the same clock.
 """
 
 from __future__ import annotations

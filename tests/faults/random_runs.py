@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Random faults, by a seed: which ones, and after a failure how few of them it takes. Pure.
+"""Generate random fault sequences from a seed, and shrink a sequence that fails. No I/O.
 
-Half of the faults come alone, half within a second one that by itself disturbs nobody (the API is down, the ring
-loses packets): what the pair has to bear then is the first one's, with Pacemaker's next try where EC2 was needed.
+Half of the faults occur alone. The rest occur during a second fault that is harmless by itself (an API outage, Corosync
+packet loss). The first fault's expectations then apply, allowing for a Pacemaker retry if EC2 was needed.
 
-In a ring of three, a third of the faults hits two hosts. Any two are neighbours there, and the holder is another one
-each time: so the second fault hits the host that stands in for the first one.
+In a three-node ring, a third of the faults hit two nodes. Any two nodes are neighbors and the holder changes each time,
+so the second fault hits the standby for the first node.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The results as a page: a row for each case, with the client's packets as a small picture. Pure."""
+"""Render the results as an HTML page, with a row and a small chart of client packets for each case. No I/O."""
 
 from __future__ import annotations
 

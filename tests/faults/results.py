@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What came of the cases, for people and for JSON. Pure."""
+"""Format case results as text and JSON. No I/O."""
 
 from __future__ import annotations
 

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plays the cases of the fault table on a pair, and checks the history of each. Ends with 1 if one broke something.
+"""Run the cases of the fault table on a cluster and check each history. Exits with 1 on any violation.
 
-Without a name: every case. Writes faults.json and faults.html, and each history (JSON lines) to the folder faults
-beside them. With --random: faults drawn by a seed; after a violation it finds out how few of the last are enough.
+Runs all cases unless you name some. Writes faults.json, faults.html, and each history (JSON Lines) to the adjacent
+directory faults. With --random, generates faults from a seed, and after a violation finds how few of the last faults
+reproduce it.
 """
 
 from __future__ import annotations

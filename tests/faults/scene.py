@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is who in a case: the pair as it was when the case began."""
+"""The context of a case: the cluster and the roles of its nodes when the case started."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A built pair on which cases are played, one after another: each from a sound pair to a sound pair."""
+"""Run cases sequentially on a deployed cluster. Each case starts and ends with a healthy cluster."""
 
 from __future__ import annotations
 

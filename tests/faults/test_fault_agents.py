@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An action of the agent is struck at its moment and no earlier; a real process stands in for it."""
+"""Test that a fault hits an agent action at the intended point and no earlier. A real process simulates the action."""
 
 from __future__ import annotations
 

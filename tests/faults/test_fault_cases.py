@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cases as data: the table is whole, and bad input gets one sentence that names the file and the thing."""
+"""Test that the fault table is complete, and that bad input gets a one-sentence error naming the file and the item."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The checker passes good histories, also near the edge, and catches bad ones: at least one for each invariant."""
+"""Test that the checker accepts valid histories, including edge cases, and detects a violation of each invariant."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a hand does in EC2 is done to the emulated one: the fault is there in the block, and gone after it."""
+"""Test account injectors against the emulated EC2: a fault is active inside the context and reverted on exit."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A case is played on a pair that only pretends: from its steps to a history that the checker takes for whole."""
+"""Test that running a case on a fake cluster produces a history that the checker accepts as complete."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The checker for pairs with services passes good histories, and catches at least one bad one for each invariant."""
+"""Test that the per-zone checker accepts valid histories and detects a violation of each invariant."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A client and a server, whose way to each other leads through a VPC's network."""
+"""A client and a server connected through a VPC network."""
 
 from __future__ import annotations
 

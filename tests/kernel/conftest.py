@@ -1,5 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
+"""The fixture that provides a NAT instance VM for each Debian release and architecture."""
+
 from __future__ import annotations
 
 from collections.abc import Iterator

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fast path: known connections skip the rules. The lab's machines have a kernel without it."""
+"""Test the fast path, where established connections bypass the rules. The lab machines' kernel lacks it."""
 
 from __future__ import annotations
 

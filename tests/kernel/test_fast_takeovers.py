@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takeovers with the fast path: every connection lives on, silent ones too.
+"""Test that all connections, including idle ones, survive failovers with the fast path enabled.
 
-Both hosts are network namespaces of one emulated PC. Each has the role's rules, its conntrackd, and the watcher. The
-lab's machines have a kernel without the fast path.
+Both hosts are network namespaces in one VM, because the lab machines' kernel lacks the fast path. Each has the role's
+rules, conntrackd and the watcher.
 """
 
 from __future__ import annotations

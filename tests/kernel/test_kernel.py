@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What only Debian's own kernel and udev can show: that the roles find what they use there, and hot-plugs."""
+"""Test behavior that requires Debian's kernel and udev: the features that the roles depend on, and hot-plugging."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the conformance tests share: a small account on the emulated AWS, and how a refusal is expected.
+"""Helpers for the conformance tests: a small emulated account, and assertions for API errors.
 
-Each test names its source: an issue or page where EC2's answer was seen, or "unconfirmed" where it is from memory.
-ERRORS is EC2's own list of error codes; REFERENCE the API reference, as botocore's model carries it.
+Each test cites an issue or page that shows EC2's response, or is marked "unconfirmed" if it was written from memory.
+ERRORS is EC2's list of error codes; REFERENCE is the API reference as included in botocore's model.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An account for the conformance tests: an emulated one for each file, or AWS itself (real_account.py)."""
+"""Account fixtures for the conformance tests: an emulated account per file, or real AWS (real_account.py)."""
 
 from __future__ import annotations
 

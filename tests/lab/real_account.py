@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An account at AWS itself, in place of the emulated one: do the conformance tests hold there?
+"""Run the conformance tests against a real AWS account instead of the emulator.
 
-`CONFORMANCE_LAUNCHES=60 ./tests/run tests/lab/test_conformance_attachment.py` runs a file in eu-west-1, with the
-caller's credentials. It launches no more than so many t3.micro, and ends them. A minute of one costs 0.02 US cents.
-A test that changes the emulator, or needs something that is paid by the hour, is skipped. Each begins in a new VPC.
+`CONFORMANCE_LAUNCHES=60 ./tests/run tests/lab/test_conformance_attachment.py` runs a file in eu-west-1 with your
+credentials. It launches at most that many t3.micro instances and terminates them. Each costs 0.02 US cents per minute.
+Tests that modify the emulator or need a resource billed by the hour are skipped. Each test starts in a new VPC.
 
-tests/lab/confirmed.txt keeps which tests AWS has confirmed.
+tests/lab/confirmed.txt records the tests that have passed on AWS.
 """
 
 from __future__ import annotations

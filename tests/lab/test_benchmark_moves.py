@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the benchmark of many moves takes for a failure."""
+"""Test the failure criteria of `lab/bench moves`."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From the samples of `lab/bench packets` to what the host alone needs."""
+"""Test how `lab/bench packets` derives the host's own cost from its samples."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the benchmark of planned moves takes for a failure."""
+"""Test the failure criteria of `lab/bench planned`."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The benchmark of starts that fail: what it reads from a journal, and what it takes for a failure."""
+"""Test the journal parsing and failure criteria of `lab/bench starts`."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The takeover benchmark without a lab: statistics, what a record lacks, what the client saw, the command's options."""
+"""Test the failover benchmark without a lab: statistics, record completeness, client measurements and options."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 
 from lab.benchmark import main, takeover
+from lab.benchmark.chart import place, takeover_svg
 from lab.benchmark.contenders.contender import seen
 from lab.benchmark.contenders.totem import defaults_of_the_role
-from lab.benchmark.figures import p95, summary
-from lab.benchmark.picture import place, takeover_svg
+from lab.benchmark.results import p95, summary
 from lab.benchmark.runs import FREEZE, POWER_CUT, Run, above, gaps, lost_flows, next_number, read, sums, unequal_timings
 from lab.benchmark.takeover import Takeover
 from lab.lab import Delays, LabError

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `lab/bench zones` says of its runs."""
+"""Test how `lab/bench zones` reports its runs."""
 
 from __future__ import annotations
 

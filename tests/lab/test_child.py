@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A child is heard line by line, and ended whatever it does; nothing of it stays."""
+"""Test that a child process is read line by line, and is always terminated and cleaned up."""
 
 from __future__ import annotations
 

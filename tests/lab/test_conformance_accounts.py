@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What accounts have beside the pair: load balancers and old images."""
+"""Conformance tests for unrelated resources in an account: load balancers and deprecated AMIs."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Addresses: private ones of a subnet, Elastic IPs, and the public ones that instances get at launch."""
+"""Conformance tests for private IPs, Elastic IPs and auto-assigned public IPs."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Attachments: who gets an interface, when, and how it is let go. (EC2's attachment is the arbiter of the pair.)"""
+"""Conformance tests for attaching and detaching ENIs. The attachment arbitrates which node is active."""
 
 from __future__ import annotations
 

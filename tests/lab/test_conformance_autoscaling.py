@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Auto Scaling groups: what they refuse, whom they replace, and whom they leave alone.
+"""Conformance tests for Auto Scaling groups: validation, and which instances are replaced.
 
-"Guide" is the user guide of Amazon EC2 Auto Scaling; the page is named.
+"Guide" is the Amazon EC2 Auto Scaling user guide; each citation names the page.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stacks with a wait condition.
+"""Conformance tests for CloudFormation stacks with a wait condition.
 
 "Guide" is "Create wait conditions in a CloudFormation template" in the user guide; "reference" is the API reference.
 """

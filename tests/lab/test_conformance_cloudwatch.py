@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""CloudWatch takes what the hosts send, into their own namespace alone.
+"""Conformance tests for CloudWatch: the nodes can publish metrics, but only to their own namespace.
 
 Sources: the API reference of PutMetricData for its limits; the Service Authorization Reference for its condition key.
 """

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an account, an organisation or a VPC's owner forbids."""
+"""Conformance tests for restrictions imposed by an account, an organization or a VPC owner."""
 
 from __future__ import annotations
 

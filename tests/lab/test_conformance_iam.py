@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Roles: their keys are checked, their policies are enforced by resource, tag and context.
+"""Conformance tests for IAM roles: authentication, and policy enforcement by resource, tag and context.
 
 Sources: the Service Authorization Reference for actions, resource types and condition keys; IAM's user guide for the
 evaluation (policy variables, operators, explicit deny).

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Images that an account makes of its own instances, and what is launched from them."""
+"""Conformance tests for creating AMIs from instances and launching them."""
 
 from __future__ import annotations
 

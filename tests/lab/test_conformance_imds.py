@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The metadata service, per instance. Source throughout: EC2 user guide (instance metadata, IMDSv2)."""
+"""Conformance tests for the per-instance metadata service. Source: EC2 user guide (instance metadata, IMDSv2)."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Instances: what a launch checks and gives, and the attributes that belong to an interface."""
+"""Conformance tests for instances: launch validation and results, and attributes that belong to an ENI."""
 
 from __future__ import annotations
 

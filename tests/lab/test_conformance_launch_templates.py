@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a launch template passes to an instance. "Guide" and "reference" are those of Amazon EC2."""
+"""Conformance tests for the settings that a launch template applies. "Guide" and "reference" are Amazon EC2's."""
 
 from __future__ import annotations
 

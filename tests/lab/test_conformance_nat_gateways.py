@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Managed NAT gateways: their states, what they keep from their owner, and the routes that lead to them."""
+"""Conformance tests for NAT gateways: states, operations denied to the owner, and routes that target them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from conformance import ERRORS, REFERENCE, UNCONFIRMED, Account, refused, until
 from test_conformance_addresses import allocate
 from test_conformance_network import default_route, table
 
-from lab.picture import network_of
+from lab.network_mapping import network_of
 
 SOON, NEVER = 0.3, 3600.0  # seconds until the next state
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The API and IMDS inside a network namespace: hosts reach them as on AWS, and IMDS knows a host by its address."""
+"""Test the API and IMDS in a network namespace: hosts reach them as on AWS, and IMDS identifies a host by its IP."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Routes, filters of Describe calls, and what can't be deleted while it is in use."""
+"""Conformance tests for routes, Describe filters, and dependency checks on deletion."""
 
 from __future__ import annotations
 

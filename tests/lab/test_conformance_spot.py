@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Spot instances: how they are asked for, and how EC2 takes one back.
+"""Conformance tests for Spot requests and interruptions.
 
-"Guide" is the user guide of EC2 or of Amazon EC2 Auto Scaling; the page is named.
+"Guide" is the user guide of EC2 or of Amazon EC2 Auto Scaling; each citation names the page.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Transitions take time and are told as EC2 tells them; the hooks that realise them are called in their order.
+"""Conformance tests for state transitions: their delays, the reported states, and the order of the hooks.
 
 EC2 publishes no times. Sources for the states: EC2's API reference; for slow ones: ansible-collections/amazon.aws#501
 (a detach of 200 s), AndrewGuenther/fck-nat#43 (an attach races the dying instance).

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Local Zones, and the network border groups of public addresses."""
+"""Conformance tests for Local Zones and the network border groups of public IPs."""
 
 from __future__ import annotations
 

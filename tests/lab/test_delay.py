@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packets to a port of the other host come late, and whole; others do not notice."""
+"""Test that packets to a chosen port on the peer arrive delayed but intact, and that other traffic is unaffected."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from vpc_picture import HOST_A, HOST_B, NETWORK, udp
+from vpc_helpers import HOST_A, HOST_B, NETWORK, udp
 
 from lab.vpc.delay import Delay, Lateness, Way, late_copy
 from lab.vpc.fabric import Fabric

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the demo says of connections: pure, so without root."""
+"""Test the demo's connection report. Needs no root."""
 
 from __future__ import annotations
 

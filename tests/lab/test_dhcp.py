@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the VPC's router answers to DHCP. That a host's networkd takes it is shown in test_hot_plug.py."""
+"""Test the VPC router's DHCP replies. test_hot_plug.py checks that a host's networkd accepts them."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fabric with real packets: what a VPC lets through, and what it does not. Hosts are plain namespaces here."""
+"""Test which packets the VPC fabric forwards and drops, with real packets and plain namespaces as hosts."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from vpc_picture import (
+from vpc_helpers import (
     CLIENT,
     ELASTIC,
     FLOATING,
@@ -46,7 +46,7 @@ from vpc_picture import (
 from lab import netns
 from lab.child import Child
 from lab.hosts.wait import wait_until
-from lab.vpc import icmp, namespaces, rules, tracking
+from lab.vpc import conntrack, icmp, namespaces, rules
 from lab.vpc.fabric import METADATA_ADDRESS, OPERATOR_ADDRESS, SERVER_ADDRESSES, Fabric, FabricError
 from lab.vpc.network import AclRule, Ingress, Network, Route, RouteTable, SecurityGroup
 
@@ -363,10 +363,10 @@ def test_only_a_tracked_flow_outlives_its_rule(fabric: Fabric, group: SecurityGr
 def test_what_is_untracked_is_in_no_table(fabric: Fabric) -> None:
     fabric.apply(with_group(UNTRACKED_GROUP))
     assert ask(fabric.namespace("client"), SERVER) == ELASTIC
-    assert tracking.count(fabric.vpc_netns, FLOATING) == 0
+    assert conntrack.count(fabric.vpc_netns, FLOATING) == 0
     # ICMP is tracked whatever the rules say.
     assert "1 received" in output(fabric.namespace("client"), "ping", "-c1", "-W1", SERVER)
-    assert tracking.count(fabric.vpc_netns, FLOATING) == 1
+    assert conntrack.count(fabric.vpc_netns, FLOATING) == 1
 
 
 def test_a_tracked_interface_gets_answers_from_an_untracked_one(fabric: Fabric) -> None:
@@ -644,7 +644,7 @@ def test_down_removes_what_a_killed_process_left(request: pytest.FixtureRequest)
     name = f"{NAME}k"
     script = (
         "import subprocess, sys, time\n"
-        "from vpc_picture import *\n"
+        "from vpc_helpers import *\n"
         f"fabric = Fabric({name!r})\n"
         "fabric.up()\n"
         "with_pair(fabric)\n"

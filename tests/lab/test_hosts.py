@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts behave like machines: they boot Debian, install packages, lose power, freeze, and leave nothing behind."""
+"""Test that lab hosts boot Debian, install packages, lose power and freeze like machines, and are cleaned up."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 
-from lab import troubles
+from lab import faults
 from lab.child import Child
 from lab.hosts import cgroup, disk, image
 from lab.hosts.errors import HostError, HostTimeout
@@ -340,7 +340,7 @@ class TestMemory:
 
     def test_a_host_without_memory_loses_what_took_it(self, pair: Pair) -> None:
         init = pair.a.init_pid()
-        with troubles.out_of_memory(pair.a, 60, ["dbus"]):
+        with faults.out_of_memory(pair.a, 60, ["dbus"]):
             wait_until("the kernel has killed", lambda: pair.a.oom_kills() > 0, 30, lambda: str(pair.a.pids()))
             assert answer(pair.a, "echo", "alive") == "alive"
         assert pair.a.init_pid() == init

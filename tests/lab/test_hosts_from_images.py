@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An Auto Scaling group launches a lost host again: with its disk, of which there is an image, and its interface."""
+"""Test that an Auto Scaling group relaunches a lost host from an AMI of its disk, with the same ENI."""
 
 from __future__ import annotations
 

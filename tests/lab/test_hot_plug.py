@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What EC2 attaches comes into a host as on AWS: the kernel calls it eth0, and the host's udev renames it."""
+"""Test that an attached ENI appears as on AWS: the kernel names it eth0, and the host's udev renames it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The modules in this process, against the emulated EC2: its answers and its log of calls are the proof."""
+"""Test the Ansible modules in-process, asserting on the emulated EC2's responses and call log."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A managed NAT gateway with real packets: what it translates, and what it does with a connection it doesn't know."""
+"""Test the emulated NAT gateway with real packets: translation, and the handling of unknown connections."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from vpc_picture import (
+from vpc_helpers import (
     ELASTIC,
     FLOATING_INTERFACE,
     NETWORK,

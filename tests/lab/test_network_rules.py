@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From a picture of the VPC to routes and rulesets: pure, so without root."""
+"""Test the translation of the VPC model into routes and rulesets. Needs no root."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import re
 from dataclasses import replace
 
 import pytest
-from vpc_picture import FLOATING_INTERFACE, HOST_A, HOST_B, NETWORK
+from vpc_helpers import FLOATING_INTERFACE, HOST_A, HOST_B, NETWORK
 
 from lab.vpc import rules
 from lab.vpc.faults import Cut, Isolation, LinkKind, Links, ZoneCut, ZoneLoss, faults_ruleset

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is read from a pair's hosts: pure, so without root."""
+"""Test the parsing of output from cluster nodes. Needs no root."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module nat_pair_removal does to an emulated account. EC2's log of calls shows what was changed, and when."""
+"""Test the nat_pair_removal module on an emulated account. The EC2 call log shows the changes and their order."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The phases of a takeover and of a planned move, from journal lines as the hosts write them."""
+"""Test the extraction of failover and switchover phases from the hosts' journal lines."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Associations and routes that EC2 tells at once, and that packets see later, each in its own time."""
+"""Test that association and route changes appear in the API immediately and affect packets after independent delays."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run of the conformance tests at AWS itself leaves nothing there, and costs no more than it may."""
+"""Test that a conformance run on real AWS removes its resources and stays within its cost limit."""
 
 from __future__ import annotations
 

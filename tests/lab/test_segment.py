@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A segment that is made by hand is one that a kernel accepts."""
+"""Test that a crafted TCP segment is valid for the kernel."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""StopInstances takes a host's power, StartInstances boots it again: the emulated EC2 decides, the host follows."""
+"""Test that StopInstances on the emulated EC2 powers a lab host off, and that StartInstances boots it."""
 
 from __future__ import annotations
 

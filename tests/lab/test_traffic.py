@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The client's truth: what it writes down is what happened to its packets."""
+"""Test that the traffic client accurately records what happened to its packets."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from unittest.mock import Mock
 
 import pytest
 from traffic_in_memory import Network, Socket
-from vpc_picture import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
+from vpc_helpers import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
 
 from lab.hosts.wait import wait_until
 from lab.vpc import namespaces

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab with two availability zones: what EC2 is told takes effect on packets, and a zone is lost with its hosts."""
+"""Test a lab with two AZs: EC2 calls affect packets, and an AZ outage takes down its hosts."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from contextlib import suppress
 
 import pytest
 from botocore.exceptions import ClientError
-from vpc_picture import Echo, ask
+from vpc_helpers import Echo, ask
 
 from lab.account import VPC_CIDR, Zone
 from lab.aws.settings import DEBIAN_13_AMI

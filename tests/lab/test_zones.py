@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two availability zones with real packets: cut from each other, lost as a whole, and farther apart than one zone's."""
+"""Test two AZs with real packets: network partitions, AZ outages and inter-AZ latency."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from vpc_picture import (
+from vpc_helpers import (
     CLIENT,
     ELASTIC,
     NETWORK,

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An event loop for the traffic's client and servers: its network is in memory, and its time is virtual."""
+"""An event loop with an in-memory network and virtual time, for testing the traffic client and servers."""
 
 from __future__ import annotations
 

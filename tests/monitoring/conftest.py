@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The faults are injected by what tests/faults has for it."""
+"""Make the injectors in tests/faults available to the monitoring tests."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# For `promtool test rules`: when each alert comes, and when it goes.
+# Input for `promtool test rules`: when each alert fires and resolves.
 rule_files: [../../roles/monitoring/files/evernat.rules.yml]
 evaluation_interval: 15s
 tests:

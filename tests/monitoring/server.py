@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Debian's Prometheus, unpacked into the cache and run beside a lab's operator. Nothing is installed on the machine."""
+"""Run Debian's Prometheus on a lab's control node. The package is extracted into the cache, not installed."""
 
 from __future__ import annotations
 

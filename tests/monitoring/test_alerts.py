@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair watched by a real Prometheus: each fault raises its own alert and no other, and its end clears it.
+"""Test with a real Prometheus that each fault fires only its own alert, which resolves when the fault ends.
 
-The rules are those that are shipped, with shorter times: test_rules.py has the real ones.
+The tests use the shipped rules with shorter durations; test_rules.py covers the real durations.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When each alert comes and goes, by promtool, and whether hosts write what is asked for. It needs no host."""
+"""Test with promtool when each alert fires and resolves, and that nodes export the queried metrics. Needs no host."""
 
 from __future__ import annotations
 

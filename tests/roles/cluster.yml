@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One entry point of the role cluster, on hosts that are given by -i.
+# Run one entry point of the cluster role on the hosts given with -i.
 - name: Run an entry point
   hosts: all
   connection: local

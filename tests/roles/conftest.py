@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The installed collection, an emulated account with a VPC, and a way to run playbooks on it."""
+"""Fixtures for the installed collection, an emulated account with a VPC, and a playbook runner."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Judges the input of the role cluster, and writes the corosync.conf that it would give a host to `out`.
+# Validate the cluster role's input, and render a host's corosync.conf to `out`.
 - name: Render corosync.conf
   hosts: all
   connection: local

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An emulated account with what a user has before the pair, playbooks run on it, and what they left in it."""
+"""Set up an emulated account with a user's existing resources, run playbooks against it and inspect the result."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# As evernat.aws.replacement, with what the hosts would tell of their disks.
+# Like evernat.aws.replacement, with stubbed values for the disk state that the hosts would report.
 - name: Have AWS replace lost hosts
   hosts: localhost
   connection: local

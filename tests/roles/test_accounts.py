@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair in an account that is in use: load balancers, an old image, rights and instances of others.
+"""Test deployment in an account in use: load balancers, a deprecated AMI, and unrelated permissions and instances.
 
-The tests of this file are steps.
+The tests share one account and run in order.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ordinary settings of Ansible's, in ansible.cfg or an inventory: the playbooks do the same."""
+"""Test that common settings in ansible.cfg or an inventory do not change the playbooks' behavior."""
 
 from __future__ import annotations
 

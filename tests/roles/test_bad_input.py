@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Bad input: one clear sentence each, and not one write before it."""
+"""Test that each invalid input fails with one clear sentence before any write."""
 
 from __future__ import annotations
 

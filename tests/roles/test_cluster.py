@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the role cluster says of a cluster whose commands answer as they are told here."""
+"""Test the cluster role's messages, using stubbed cluster commands."""
 
 from __future__ import annotations
 

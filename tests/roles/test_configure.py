@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the playbook `configure` refuses, before it asks a host for anything. tests/e2e has what it makes."""
+"""Test the validation that the `configure` playbook runs before contacting a host. tests/e2e covers the rest."""
 
 from __future__ import annotations
 

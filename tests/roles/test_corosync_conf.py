@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Corosync's timers and links, and Pacemaker's end: what the role cluster writes, and what it refuses."""
+"""Test how the cluster role renders and validates settings for Corosync timers and links and Pacemaker shutdown."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `site` changes in AWS of a pair that the last release has built: these calls, and none by a second run."""
+"""Test the exact AWS changes that `site` makes to a cluster from the latest release, and that a rerun makes none."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module host_state as a playbook runs it, on a folder and with stand-ins for systemctl and dpkg-query."""
+"""Test the host_state module from a playbook, on a directory and with stubs for systemctl and dpkg-query."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The modules that wait for a host and for the cluster, where each command answers as it is told here."""
+"""Test the modules that wait for a host and for the cluster, using stubbed commands."""
 
 from __future__ import annotations
 

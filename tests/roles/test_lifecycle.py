@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair's AWS objects from nothing to nothing: the tests of this file are steps on one account, in their order."""
+"""Test a cluster's AWS resources from creation to teardown. The tests share one account and run in order."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair in a Local Zone, where AWS mostly has no NAT gateway."""
+"""Test a cluster in a Local Zone, where NAT gateways are usually unavailable."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""playbooks/operator-policy.json has each right that the playbooks need, and no other.
+"""Test that playbooks/operator-policy.json grants exactly the IAM permissions that the playbooks need.
 
-The tests are steps on one account, in their order, taken by a user with this policy alone. `switchover` asks AWS what
-`verify` asks.
+The tests share one account and run in order. They run as a user with only this policy. `switchover` makes the same AWS
+calls as `verify`.
 """
 
 from __future__ import annotations

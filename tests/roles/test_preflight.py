@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an account, its network or its owner forbids is told before the first write, in one sentence."""
+"""Test that account, network and owner restrictions are reported in one sentence before the first write."""
 
 from __future__ import annotations
 

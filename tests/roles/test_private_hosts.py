@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts that the internet does not see, reached by other means than an EC2 key pair."""
+"""Test instances that are not exposed to the internet and are accessed without an EC2 key pair."""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What has AWS replace a lost host, from nothing to nothing: the tests are steps on one account, in their order."""
+"""Test the resources for automatic instance replacement, from creation to teardown.
+
+The tests share one account and run in order.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair whose hosts have clients of their own, in two zones, from nothing to nothing: steps on one account."""
+"""Test a per-zone cluster in two AZs from creation to teardown. The tests share one account and run in order."""
 
 from __future__ import annotations
 

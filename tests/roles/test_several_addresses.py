@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An interface with several private addresses, each with an Elastic IP: more, fewer, and one that was there before."""
+"""Test an ENI with several private IPs, each with an Elastic IP: adding, removing, and reusing an existing one."""
 
 from __future__ import annotations
 

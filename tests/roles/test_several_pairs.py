@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Several pairs in one run, as hosts of an inventory: the tests of this file are steps on one account, in order."""
+"""Test several clusters in one run, each as an inventory host. The tests share one account and run in order."""
 
 from __future__ import annotations
 

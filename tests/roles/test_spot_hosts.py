@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every second host is a spot instance, from the first one on: the tests are steps on one account, in their order."""
+"""Test a cluster in which every second node is a Spot Instance, starting at its first deployment.
+
+The tests share one account and run in order.
+"""
 
 from __future__ import annotations
 

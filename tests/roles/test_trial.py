@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a trial asks EC2, on an emulated account. tests/e2e/test_trial.py has the whole of it, with packets."""
+"""Test a trial's EC2 calls on an emulated account. tests/e2e/test_trial.py covers a full trial with real packets."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the playbook `verify` prints: little if all is well, and else every trouble. The hosts are this machine."""
+"""Test that the `verify` playbook prints little when healthy, and otherwise every problem. The hosts are localhost."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The part of evernat.aws.trial that chooses an AMI, for hosts that were started from hosts_image.
+# The part of evernat.aws.trial that selects an AMI, for instances launched from hosts_image.
 - name: Choose the AMI of client and server
   hosts: localhost
   connection: local

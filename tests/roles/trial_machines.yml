@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What evernat.aws.trial asks of AWS: it starts client and server, asks EC2, and removes all. Nobody sends packets here.
+# The AWS calls of evernat.aws.trial: launch the client and server, probe the EC2 API and clean up. No traffic is sent.
 - name: Make and remove what a trial needs
   hosts: localhost
   connection: local

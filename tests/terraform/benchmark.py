@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Time the Terraform module on a lab: from `apply` to a working NAT, and from a terminated instance to a whole cluster.
+"""Time the Terraform module on a lab: from `apply` to a working NAT, and from instance termination to full recovery.
 
 Each run creates a cluster with a floating ENI on a new lab, and terminates its active instance under traffic.
 """
@@ -16,7 +16,7 @@ from pathlib import Path
 
 from cluster import Clients, cluster_on_lab, dead_connections
 
-from lab.benchmark.figures import summary
+from lab.benchmark.results import summary
 from lab.lab import Delays
 
 

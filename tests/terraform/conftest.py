@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where OpenTofu can't be installed, the tests that need it are left out, and say why."""
+"""Skip the tests that need OpenTofu, with a reason, if it cannot be installed."""
 
 from __future__ import annotations
 

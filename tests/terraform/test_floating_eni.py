@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster with a floating ENI, from the released module to daily operation. The tests are steps."""
+"""Test a floating ENI cluster, from the released module to daily operation. The tests run in order."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an instance does with the cluster's bucket, against the emulated S3."""
+"""Test how the programs on an instance use the cluster's bucket, against the emulated S3."""
 
 from __future__ import annotations
 

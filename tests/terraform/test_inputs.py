@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `plan` accepts and refuses for a cluster that does not exist yet. Nothing is applied."""
+"""Test the input validation of `plan` for a new cluster. Nothing is applied."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters in several AZs, and changes of their zones and route tables. The tests of each class are steps."""
+"""Test multi-AZ clusters, and changes to their AZs and route tables. The tests in each class run in order."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The whole life of a cluster with an instance per zone, under client traffic, with the commands that a user types."""
+"""Test the full lifecycle of a per-zone cluster under client traffic, with the commands that a user runs."""
 
 from __future__ import annotations
 

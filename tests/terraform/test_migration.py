@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The documented migration from a NAT gateway, applied by OpenTofu. The tests are steps.
+"""Test the documented migration from a NAT gateway with OpenTofu. The tests run in order.
 
 Two VPCs migrate in the same applies, because the provider mostly waits: one with a single gateway, and one with two.
 No instance boots here. The emulator completes the waits, and `Vpc.start_instances` does the rest of their part.

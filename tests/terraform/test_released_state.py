@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters that the released module created, upgraded to this one. The tests are steps."""
+"""Test upgrading clusters from the released module to this version. The tests run in order."""
 
 from __future__ import annotations
 

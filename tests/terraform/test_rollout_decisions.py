@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pure parts of the program by which instances follow the bucket."""
+"""Test the pure logic of the rollout program, which applies configuration from the bucket to the instances."""
 
 from __future__ import annotations
 

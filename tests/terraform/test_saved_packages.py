@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The real apt takes packages from the bucket only if a trusted key has signed their index."""
+"""Test that the real apt accepts packages from the bucket only if a trusted key has signed their index."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When `apply` waits, and what a failure leaves behind. The test signals in place of the instances."""
+"""Test when `apply` waits, and the state after a failure. The tests send the signals in place of the instances."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster with an instance per zone, from the released module to other layouts. The tests are steps."""
+"""Test a per-zone cluster, from the released module to other layouts. The tests run in order."""
 
 from __future__ import annotations
 

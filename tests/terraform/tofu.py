@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""OpenTofu and the AWS provider, both of conda-forge, against an emulated account.
+"""Run OpenTofu and the AWS provider against an emulated account.
 
-They are installed into the cache, if `micromamba` is there. Debian has neither of them. As a program, it ends then.
+Debian packages neither, so both are installed from conda-forge into the cache if `micromamba` is available. When run as
+a script, this module only installs them.
 """
 
 from __future__ import annotations

@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The systems that the takeover benchmark compares. Each module's docstring says how one is run, and after whom."""
+"""The systems that the failover benchmark compares. Each module docstring gives the setup and its sources."""

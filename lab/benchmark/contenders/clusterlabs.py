@@ -1,22 +1,22 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ClusterLabs' agents: a secondary address and its Elastic IP move between two permanent interfaces, the route follows.
+"""ClusterLabs agents: a secondary IP, its Elastic IP and the route move between two permanently attached ENIs.
 
-Debian's corosync, pacemaker, resource-agents and awscli. A group, as Red Hat's "Configuring and managing high
-availability clusters on AWS" and SUSE's and AWS's guides make one: `ocf:heartbeat:awsvip` (the secondary private
-address), `ocf:heartbeat:IPaddr2` (the same address in the guest), `ocf:heartbeat:awseip` (the Elastic IP on it), and
-last the clients' default route. `ocf:heartbeat:aws-vpc-move-ip` writes /32 routes only, so the route is moved by the
-smallest agent of its kind (ROUTE_AGENT): it calls `aws ec2 replace-route`, and its monitor is local, as move-ip's is.
-Operations have the timeouts and intervals of the agents' own metadata (start, stop and monitor 30 s, monitor every
-20 s; IPaddr2 20 s and 10 s; the route as aws-vpc-move-ip 180 s and every 60 s). Credentials are the instance's role.
-SNAT goes to the floating address, which a flow that is picked up in mid-stream can live with; MASQUERADE could not.
-No fencing: it would come before the takeover, and cost its time.
+Uses Debian's corosync, pacemaker, resource-agents and awscli. The resource group follows Red Hat's "Configuring and
+managing high availability clusters on AWS" and the SUSE and AWS guides: `ocf:heartbeat:awsvip` (the secondary private
+IP), `ocf:heartbeat:IPaddr2` (the same address in the guest), `ocf:heartbeat:awseip` (its Elastic IP), and finally the
+clients' default route. `ocf:heartbeat:aws-vpc-move-ip` writes only /32 routes, so a minimal equivalent (ROUTE_AGENT)
+moves the route: it calls `aws ec2 replace-route`, and its monitor is local, like that of move-ip.
 
-Twice: `clusterlabs-sap` with token 30000 and consensus 36000, as the guides for SAP on AWS set them
+Operations use the timeouts and intervals from the agents' metadata (start, stop and monitor 30 s, monitor every 20 s;
+IPaddr2 20 s and 10 s; the route 180 s and every 60 s, like aws-vpc-move-ip). Credentials come from the instance role.
+SNAT uses the floating address, so a flow picked up mid-stream can survive; with MASQUERADE it could not. Fencing is
+disabled because it would precede the failover and delay it.
+
+There are two variants. `clusterlabs-sap` uses token 30000 and consensus 36000, as in the guides for SAP on AWS
 (https://documentation.suse.com/sbp/sap-15/html/SLES4SAP-hana-sr-guide-PerfOpt-15-aws/, and
-https://docs.aws.amazon.com/sap/latest/sap-hana/sap-hana-on-aws-cluster-configuration.html), and `clusterlabs` with the
-token and consensus of this collection's defaults.
-An operator's switchover is `crm_resource --move`, then `--clear`.
+https://docs.aws.amazon.com/sap/latest/sap-hana/sap-hana-on-aws-cluster-configuration.html). `clusterlabs` uses this
+collection's default token and consensus. A switchover is `crm_resource --move`, then `--clear`.
 """
 
 from __future__ import annotations

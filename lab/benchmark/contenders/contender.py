@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A contender: how a system is built on a lab, hit by a fault, put right again; and how that is measured."""
+"""The base class of a benchmarked system: deploy it on a lab, inject a fault, measure the effect and restore it."""
 
 from __future__ import annotations
 

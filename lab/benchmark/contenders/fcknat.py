@@ -1,20 +1,22 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""fck-nat's way: one instance; when it is lost a replacement takes its address and its interface at boot.
+"""fck-nat: a single instance whose replacement takes over its Elastic IP and ENI at boot.
 
-The steps, calls and sleeps are those of fck-nat's service/fck-nat.sh with `eip_id` and `eni_id` set
-(https://github.com/AndrewGuenther/fck-nat): the Elastic IP goes to the replacement's public interface, then 3 s of
-sleep, then attach is tried every 5 s until the interface is free, and the link is looked for once a second; MASQUERADE
-on the public interface, no connection tracking sync. NAT64 and the CloudWatch agent are left out; what Amazon Linux
-does to a new link by itself (address, up) is done by the script. Forwarding and the rules are there before the link,
-where fck-nat loads them after it: a flow whose packet comes between the two stays dead for good. Debian's awscli.
+The steps, calls and sleeps follow fck-nat's service/fck-nat.sh with `eip_id` and `eni_id` set
+(https://github.com/AndrewGuenther/fck-nat): associate the Elastic IP with the replacement's public interface, sleep
+3 s, retry the attach every 5 s until the ENI is free, and poll for the link once a second. It uses MASQUERADE on the
+public interface, no conntrack replication, and Debian's awscli. NAT64 and the CloudWatch agent are omitted. The script
+assigns the new link's address and brings it up, which Amazon Linux does automatically. Forwarding and the rules are set
+up before the link appears. fck-nat loads them afterwards, which permanently breaks a flow whose packet arrives in
+between.
 
-An Auto Scaling group of one makes the replacement. It cannot be had in the lab: the moment of the fault is the moment
-in which it terminates the lost instance, which frees the interface after as long as a detach takes, and in which the
-replacement has booted. What comes on top is given, not measured (GIVEN_SECONDS). The lab keeps that replacement booted,
-with its packages installed, as its image would have them.
-A frozen user space is no fault to EC2's status checks, whose ARP requests the kernel answers: nothing happens.
-The planned switchover is an instance refresh: the old one is terminated first.
+On AWS, an Auto Scaling group of size one launches the replacement. The lab cannot reproduce that. At the moment of the
+fault, it terminates the failed instance, which frees the ENI after the detach delay, and treats the replacement as
+booted. The additional time is assumed, not measured (GIVEN_SECONDS). The lab keeps the replacement running, with its
+packages preinstalled as in an AMI.
+
+A frozen user space triggers no replacement, because the kernel still answers the ARP requests of EC2 status checks. A
+switchover is an instance refresh that terminates the old instance first.
 """
 
 from __future__ import annotations

@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts and one floating interface: what keepalived's users and the floor have in common.
+"""Two hosts and one floating ENI: the setup shared by the keepalived and floor contenders.
 
-What a host does with the interface is what guides for NAT instances say: MASQUERADE on its link, a route of its own for
-what comes in through it. What can be there before the link is there, and a blackhole in place of the route: otherwise
-a flow whose packet comes between link and route leaves by the primary interface, and stays dead for good.
+A host configures the ENI as NAT instance guides recommend: MASQUERADE on its link, and a dedicated route for traffic
+that arrives on it. As much as possible is configured before the link appears, with a blackhole in place of the route.
+Otherwise a packet that arrives between link and route setup leaves by the primary interface, which permanently breaks
+its flow.
 """
 
 from __future__ import annotations

@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The floor: a perfect detector and the bare calls in a row. No system that moves an interface can be below it.
+"""floor: the lower bound for any system that moves an ENI, with a perfect failure detector and only the API calls.
 
-The lab itself acts, at the moment of the fault: it describes the interface, detaches it, attaches it to the other
-host, each step begun when the one before is over in AWS's own books, not when a poll would have found out. The host
-waits for the link in a loop of 2 ms and configures it. A frozen holder goes on forwarding, which a perfect detector
-knows: nothing is moved. In a planned move the old holder forwards until its link is gone, which in the lab is the end
-of the detach: only attach and link are outage. There is no connection tracking sync.
+At the moment of the fault, the lab itself describes the ENI, detaches it and attaches it to the other host. Each step
+starts as soon as the previous one completes in the emulator, with no polling delay. The host polls for the link every
+2 ms and configures it. A frozen active node keeps forwarding, so a perfect detector does not fail over. In a
+switchover, the old node forwards until its link disappears, which in the lab is the end of the detach, so only the
+attach and link setup count as downtime. There is no conntrack replication.
 """
 
 from __future__ import annotations

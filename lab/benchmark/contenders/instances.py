@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a user of another system has before that system is put on: instances with a role, an Elastic IP, a route.
+"""Create the prerequisites of a third-party system: instances with an IAM role, an Elastic IP and a route.
 
-Everything is open to everybody (security groups without state, as fck-nat's guide advises): nothing here slows a peer.
+Security groups allow all traffic and so track no connections, as fck-nat's guide advises. Nothing in this setup slows a
+contender down.
 """
 
 from __future__ import annotations

@@ -1,17 +1,19 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""keepalived: VRRP over unicast; the script of the new master takes the interface by AWS CLI, and configures the link.
+"""keepalived: unicast VRRP; a script on the new master moves the ENI with the AWS CLI and configures the link.
 
-Debian's keepalived and awscli. VRRP with keepalived.conf(5)'s defaults (an advert each second; three missed ones and a
-skew make a new master), unicast because a VPC has no multicast, and two equal BACKUPs with nopreempt, so that nothing
-moves back by itself. The script does what published ones do (http://www.jjpconnect.com/posts/keepalived_in_aws, and
-the one called eni-move.sh of "High Availability on AWS with Keepalived, ENI, and ProxySQL"): describe, detach with
---force, wait, attach. Where those sleep for 5 s this one looks again at once, and it describes once instead of twice.
-An operator's switchover is `systemctl stop keepalived`, which sends an advert of priority 0.
-After a freeze or a reboot two hosts may think they are master: an operator starts keepalived anew, the holder first.
+Uses Debian's keepalived and awscli, with the VRRP defaults of keepalived.conf(5): one advertisement per second, and a
+new master after three missed advertisements plus the skew time. VRRP is unicast because a VPC has no multicast. Both
+nodes are equal BACKUPs with nopreempt, so there is no automatic failback. The script follows published examples
+(http://www.jjpconnect.com/posts/keepalived_in_aws, and eni-move.sh from "High Availability on AWS with Keepalived, ENI,
+and ProxySQL"): describe, detach with --force, wait, attach. It polls continuously where they sleep for 5 s, and
+describes once instead of twice.
 
-Twice: `keepalived` moves an interface as above. `keepalived-route` moves an Elastic IP and the clients' default route,
-with one call for each, as a pair in two availability zones has to.
+A switchover is `systemctl stop keepalived`, which sends an advertisement with priority 0. After a freeze or reboot both
+nodes may be master, so the operator restarts keepalived, first on the node that has the ENI.
+
+There are two variants. `keepalived` moves an ENI as described above. `keepalived-route` moves an Elastic IP and the
+clients' default route with one call each, as a cluster in two Availability Zones must.
 """
 
 from __future__ import annotations

@@ -1,10 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ours: evernat.aws as its tarball installs it, built by `ansible-playbook evernat.aws.site` with every default.
+"""ours: evernat.aws, installed from its tarball and deployed by `ansible-playbook evernat.aws.site` with defaults.
 
-The variables are those that a user must give (VPC, subnet, route table, address, image, key): lab.Lab writes them.
-The planned switchover is an operator's `evernat move`. After a power cut the host boots again and rejoins by
-itself.
+lab.Lab sets only the variables that a user must provide (VPC, subnet, route table, address, image, key). A switchover
+is `evernat move`. After a power failure, the host boots and rejoins the cluster automatically.
 """
 
 from __future__ import annotations

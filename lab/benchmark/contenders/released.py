@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""released, last-release: evernat.aws as its first and its last release were, built like ours.
+"""released, last-release: the first and the latest release of evernat.aws, deployed like `ours`.
 
-They show what has become slower since. A planned move of the first is what its playbook did: the holder is banned
-until the other host serves.
+They reveal performance regressions. A switchover of the first release follows its playbook: ban the active node until
+the other node is active.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Corosync's time to detect: as it runs on a host, and as this collection sets it by default."""
+"""Read Corosync's failure detection timeouts, from a running host or from this collection's defaults."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""zones: evernat.aws in two availability zones, built by `ansible-playbook evernat.aws.site` with every default.
+"""zones: evernat.aws in two Availability Zones, deployed by `ansible-playbook evernat.aws.site` with defaults.
 
-Each host serves the clients of its own zone. What is measured is the service of the first zone, which is at home before
-each fault. The planned switchover is what the playbook `switchover` runs on a host.
+Each host handles the clients in its own AZ. The benchmark measures the first AZ's egress IP, which is on its home node
+before each fault. A switchover uses the command that the `switchover` playbook runs on a host.
 """
 
 from __future__ import annotations

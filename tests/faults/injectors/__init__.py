@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What can be done to a pair, by the names that cases use: each injector is a block in which the fault lasts.
+"""The named fault injectors that cases use. Each is a context manager that keeps its fault active.
 
-Where a fault cannot be undone by hand (a killed daemon, a detached interface), the block's end does nothing, and
-the cluster has to put it right.
+If a fault cannot be reverted (a killed daemon, a detached ENI), leaving the context does nothing, and the cluster must
+recover by itself.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What somebody changes by hand in the AWS account."""
+"""Inject manual changes to resources in the AWS account."""
 
 from __future__ import annotations
 

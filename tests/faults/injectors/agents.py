@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agent's own processes: each action is one, and it is struck at its most awkward moment.
+"""Inject faults into the process of an agent action at its most critical point.
 
-A start's is when EC2 has told it that the interface is free, and it has not read that yet. A stop's is when EC2 ends
-the attachment that it gives up, and has not answered. A monitor has none: it is struck when it is seen.
+For a start, that is after EC2 has reported the ENI as available and before the agent reads the response. For a stop, it
+is while EC2 detaches the ENI and has not yet responded. A monitor has no such point and is hit as soon as it appears.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What EC2 and the instance metadata service answer."""
+"""Inject faults into EC2 and IMDS responses."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What clients do to the pair. Whether it worked, and what it must never lead to, is judged here: LabError if not."""
+"""Inject faults caused by clients. Raise LabError if an injection has no effect or has a forbidden consequence."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from scene import Scene
 
 from injectors.network import REPLICATION_PORT
 from injectors.registry import injector
-from lab import netns, troubles
+from lab import faults, netns
 from lab.account import CLIENT_ADDRESS, FLOATING_ADDRESS
 from lab.hosts.wait import wait_until
 from lab.lab import LabError
@@ -28,7 +28,7 @@ ETH_P_IP = 0x0800
 
 PCSD_PORT = 2224
 DOORS = (
-    (socket.SOCK_DGRAM, troubles.RING_PORT),
+    (socket.SOCK_DGRAM, faults.RING_PORT),
     (socket.SOCK_DGRAM, REPLICATION_PORT),
     (socket.SOCK_STREAM, PCSD_PORT),
 )

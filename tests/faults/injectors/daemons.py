@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host's daemons, by signals."""
+"""Inject faults by sending signals to a host's daemons."""
 
 from __future__ import annotations
 

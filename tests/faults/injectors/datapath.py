@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host's own network: its links, addresses, rules and settings."""
+"""Inject faults into a host's links, addresses, rules and network settings."""
 
 from __future__ import annotations
 

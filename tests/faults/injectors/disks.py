@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host writes to: its disk, and /run."""
+"""Inject storage faults on a host's disk and in /run."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host as a machine: its power, its processors."""
+"""Inject power and CPU faults into a host."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from scene import Scene
 
 from injectors.registry import injector
-from lab import troubles
+from lab import faults
 
 BUSY_SECONDS = 600.0  # endless loops end by themselves after this, also if nobody heals them
 
@@ -35,33 +35,33 @@ def reboot(scene: Scene, instance: str) -> Iterator[None]:
 @injector
 def freeze(scene: Scene, instance: str) -> Iterator[None]:
     """User space stands still; the kernel goes on forwarding."""
-    with troubles.frozen(scene.lab, instance):
+    with faults.frozen(scene.lab, instance):
         yield
 
 
 @injector
 def pause(scene: Scene, instance: str) -> Iterator[None]:
     """The whole machine stands still: user space, and the kernel on the network."""
-    with troubles.paused(scene.lab, instance):
+    with faults.paused(scene.lab, instance):
         yield
 
 
 @injector
 def throttle(scene: Scene, instance: str) -> Iterator[None]:
     """A tenth of one CPU, and something on the host that would use all."""
-    with troubles.throttled(scene.lab, instance, BUSY_SECONDS):
+    with faults.throttled(scene.lab, instance, BUSY_SECONDS):
         yield
 
 
 @injector
 def busy(scene: Scene, instance: str) -> Iterator[None]:
     """Endless loops on every core."""
-    with troubles.busy([scene.lab.hosts[instance]], BUSY_SECONDS):
+    with faults.busy([scene.lab.hosts[instance]], BUSY_SECONDS):
         yield
 
 
 @injector
 def out_of_memory(scene: Scene, instance: str) -> Iterator[None]:
     """Programs take all the memory that the host has, and its kernel kills some process, again and again."""
-    with troubles.out_of_memory(scene.lab.hosts[instance], BUSY_SECONDS):
+    with faults.out_of_memory(scene.lab.hosts[instance], BUSY_SECONDS):
         yield

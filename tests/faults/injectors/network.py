@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The network between the hosts, and round them."""
+"""Inject faults into the network between and around the hosts."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Literal
 from scene import Scene
 
 from injectors.registry import injector
-from lab import troubles
+from lab import faults
 from lab.vpc.faults import PARTNERS, LinkKind
 
 REPLICATION_PORT = 3780
@@ -29,7 +29,7 @@ def cut_ring(
     """So many of Corosync's packets are lost: both ways, or those from one host alone; or those that are too long."""
     first, second = scene.both if way != "from standby" else reversed(scene.both)
     one_way = way != "both"
-    number = scene.lab.fabric.cut(first, second, [troubles.RING_PORT], one_way, percent, longer_than)
+    number = scene.lab.fabric.cut(first, second, [faults.RING_PORT], one_way, percent, longer_than)
     try:
         yield
     finally:
@@ -49,7 +49,7 @@ def cut_replication(scene: Scene) -> Iterator[None]:
 @injector
 def delay_ring(scene: Scene, *, seconds: float, jitter: float = 0.0, duplicates: float = 0.0) -> Iterator[None]:
     """Corosync's packets come so much later, and up to `jitter` seconds more; a share of them comes twice."""
-    with troubles.ring_delayed(scene.lab, seconds, jitter, duplicates):
+    with faults.ring_delayed(scene.lab, seconds, jitter, duplicates):
         yield
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an operator does to the cluster and its units."""
+"""Inject operator actions on the cluster and its systemd units."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an operator does with the collection's playbooks. LabError where a playbook does not do its own part."""
+"""Inject runs of the collection's playbooks. Raise LabError if a playbook does not behave as required."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The injectors by their names, and the types of their options."""
+"""The registry of injector names and option types."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Several availability zones, and what moves between them: Elastic IPs and routes. For a pair with services."""
+"""Inject faults into the Availability Zones, Elastic IPs and routes of a per-zone cluster."""
 
 from __future__ import annotations
 

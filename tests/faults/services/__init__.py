@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What differs for a pair whose hosts have clients of their own, each in an availability zone."""
+"""Extensions of the fault suite for per-zone clusters, where each node handles the clients in its own AZ."""

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pure: what a history breaks where each host has a service. What is the same for every pair is the other checker's."""
+"""Check a history against the invariants of per-zone clusters. The main checker has the common ones. No I/O."""
 
 from __future__ import annotations
 

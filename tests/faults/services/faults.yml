@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The same for hosts that have clients of their own. A case's name begins with its row of the fault table.
+# Faults and their expected outcomes for per-zone clusters. A case name starts with its row in the fault table.
 
-# Nobody is left who knows the connections.
+# No remaining node has the conntrack state.
 Z1-both-power-cut:
   title: "Both hosts lose their power at once, and boot together"
   steps:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a case with services adds to a history: where each Elastic IP and route leads, and what reaches the internet."""
+"""Record the extra events of a per-zone case: Elastic IP and route targets, and packets that reach the internet."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who is who where each host has a service: a case is about the holder's, and the standby stands in for the holder."""
+"""The context of a per-zone case, which targets the holder's egress IP. The standby is that node's failover target."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A ring of two hosts or three on which cases are played, each in its zone. They take turns in being the holder."""
+"""Run cases on a ring of two or three nodes, one per AZ. The holder role rotates among the nodes."""
 
 from __future__ import annotations
 

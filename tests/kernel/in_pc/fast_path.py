@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What test_fast_path.py runs in a client, a NAT host and a server: `fast_path.py WORD [ARGUMENT]`."""
+"""Commands that test_fast_path.py runs on the client, NAT host and server: `fast_path.py COMMAND [ARGUMENT]`."""
 
 from __future__ import annotations
 

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One of two NAT hosts in network namespaces: the watcher's daemon, and what it is told on standard input.
+"""One of two NAT hosts in network namespaces: run the watcher daemon and read commands from standard input.
 
-`start` is the agent's own start, in which EC2's part is `ip link set`. `restart` gives the host a new conntrackd.
-`replica` prints the other host's connections, once the watcher takes them for whole. Parameters are in the environment,
-as Pacemaker gives them. Pacemaker itself is not there.
+`start` runs the agent's real start, with `ip link set` in place of EC2. `restart` restarts conntrackd. `replica` prints
+the peer's connections once the watcher considers the replica complete. Parameters come from the environment, as with
+Pacemaker, which does not run here.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`takeovers.py NUMBER`: the interface goes from one NAT host to the other and back, while connections pass it.
+"""`takeovers.py NUMBER`: move the interface back and forth between two NAT hosts under traffic.
 
-Before each second takeover, conntrackd is restarted on the host that loses it. Ends with an error where a connection
-carries nothing any more, or does not skip the rules.
+Before every second failover, conntrackd is restarted on the active host. Exits with an error if a connection stalls or
+is not on the fast path.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ def wait_until(what, holds, *hosts):
 
 class Client(Process):
     def __init__(self):
-        super().__init__("client", "python3", FOLDER / "ends.py", "client", SERVER)
+        super().__init__("client", "python3", FOLDER / "endpoints.py", "client", SERVER)
 
     def carried(self, order="tell"):
         return json.loads(self.ask(order))
@@ -103,7 +103,7 @@ class Client(Process):
 def play(number):
     active, standby = Host("nat-a"), Host("nat-b")
     active.expect("0", "start")
-    _server = Process("server", "python3", FOLDER / "ends.py", "server", SERVER)
+    _server = Process("server", "python3", FOLDER / "endpoints.py", "server", SERVER)
     client = Client()
     for done in range(number + 1):
         if done:

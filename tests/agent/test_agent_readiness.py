@@ -1,0 +1,162 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test the failover readiness that `evernat status` reports, using Debian's Pacemaker on a recorded CIB.
+
+No cluster runs: the Pacemaker tools read the CIB from a file.
+"""
+
+from __future__ import annotations
+
+import datetime
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+import pytest
+from agent_world import install_agent
+from debian_files import unpacked
+
+RECORDED = Path(__file__).parents[1] / "unit" / "agent" / "pacemaker" / "cib.xml"
+ITS_LIBRARIES = re.compile(
+    r"^lib(?:cib|crm|lrmd|pacemaker|pe-|pils|qb|stonithd|ltdl|xslt|glib2|xml2|icu)", re.MULTILINE
+)
+LISTED = ["--recurse", *(f"--no-{kind}" for kind in ("recommends", "suggests", "conflicts", "breaks", "replaces"))]
+
+
+def rule(lifetime: int) -> str:
+    """What `crm_resource --ban --node nat-b --lifetime` writes; it ends in so many seconds."""
+    end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=lifetime)
+    return (
+        '<rsc_location id="cli-ban-eni-on-nat-b" rsc="eni" role="Started">'
+        '<rule id="cli-ban-eni-on-nat-b-rule" score="-INFINITY" boolean-op="and">'
+        '<expression id="cli-ban-eni-on-nat-b-expr" attribute="#uname" operation="eq" value="nat-b" type="string"/>'
+        f'<date_expression id="cli-ban-lifetime" operation="lt" end="{end:%Y-%m-%d %H:%M:%SZ}"/></rule></rsc_location>'
+    )
+
+
+def option(name: str, value: str) -> tuple[str, str]:
+    first = '<nvpair id="cib-bootstrap-options-have-watchdog"'
+    return first, f'<nvpair id="by-hand" name="{name}" value="{value}"/>{first}'
+
+
+def meta(name: str, value: str) -> tuple[str, str]:
+    first = '<nvpair id="eni-meta-multiple-active"'
+    return first, f'<nvpair id="by-hand" name="{name}" value="{value}"/>{first}'
+
+
+def of_node(name: str, value: str) -> tuple[str, str]:
+    attribute = f'<instance_attributes id="by-hand"><nvpair id="by-hand-1" name="{name}" value="{value}"/>'
+    return '<node id="2" uname="nat-b"/>', f'<node id="2" uname="nat-b">{attribute}</instance_attributes></node>'
+
+
+def failures(count: str, seconds_ago: int) -> tuple[str, str]:
+    first = '<nvpair id="status-2-replica"'
+    last = int(time.time()) - seconds_ago
+    told = {"fail-count-eni#start_0": count, "last-failure-eni#start_0": last}
+    pairs = [f'<nvpair id="of-{number}" name="{name}" value="{told[name]}"/>' for number, name in enumerate(told)]
+    return first, "".join(pairs) + first
+
+
+def constraint(text: str) -> tuple[str, str]:
+    return "<constraints>", f"<constraints>{text}"
+
+
+OWN = '<rsc_location id="location-eni-nat-b" rsc="eni" node="nat-b" score="-INFINITY"/>'
+GONE = ('uname="nat-b" in_ccm="1797547314" crmd="1797547315"', 'uname="nat-b" in_ccm="0" crmd="0"')
+
+
+def cases() -> dict[str, tuple[tuple[str, str], bool, str]]:
+    """What is otherwise in the CIB, as of now; whether nat-b could take over; the kind of trouble that says so."""
+    return {
+        "all is well": (("", ""), True, ""),
+        "banned for five minutes": (constraint(rule(300)), False, "by-hand"),
+        "banned until a minute ago": (constraint(rule(-60)), True, ""),
+        "banned by a constraint of the user's own": (constraint(OWN), False, "by-hand"),
+        "in standby": (of_node("standby", "on"), False, "host-standby"),
+        "in maintenance, the host alone": (of_node("maintenance", "true"), False, "unready"),
+        "in maintenance": (option("maintenance-mode", "true"), False, "maintenance"),
+        "disabled": (meta("target-role", "Stopped"), False, "unready"),
+        "unmanaged": (meta("is-managed", "false"), False, "maintenance"),
+        "all resources stopped": (option("stop-all-resources", "true"), False, "unready"),
+        "no member": (GONE, False, "host-lost"),
+        "one failure": (failures("1", 10), True, ""),
+        "three failures": (failures("3", 10), False, "unready"),
+        "three failures, a while ago": (failures("3", 100), True, ""),
+    }
+
+
+@pytest.fixture(scope="module")
+def host(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, dict[str, str]]:
+    """The agents' library, and an environment with Pacemaker's commands in the path and with what they load."""
+    asked = ["apt-cache", "depends", *LISTED, "pacemaker-cli-utils"]
+    listed = subprocess.run(asked, capture_output=True, text=True, check=True, timeout=60).stdout
+    names = {line for line in listed.splitlines() if ITS_LIBRARIES.match(line)}
+    roots = [unpacked(name) for name in sorted(names)]
+    folders = {str(library.parent) for root in roots for library in root.glob("usr/lib/**/*.so.*")}
+    library = install_agent(tmp_path_factory.mktemp("host") / "ocf").parents[1] / "lib" / "evernat"
+    return library, {
+        "PATH": f"{unpacked('pacemaker-cli-utils')}/usr/sbin:{os.environ['PATH']}",
+        "LD_LIBRARY_PATH": ":".join(sorted(folders)),
+        "CIB_shadow_dir": str(tmp_path_factory.mktemp("shadow")),
+        "PCMK_schema_directory": f"{unpacked('pacemaker-common')}/usr/share/pacemaker",
+    }
+
+
+def as_old(cib: str) -> str:
+    """What Pacemaker 2.1 can read."""
+    cib = cib.replace("pacemaker-4.0", "pacemaker-3.8").replace("3.20.0", "3.16.2")
+    cib = cib.replace('in_ccm="0" crmd="0"', 'in_ccm="false" crmd="offline"')
+    return re.sub(r'in_ccm="\d+" crmd="\d+"', 'in_ccm="true" crmd="online"', cib)
+
+
+def status(library: Path, environment: dict[str, str], cib: str, file: Path) -> dict[str, Any]:
+    version = subprocess.run(["crm_mon", "--version"], env=environment, capture_output=True, text=True, timeout=20)
+    file.write_text(as_old(cib) if version.stdout.startswith("Pacemaker 2") else cib)
+    asked = [sys.executable, "-I", "-S", "-B", str(library), "status", "--json"]
+    told = subprocess.run(
+        asked, env={**environment, "CIB_file": str(file)}, capture_output=True, text=True, timeout=60, check=False
+    )
+    assert told.stdout, told.stderr
+    return dict(json.loads(told.stdout))
+
+
+NAT_A_GONE = ('uname="nat-a" in_ccm="1797547314" crmd="1797547314"', 'uname="nat-a" in_ccm="0" crmd="0"')
+OUTAGES = {
+    "in maintenance": "Pacemaker is in maintenance mode",
+    "in standby": "nat-b is in Pacemaker's standby mode",
+    "banned for five minutes": "nat-b is banned from the interface, by crm_resource",
+    "disabled": "the resource eni is disabled",
+}
+
+
+@pytest.mark.parametrize("name", OUTAGES)
+def test_who_is_woken_by_an_outage_reads_its_reason(
+    host: tuple[Path, dict[str, str]], tmp_path: Path, name: str
+) -> None:
+    """The active host has lost its power, and this keeps the other one from taking over."""
+    cib = RECORDED.read_text()
+    for old, new in (NAT_A_GONE, cases()[name][0]):
+        assert old in cib
+        cib = cib.replace(old, new, 1)
+    told = status(*host, cib, tmp_path / "cib.xml")
+    assert told["holder"] == "", told
+    first = told["troubles"][0]
+    assert first["kind"] == "unserved"
+    assert OUTAGES[name] in first["text"], told["troubles"]
+    assert "replication" not in {trouble["kind"] for trouble in told["troubles"]}
+
+
+@pytest.mark.parametrize("name", cases())
+def test_who_could_take_over(host: tuple[Path, dict[str, str]], tmp_path: Path, name: str) -> None:
+    (old, new), ready, kind = cases()[name]
+    cib = RECORDED.read_text()
+    assert old in cib
+    told = status(*host, cib.replace(old, new, 1), tmp_path / "cib.xml")
+    assert told["holder"] == "nat-a", told
+    assert {each["name"]: each["ready"] for each in told["hosts"]} == {"nat-a": True, "nat-b": ready}
+    assert ready or kind in {trouble["kind"] for trouble in told["troubles"]}, told["troubles"]

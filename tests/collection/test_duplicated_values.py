@@ -1,0 +1,67 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that values that must be duplicated across files, such as the version, are consistent."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+from xml.etree import ElementTree
+
+import pytest
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+AGENTS = ROOT / "agent"
+AMAZON = Path(sys.prefix) / "collections" / "ansible_collections" / "amazon" / "aws"
+
+
+def load(path: Path) -> Any:
+    return yaml.safe_load(path.read_text())
+
+
+def galaxy() -> dict[str, Any]:
+    return load(ROOT / "galaxy.yml")
+
+
+def core_floor(collection: Path) -> str:
+    """The oldest line of ansible-core that a collection allows, as 2.18."""
+    allowed = load(collection / "meta" / "runtime.yml")["requires_ansible"]
+    found = re.match(r">=(\d+\.\d+)\.0\b", allowed)
+    assert found, allowed
+    return found[1]
+
+
+def as_numbers(version: str) -> tuple[int, ...]:
+    return tuple(int(part) for part in version.split("."))
+
+
+@pytest.mark.parametrize("agent", ["eni", "watch"])
+def test_the_agents_have_the_collections_version(agent: str) -> None:
+    asked = [sys.executable, "-I", "-S", "-B", str(AGENTS), agent, "meta-data"]
+    said = subprocess.run(asked, check=True, capture_output=True, text=True, timeout=20).stdout
+    assert ElementTree.fromstring(said).get("version") == galaxy()["version"]
+
+
+def test_the_changelog_ends_with_the_collections_version() -> None:
+    releases = load(ROOT / "changelogs" / "changelog.yaml")["releases"]
+    assert max(releases, key=as_numbers) == galaxy()["version"]
+
+
+def test_the_floor_of_ansible_core() -> None:
+    floor = core_floor(ROOT)
+    assert as_numbers(floor) >= as_numbers(core_floor(AMAZON))
+    for role in (ROOT / "roles").iterdir():
+        assert load(role / "meta" / "main.yml")["galaxy_info"]["min_ansible_version"] == floor
+    assert f"ansible-core {floor}" in (ROOT / "README.md").read_text()
+
+
+def test_the_range_of_amazon_aws_ends_with_the_newest_that_is_tested() -> None:
+    found = re.fullmatch(r">=(\d+\.\d+)\.0,<(\d+)\.0\.0", galaxy()["dependencies"]["amazon.aws"])
+    assert found
+    newest = int(found[2]) - 1
+    assert as_numbers(load(AMAZON / "galaxy.yml")["version"])[0] == newest
+    assert f"amazon.aws {found[1]} to {newest}." in (ROOT / "README.md").read_text()

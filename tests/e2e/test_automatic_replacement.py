@@ -1,0 +1,50 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that a terminated instance is replaced automatically, without running `site` or losing connections."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+from pair_under_test import PairUnderTest
+
+from lab.benchmark.replacements import lose_a_host, terminate
+from lab.hosts.wait import wait_until
+from lab.services import Services
+
+LIMIT = 60.0  # seconds
+LOOKS_SECONDS = 10.0  # in which the group has looked at its instance several times
+
+
+@pytest.mark.ci
+def test_a_terminated_host_comes_back_under_traffic(pair: PairUnderTest) -> None:
+    seen = lose_a_host(Services(pair), 1)
+    assert (seen.survived, seen.addresses_kept) == (seen.connections, True)
+    again = pair.playbook("site")
+    assert not again.changed_tasks()
+
+
+def test_all_hosts_are_terminated_and_the_nat_comes_back(pair: PairUnderTest) -> None:
+    address = pair.lab.elastic_ip()
+    terminate(Services(pair), pair.lab.pair())
+    pair.wait_sound()
+    assert pair.lab.elastic_ip() == address
+    with pair.traffic() as traffic:
+        assert traffic.stop().egress_addresses() == [address]
+
+
+def test_a_stopped_host_is_left_alone(pair: PairUnderTest) -> None:
+    """A person stops a host for a while. Its group would terminate it, unless the host puts itself into Standby."""
+    lab, stopped = pair.lab, pair.standby
+
+    def is_stopped() -> bool:
+        return lab.instance_state(stopped) == "stopped"
+
+    lab.ec2.stop_instances(InstanceIds=[stopped])
+    wait_until("it is stopped", is_stopped, LIMIT, lambda: lab.instance_state(stopped))
+    time.sleep(LOOKS_SECONDS)
+    assert is_stopped()
+    lab.ec2.start_instances(InstanceIds=[stopped])
+    pair.wait_sound()
+    assert stopped in lab.pair()

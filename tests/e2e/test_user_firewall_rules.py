@@ -1,0 +1,27 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test user firewall rules loaded from Debian's standard configuration file, which starts with `flush ruleset`."""
+
+from __future__ import annotations
+
+import time
+
+from pair_under_test import PairUnderTest
+
+INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends nftables >/dev/null"
+
+
+def test_the_pairs_rules_are_there_whatever_is_done_to_nftables(pair: PairUnderTest) -> None:
+    holder = pair.holder
+    pair.run(holder, "sh", "-c", INSTALL, timeout=180)
+    assert "flush ruleset" in pair.run(holder, "cat", "/etc/nftables.conf")
+    with pair.moves() as moves, pair.traffic() as traffic:
+        for verb in ("start", "reload", "restart", "stop"):
+            # At once: a monitor puts them back within 5 s, and the connections would be reset by then.
+            pair.run(holder, "sh", "-c", f"systemctl {verb} nftables && evernat-router check")
+        loaded = time.monotonic()
+        traffic.wait_for_flows(loaded + 30, since=loaded)
+        record = traffic.stop()
+    assert moves == []
+    survived, made = record.survived(since=loaded)
+    assert survived == made, record.died()
