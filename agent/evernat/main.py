@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Entry of the agents (`python3 -I -S FOLDER eni|eip|watch ACTION`) and of the command `evernat`.
+"""Dispatch `python3 -I -S LIBRARY COMMAND [ARGUMENT...]` to the module that implements the command.
 
-Programs of the hosts' call the command, too: gone, alone, attach, group, handover, policy and deliver.
+Only that module is imported, because every monitor action is a new process, every few seconds.
 """
 
 from __future__ import annotations
@@ -10,65 +10,60 @@ from __future__ import annotations
 import os
 import sys
 
-AGENTS = {"eni": "eni.agent", "eip": "eip.agent", "watch": "watcher.agent"}
-VERBS = (
-    "cloudwatch",
-    "events",
-    "look",
-    "measure",
-    "move",
-    "top",
-    "trace",
-    "updates",
-)  # of the command, beside those of status.py
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from types import ModuleType
+
+
+def _agent(module: ModuleType) -> int:
+    return int(module.AGENT.main(sys.argv[2:]))
+
+
+def _with_arguments(module: ModuleType) -> int:
+    return int(module.main(sys.argv[2:]))
+
+
+def _without_arguments(module: ModuleType) -> int:
+    return int(module.main())
+
+
+# Command name: its module in this package, and how to call that module.
+COMMANDS: dict[str, tuple[str, Callable[[ModuleType], int]]] = {
+    # Run by Pacemaker.
+    "eni": ("resources.eni.agent", _agent),
+    "eip": ("resources.eip.agent", _agent),
+    "watch": ("watcher.agent", _agent),
+    "gone": ("pacemaker.fence_agent", lambda module: module.main(sys.argv[2:], sys.stdin)),
+    # Run by users.
+    "events": ("cli.events", _with_arguments),
+    "measure": ("cli.measure.command", _with_arguments),
+    "move": ("cli.move", _with_arguments),
+    "top": ("cli.top", _with_arguments),
+    "trace": ("cli.trace", _with_arguments),
+    # Run by systemd units and the package manager.
+    "alone": ("lifecycle.lone_start", _without_arguments),
+    "attach": ("lifecycle.attach", _without_arguments),
+    "cloudwatch": ("cli.cloudwatch", _with_arguments),
+    "deliver": ("events.delivery", lambda module: module.deliver()),
+    "group": ("lifecycle.autoscaling", _with_arguments),
+    "handover": ("lifecycle.handover", _without_arguments),
+    "look": ("cli.collect", _with_arguments),
+    "policy": ("lifecycle.policy_rc", _with_arguments),
+    "updates": ("cli.updates", _with_arguments),
+}
 
 
 def main() -> int:
-    """Each program loads its own modules only: a monitor is a new process every few seconds."""
-    name, arguments = (sys.argv[1] if len(sys.argv) > 1 else ""), sys.argv[2:]
-    if name in AGENTS:
-        return int(__import__(AGENTS[name], fromlist=["AGENT"]).AGENT.main(arguments))
-    if name in VERBS:
-        return int(__import__(f"command.{name}", fromlist=["main"]).main(arguments))
-    if name == "gone":
-        from evernat.pacemaker import fence_agent
-
-        return fence_agent.main(arguments, sys.stdin)
-    if name == "alone":
-        from evernat.lifecycle import lone_start
-
-        return lone_start.main()
-    if name == "attach":
-        from evernat.lifecycle import attach
-
-        return attach.main()
-    if name == "group":
-        from evernat.lifecycle import autoscaling
-
-        return autoscaling.main(arguments)
-    if name == "handover":
-        from evernat.lifecycle import handover
-
-        return handover.main()
-    if name == "policy":
-        from evernat.lifecycle import policy_rc
-
-        return policy_rc.main(arguments)
-    if name == "deliver":
-        from evernat.events import delivery
-
-        return delivery.deliver()
+    """Run the command in `sys.argv` and return its exit code."""
+    name = sys.argv[1] if len(sys.argv) > 1 else ""
+    if name in COMMANDS:
+        module, call = COMMANDS[name]
+        return call(__import__(f"evernat.{module}", fromlist=["__name__"]))  # importlib would be one more import
     if not name and "CRM_alert_kind" in os.environ:  # Pacemaker runs an alert agent without arguments
         from evernat.events import alert
 
-        return alert.tell(os.environ)
-    from evernat.cli import status
+        return alert.handle_alert(os.environ)
+    from evernat.cli import status  # also handles metrics, help, version and unknown commands
 
     return status.main(sys.argv[1:])
-
-
-if __name__ == "__main__":
-    code = main()
-    sys.stdout.flush()
-    sys.stderr.flush()
-    os._exit(code)  # Python's own way out takes 10 ms more, and the other host's start waits for a stop

@@ -18,10 +18,11 @@ sys.path.append(conftest.__file__.rpartition("/")[0])
 
 from recorded import seen, seen_in_zones
 
+from evernat import __version__
 from evernat.cli import move, status
-from evernat.health import snapshot, troubles
-from evernat.health.snapshot import Survey
-from evernat.pacemaker import fence_agent, ocf
+from evernat.health import catalog, snapshot
+from evernat.health.snapshot import Snapshot
+from evernat.pacemaker import fence_agent
 from evernat.pacemaker.cluster import Step
 from evernat.replication.conntrackd import Statistics
 from evernat.resources.eip.agent import AGENT as EIP
@@ -39,7 +40,7 @@ MOVES = [
 def printed() -> str:
     """All of them, each below what asks for it."""
     with mock.patch.object(time, "localtime", time.gmtime), mock.patch.object(time, "time", return_value=NOW):
-        return "\n".join(f"== {name}\n{text.rstrip()}\n" for name, text in _all()).replace(ocf.VERSION, "VERSION")
+        return "\n".join(f"== {name}\n{text.rstrip()}\n" for name, text in _all()).replace(__version__, "VERSION")
 
 
 def _all() -> Iterator[tuple[str, str]]:
@@ -57,7 +58,7 @@ def _all() -> Iterator[tuple[str, str]]:
             yield f"evernat {command}, on {name}: exit code {code}", text
     yield "evernat help", _typed("help")[1]
     yield "evernat move --help", move.USAGE
-    yield "all troubles", "\n".join(f"{kind} ({level}): {remedy}" for kind, (level, remedy) in troubles.KINDS.items())
+    yield "all troubles", "\n".join(f"{kind} ({level}): {remedy}" for kind, (level, remedy) in catalog.KINDS.items())
     for agent in (ENI, EIP, WATCH):
         yield f"ocf:evernat:{agent.name} meta-data", agent.meta_data()
     yield f"{fence_agent.NAME} metadata", fence_agent.METADATA
@@ -69,20 +70,20 @@ def _typed(command: str) -> tuple[int, str]:
     return code, out.getvalue()
 
 
-def _busy(found: Survey) -> Survey:
+def _busy(found: Snapshot) -> Snapshot:
     """With a number of its own for each thing that is counted."""
     found.at, found.moves = NOW, MOVES if found.here else []
     found.replication, found.backlog = Statistics(replicated=31, received=32, errors=33), 34
-    found.errors, found.dropped, found.held_back = {"RequestLimitExceeded": 41}, {"drop": 42}, {"bw_in": 43}
+    found.errors, found.dropped, found.throttled_packets = {"RequestLimitExceeded": 41}, {"drop": 42}, {"bw_in": 43}
     found.machines = {
         name: {"address": f"10.0.1.{at}", "instance_id": f"i-{at}"} for at, name in enumerate(("nat-a", "nat-b"), 10)
     }
     if found.here and not found.service.name:
-        found.elastic_ip, found.makes_way = "198.51.100.7", ["ip filter FORWARD"]
+        found.elastic_ip, found.fast_path_yields_to = "198.51.100.7", ["ip filter FORWARD"]
     return found
 
 
-def _in_trouble(found: Survey) -> Survey:
+def _in_trouble(found: Snapshot) -> Snapshot:
     found.at = NOW
     found.faults = ["rp_filter is strict on ens6"]
     found.repeated = ["net.ipv4.ip_forward"]
@@ -93,12 +94,12 @@ def _in_trouble(found: Survey) -> Survey:
     found.ec2, found.clock, found.rights = ["no answer"], ["the clock is 400 s late"], ["ec2:DescribeSubnets"]
     found.fast_path, found.crowding = "packets did not leave", ["the table of connections is full"]
     found.limits, found.instance_type = ["bw_in"], "t3.small"
-    found.no_replication, found.closed_by = "conntrackd does not answer", ["ip filter INPUT"]
+    found.no_replication, found.blocked_by = "conntrackd does not answer", ["ip filter INPUT"]
     found.outdated, found.restarts, found.updates = ["its kernel is old"], ["corosync.service"], ["pacemaker"]
     return found
 
 
-def _taking_over(surveys: list[Survey]) -> list[Survey]:
+def _taking_over(surveys: list[Snapshot]) -> list[Snapshot]:
     for each in surveys:
         each.at = NOW
     other = surveys[1]
@@ -107,7 +108,7 @@ def _taking_over(surveys: list[Survey]) -> list[Survey]:
     return surveys
 
 
-def _silent(found: Survey) -> Survey:
+def _silent(found: Snapshot) -> Snapshot:
     found.at, found.cluster, found.no_cluster = NOW, None, "connection refused"
     found.missing_daemons = ["pacemaker-based"]
     return found

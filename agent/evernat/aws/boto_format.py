@@ -21,14 +21,14 @@ NAMES = {
 }
 
 
-def described(element: Element) -> Any:
+def from_xml(element: Element) -> Any:
     """A structure, a list, or a text. What is empty is an empty text: XML doesn't tell what it would be."""
     children = [*element]
     if not children:
         return (element.text or "").strip()
     if all(_name(child) == "item" for child in children):
-        return [described(child) for child in children]
-    return {_spelled(_name(child)): described(child) for child in children}
+        return [from_xml(child) for child in children]
+    return {_spelled(_name(child)): from_xml(child) for child in children}
 
 
 def _spelled(name: str) -> str:

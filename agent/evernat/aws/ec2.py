@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 from _evernat_core.api import ApiError
 from _evernat_core.eni_plan import Interface
 from evernat.aws import responses
-from evernat.aws.http_client import HttpServer
+from evernat.aws.http_client import HttpClient
 from evernat.aws.signature import Credentials, sign
 from evernat.state import api_errors
 
@@ -41,7 +41,7 @@ class Ec2:
     def __init__(
         self,
         region: str,
-        server: HttpServer,
+        server: HttpClient,
         credentials: Callable[[float], Credentials],
         wall_clock: Callable[[], float] = time.time,
         service: str = "ec2",
@@ -68,7 +68,7 @@ class Ec2:
         self._attached_since: dict[str, float] = {}  # attachment id: time.monotonic()
 
     def describe(self, interface_id: str, timeout: float) -> Interface:
-        root, server_time = self._call(one_interface(interface_id, self._private_ip, self._mac), timeout)
+        root, server_time = self._call(describe_interface_call(interface_id, self._private_ip, self._mac), timeout)
         items = root.findall("./{*}networkInterfaceSet/{*}item")
         if not items:
             which = f"{interface_id} with the address {self._private_ip}" if self._private_ip else interface_id
@@ -105,9 +105,9 @@ class Ec2:
         """Any other call: its answer. Raises ApiError."""
         return self._call(parameters, timeout)[0]
 
-    def rehearse(self, parameters: Mapping[str, str], timeout: float) -> None:
+    def dry_run(self, parameters: Mapping[str, str], timeout: float) -> None:
         """DryRun of any other call: raises ApiError if EC2 would refuse it, but for what is so at the moment alone."""
-        permitted(lambda: self._dry_run(parameters, timeout))
+        check_permitted(lambda: self._dry_run(parameters, timeout))
 
     def attached_for(self, attachment_id: str) -> float | None:
         """Seconds since an attachment that was described began, by EC2's clock; None if not known."""
@@ -169,7 +169,7 @@ class Ec2:
         return responses.parse(answer), answer.server_time
 
 
-def permitted(dry_run: Callable[[], None]) -> None:
+def check_permitted(dry_run: Callable[[], None]) -> None:
     """Raises ApiError if a dry run was refused, but for what is so at the moment alone.
 
     That is an interface in use, a host that is stopped, a route that exists or doesn't yet. Any other refusal would
@@ -183,7 +183,7 @@ def permitted(dry_run: Callable[[], None]) -> None:
             raise
 
 
-def one_interface(interface_id: str, private_ip: str, mac: str = "") -> dict[str, str]:
+def describe_interface_call(interface_id: str, private_ip: str, mac: str = "") -> dict[str, str]:
     """The call that shows one interface.
 
     By filter, not by id: unfiltered calls share a smaller budget (EC2 developer guide, request throttling). And by its

@@ -39,6 +39,6 @@ def address_of(url: str) -> tuple[str, int]:
     return name, int(port) if port else 443 if scheme == "https" else 80
 
 
-def is_inside(address: str) -> bool:
+def is_vpc_address(address: str) -> bool:
     """Whether it is an IPv4 address of a VPC, as an endpoint there has: it says nothing of the internet."""
     return ":" not in address and any(first <= socket.inet_aton(address) <= last for first, last in INSIDE)

@@ -27,7 +27,7 @@ ANSWER_MAX = 1 << 20
 Result = TypeVar("Result")
 
 
-class Answer:
+class Response:
     """An HTTP answer: `server_time` is its Date header in seconds since the epoch, None without one."""
 
     def __init__(self, status: int, body: bytes, server_time: float | None) -> None:
@@ -61,7 +61,7 @@ def within(seconds: float, what: str, work: Callable[[], Result]) -> Result:
     return done[0]
 
 
-class HttpServer:
+class HttpClient:
     """One HTTP(S) server, by one connection that is kept open between calls."""
 
     def __init__(self, url: str, what: str) -> None:
@@ -89,7 +89,7 @@ class HttpServer:
         self._opening = threading.Thread(target=connect, daemon=True)
         self._opening.start()
 
-    def request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> Answer:
+    def request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> Response:
         """Raises ApiError Timeout, ConnectionError or BadAnswer."""
         try:
             return within(timeout, self.what, lambda: self._request(method, path, headers, body, timeout))
@@ -107,7 +107,7 @@ class HttpServer:
             self.close()
             raise ApiError("BadAnswer", f"{self.what}: {type(error).__name__}: {error}") from error
 
-    def _request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> Answer:
+    def _request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> Response:
         if self._opening is not None:
             self._opening.join(timeout)
             self._opening = None
@@ -122,7 +122,7 @@ class HttpServer:
         answer = response.read(ANSWER_MAX)
         if not response.isclosed():
             raise ValueError(f"an answer of more than {ANSWER_MAX} bytes")
-        return Answer(response.status, answer, _http_date(response.getheader("Date")))
+        return Response(response.status, answer, _http_date(response.getheader("Date")))
 
     def _connect(self, timeout: float) -> http.client.HTTPConnection:
         if not self.secure:
@@ -154,7 +154,7 @@ class _SecureConnection(http.client.HTTPConnection):
         except BaseException:
             plain.close()
             raise
-        resolver.remember(self.host, self.sock.getpeername()[0])
+        resolver.cache_address(self.host, self.sock.getpeername()[0])
 
 
 def tls_context() -> ssl.SSLContext:

@@ -10,7 +10,7 @@ from typing import Any
 from urllib.parse import quote
 
 from _evernat_core.api import ApiError
-from evernat.aws.http_client import HttpServer
+from evernat.aws.http_client import HttpClient
 from evernat.aws.signature import Credentials
 from evernat.util import parsers
 
@@ -26,8 +26,8 @@ class NoSuchItem(ApiError):
 class Metadata:
     """The instance metadata service, version 2."""
 
-    def __init__(self, server: HttpServer | None = None) -> None:
-        self.server = server or HttpServer(METADATA_URL, "the instance metadata service")
+    def __init__(self, server: HttpClient | None = None) -> None:
+        self.server = server or HttpClient(METADATA_URL, "the instance metadata service")
         self._token = ""
 
     def instance_id(self, timeout: float) -> str:

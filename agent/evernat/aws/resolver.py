@@ -40,7 +40,7 @@ class _Question(threading.Thread):
 def connect(name: str, port: int, timeout: float) -> socket.socket:
     """A connection to the server. Raises OSError, or UnicodeError for what is no name."""
     end = time.monotonic() + timeout
-    question, known = _Question(name, port), recall(name)
+    question, known = _Question(name, port), cached_address(name)
     question.start()
     question.join(min(PATIENCE, timeout) if known else timeout)
     if known and not question.found:
@@ -56,16 +56,16 @@ def connect(name: str, port: int, timeout: float) -> socket.socket:
     raise failure
 
 
-def recall(name: str) -> str:
+def cached_address(name: str) -> str:
     """The server's last good address; empty if none is known."""
     with contextlib.suppress(OSError, ValueError), open(_file(name), encoding="ascii") as file:
         return parsers.ipv4(file.read(100).strip())
     return ""
 
 
-def remember(name: str, address: str) -> None:
+def cache_address(name: str, address: str) -> None:
     """Note an address that answered for the name. Also after a reboot it is known."""
-    if address == name or recall(name) == address:
+    if address == name or cached_address(name) == address:
         return
     path = _file(name)
     with contextlib.suppress(OSError, ValueError):

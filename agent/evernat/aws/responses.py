@@ -8,12 +8,12 @@ from xml.etree import ElementTree
 
 from _evernat_core.api import ApiError, answered
 from _evernat_core.eni_plan import Attachment, Interface
-from evernat.aws.http_client import Answer, seconds_since_epoch
+from evernat.aws.http_client import Response, seconds_since_epoch
 from evernat.util import parsers
 from evernat.util.log import one_line
 
 
-def parse(answer: Answer) -> ElementTree.Element:
+def parse(answer: Response) -> ElementTree.Element:
     try:
         text = answer.body.decode()  # EC2 speaks UTF-8; what the text itself says of its encoding is not believed
         if "<!DOCTYPE" in text:

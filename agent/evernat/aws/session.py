@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from evernat.aws import ec2
 from evernat.aws.endpoint import aws_endpoint, ec2_endpoint
-from evernat.aws.http_client import HttpServer
+from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
 
 CONNECT_SECONDS = 3.0
@@ -19,7 +19,7 @@ SERVICES = {
 }
 
 
-def to_ec2(
+def ec2_client(
     region: str,
     endpoint: str | None = None,
     metadata: Metadata | None = None,
@@ -28,14 +28,14 @@ def to_ec2(
     is_urgent: bool = False,
 ) -> ec2.Ec2:
     """private_ip, mac: as Ec2 has them. is_urgent: connect now, while the metadata service is asked."""
-    server = HttpServer(ec2_endpoint(endpoint, region), "the EC2 endpoint")
+    server = HttpClient(ec2_endpoint(endpoint, region), "the EC2 endpoint")
     if is_urgent:
         server.open_early(CONNECT_SECONDS)
     return ec2.Ec2(region, server, (metadata or Metadata()).credentials, private_ip=private_ip, mac=mac)
 
 
-def to_service(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
+def service_client(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
     """Another of AWS's Query APIs, by its name in SERVICES."""
     what, version = SERVICES[name]
-    server = HttpServer(aws_endpoint(name, region), what)
+    server = HttpClient(aws_endpoint(name, region), what)
     return ec2.Ec2(region, server, (metadata or Metadata()).credentials, service=name, version=version)

@@ -164,7 +164,7 @@ def _ask(parameters: Mapping[str, str], region: str) -> None:
     """Raises ApiError. A connection would not live for a minute, nor credentials for ever: each call has its own."""
     from evernat.aws import session
 
-    client = session.to_service("monitoring", region)
+    client = session.service_client("monitoring", region)
     try:
         client.ask(parameters, SEND_SECONDS)
     finally:
@@ -180,8 +180,8 @@ class Host:
 
     def counters(self) -> dict[str, int]:
         """Raises OSError. A link that has just left has counted nothing."""
-        told = dict(each.split("=") for each in " ".join(self._path.tell("counters")).split() if "=" in each)
-        state = throttling.recall()
+        told = dict(each.split("=") for each in " ".join(self._path.query("counters")).split() if "=" in each)
+        state = throttling.load()
         lost = self.link("rx_dropped") + self.link("tx_dropped") + (sum(state.totals.values()) if state else 0)
         return {
             "ConnectionAttemptCount": int(told.get("asked", 0)),
@@ -205,7 +205,7 @@ def _rest() -> float:
 class Minutes:
     """Looks for a minute at a time."""
 
-    def __init__(self, settings: Mapping[str, Any], ends: conntrack.Ends) -> None:
+    def __init__(self, settings: Mapping[str, Any], ends: conntrack.DestroyEvents) -> None:
         self._settings = settings
         self._ends = ends
         self._meter = Meter()
@@ -251,7 +251,7 @@ class Minutes:
         return peaks
 
     def _hear(self, seconds: float = 0.0) -> None:
-        self._ends.hear(seconds)
+        self._ends.receive(seconds)
         for piece in self._ends.pieces:
             self._meter.end(conntrack.read(piece))
         self._ends.pieces.clear()
@@ -272,7 +272,7 @@ def main(arguments: Sequence[str]) -> int:
         return 3
     log, mine = Log("evernat", os.environ), os.path.realpath(CURRENT)
     sender = Sender(settings, log)
-    with conntrack.Ends() as ends:
+    with conntrack.DestroyEvents() as ends:
         minutes = Minutes(settings, ends)
         while os.path.realpath(CURRENT) == mine:
             try:

@@ -19,7 +19,7 @@ def main(arguments: Sequence[str]) -> int:
     code = metrics.write(surveys, arguments[0]) if arguments else 0
     try:
         if spool.read_settings():
-            notify.tell(surveys)
+            notify.queue_events(surveys)
     except OSError as error:
         sys.stderr.write(f"evernat look: new troubles could not be told: {error}\n")
         code = 1

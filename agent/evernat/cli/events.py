@@ -35,7 +35,7 @@ def main(arguments: Sequence[str]) -> int:
     settings = spool.read_settings()
     targets = [target for target in NAMES if settings.get(target)]
     if not targets:
-        print(f"Events are sent to nobody. {fixes.SET_VARIABLES[managed.by()].format(VARIABLES)}")
+        print(f"Events are sent to nobody. {fixes.SET_VARIABLES[managed.read_tool()].format(VARIABLES)}")
         return NOT_TOLD if arguments else TOLD
     return max([_test(target, settings) if arguments else _show(target) for target in targets])
 

@@ -17,7 +17,7 @@ import time
 from typing import TYPE_CHECKING
 
 from evernat.cli import status, usage
-from evernat.health import fixes, snapshot, troubles
+from evernat.health import catalog, fixes, snapshot, troubles
 from evernat.kernel import netconfig
 from evernat.pacemaker import cluster, commands
 from evernat.pacemaker.names import BARRED, WANTED
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
     from typing import Any
 
-    from evernat.health.snapshot import Survey
+    from evernat.health.snapshot import Snapshot
     from evernat.pacemaker.cluster import Cluster
     from evernat.pacemaker.names import Service
     from evernat.resources.settings import Settings
@@ -49,7 +49,7 @@ Exit code: 0 done or nothing to do, 1 not moved, 2 not moved and not served, 3 w
 DONE, NOT_MOVED, NOT_SERVED, WRONG = 0, 1, 2, 3
 SECONDS = 240  # a start may take 180, and the stop before it 60
 REST_SECONDS = 30  # for what Pacemaker is at
-LOOK_AGAIN = 0.3
+POLL_INTERVAL = 0.3
 PROBE_SECONDS = 0.1
 SILENT_PROBES = 3  # in a row that are an outage, and no lost packets
 NO_CIB = "<cib/>"  # only crm_mon is asked while something moves
@@ -75,7 +75,7 @@ class Move:
     without_nat: seconds for which nobody served; None if this host can't tell, because it is neither of the two.
     """
 
-    def __init__(self, seen: Survey, old: str, new: str) -> None:
+    def __init__(self, seen: Snapshot, old: str, new: str) -> None:
         self.seen = seen
         self.old = self.holder = old
         self.new = new
@@ -116,7 +116,7 @@ def main(arguments: Sequence[str]) -> int:
         refused = f"Nothing was changed: {error}"
     except KeyboardInterrupt:
         refused = "Interrupted: nobody wants the move any more. evernat status shows who serves."
-    text = [refused] if refused else told(planned, options)
+    text = [refused] if refused else report_lines(planned, options)
     code = NOT_MOVED if refused else exit_code(planned, options.checks)
     if options.as_json:
         print(json.dumps({"moves": [move.as_data() for move in planned], "refused": refused, "text": " ".join(text)}))
@@ -165,12 +165,12 @@ def _choose(options: Options) -> list[Move]:
     return planned
 
 
-def plan(surveys: Sequence[Survey], options: Options) -> list[Move]:
+def plan(surveys: Sequence[Snapshot], options: Options) -> list[Move]:
     """Pure: what is to move. Raises Refused where that cannot be told."""
     first = surveys[0].cluster
     if first is None:
         raise Refused(f"Pacemaker does not answer on this host: {surveys[0].no_cluster}. Try it on the other one.")
-    hosts = list(status.hosts_of(surveys))
+    hosts = list(snapshot.hosts_of(surveys))
     for name in filter(None, (options.to, options.old)):
         if name not in hosts:
             raise Refused(f"{name} is none of the hosts {' and '.join(hosts)}.")
@@ -204,16 +204,16 @@ def against(move: Move) -> list[str]:
     found = [
         f"{trouble.text}. To end that: {trouble.remedy}"
         for trouble in troubles.find(seen)
-        if trouble.kind not in troubles.OF_ROLLOUT
+        if trouble.kind not in catalog.ROLLOUT_KINDS
         if ((trouble.host or new) == new and (not is_ready or trouble.kind in grave))
         or (trouble.host == move.old and trouble.kind == "by-hand")
     ]
-    if seen.cluster and not seen.cluster.heeds_requests:
+    if seen.cluster and not seen.cluster.accepts_move_requests:
         found.append(f"Pacemaker's rules are of an earlier release. To end that: {fixes.RECONFIGURE[seen.tool]}")
     return found if found or is_ready else [f"{new} could not take over {seen.service.whom}: see evernat status there"]
 
 
-def told(planned: Sequence[Move], options: Options) -> list[str]:
+def report_lines(planned: Sequence[Move], options: Options) -> list[str]:
     """Pure: what is said in the end, or of what would move."""
     if not planned:
         is_named = options.to or options.old or options.service
@@ -302,7 +302,7 @@ class Clients(threading.Thread):
 
     def _is_here(self) -> bool:
         try:
-            return not netconfig.is_stopped(netconfig.look(self._config), self._config)
+            return not netconfig.is_stopped(netconfig.read_view(self._config), self._config)
         except netconfig.HostError:
             return False
 
@@ -359,4 +359,4 @@ def _wait(service: Service, is_over: Callable[[Cluster], bool], deadline: Deadli
                 return pair
         if deadline.left() <= 0:
             return pair
-        time.sleep(LOOK_AGAIN)
+        time.sleep(POLL_INTERVAL)

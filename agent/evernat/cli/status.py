@@ -12,17 +12,17 @@ import os
 import sys
 import time
 
-from evernat.health import snapshot, troubles
-from evernat.pacemaker import ocf
+from evernat import __version__
+from evernat.health import catalog, snapshot, troubles
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
     from typing import Any
 
-    from evernat.health.snapshot import Survey
-    from evernat.health.troubles import Trouble
-    from evernat.pacemaker.cluster import Cluster, Host
+    from evernat.health.catalog import Trouble
+    from evernat.health.snapshot import Snapshot
+    from evernat.pacemaker.cluster import Cluster
 
 
 OK, WARNING, CRITICAL, UNKNOWN = 0, 1, 2, 3
@@ -51,16 +51,16 @@ def main(arguments: Sequence[str]) -> int:
     return usage.main(arguments)
 
 
-def exit_code(seen: Survey, found: Sequence[Trouble]) -> int:
-    levels = {trouble.level for trouble in found} - {troubles.INFO}
-    if troubles.CRITICAL in levels:
+def exit_code(seen: Snapshot, found: Sequence[Trouble]) -> int:
+    levels = {trouble.level for trouble in found} - {catalog.INFO}
+    if catalog.CRITICAL in levels:
         return CRITICAL
     if seen.cluster is None:
         return UNKNOWN
     return WARNING if levels else OK
 
 
-def as_data(surveys: Sequence[Survey], found: Sequence[Trouble]) -> dict[str, Any]:
+def as_data(surveys: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str, Any]:
     """For JSON. What is not known is null.
 
     What a service has of its own is in the list `services`. Programs know a pair that shares an interface by having no
@@ -71,10 +71,10 @@ def as_data(surveys: Sequence[Survey], found: Sequence[Trouble]) -> dict[str, An
     data = {
         "pair": first.pair or None,
         "this_host": first.name,
-        "version": ocf.VERSION,
+        "version": __version__,
         "served": first.cluster and all(seen.cluster and seen.cluster.holder for seen in surveys),
         "hosts": hosts_as_data(surveys),
-        "fast_path_gives_way_to": first.makes_way,
+        "fast_path_gives_way_to": first.fast_path_yields_to,
         "connections": first.connections,
         "connections_max": first.connections_max,
         "replicated": sum(each.replication.replicated for each in links if each.replication) if links else None,
@@ -90,7 +90,7 @@ def as_data(surveys: Sequence[Survey], found: Sequence[Trouble]) -> dict[str, An
     return {**data, **known, **service_as_data(first)}
 
 
-def service_as_data(seen: Survey) -> dict[str, Any]:
+def service_as_data(seen: Snapshot) -> dict[str, Any]:
     pair = seen.cluster
     return {
         "elastic_ip": seen.elastic_ip or None,
@@ -105,7 +105,7 @@ def service_as_data(seen: Survey) -> dict[str, Any]:
     }
 
 
-def hosts_as_data(surveys: Sequence[Survey]) -> list[dict[str, Any]] | None:
+def hosts_as_data(surveys: Sequence[Snapshot]) -> list[dict[str, Any]] | None:
     """What each host is to these services. serves: one at least. ready: it could take over what it stands in for."""
     return (
         None
@@ -119,17 +119,12 @@ def hosts_as_data(surveys: Sequence[Survey]) -> list[dict[str, Any]] | None:
                 **{key: surveys[0].machines.get(name, {}).get(key) or None for key in MACHINE},
                 "gone_since": surveys[0].gone.get(name),
             }
-            for name, host in hosts_of(surveys).items()
+            for name, host in snapshot.hosts_of(surveys).items()
         ]
     )
 
 
-def hosts_of(surveys: Sequence[Survey]) -> dict[str, Host]:
-    """Of all services, in the cluster's order. Of three hosts or more, each service has two."""
-    return {name: host for seen in surveys if seen.cluster for name, host in seen.cluster.hosts.items()}
-
-
-def _may_serve(seen: Survey, name: str) -> bool:
+def _may_serve(seen: Snapshot, name: str) -> bool:
     return seen.cluster is not None and name in seen.cluster.hosts
 
 
@@ -138,14 +133,16 @@ def _likes_colour() -> bool:
     return sys.stdout.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
-def as_text(surveys: Sequence[Survey], found: Sequence[Trouble], now: float, in_colour: bool = False) -> Iterator[str]:
+def as_text(
+    surveys: Sequence[Snapshot], found: Sequence[Trouble], now: float, in_colour: bool = False
+) -> Iterator[str]:
     """The lines of one screen."""
     first = surveys[0]
     for seen in surveys:
         yield headline(seen, now)
     yield ""
     if first.cluster:
-        for name in hosts_of(surveys):
+        for name in snapshot.hosts_of(surveys):
             known = ", ".join(filter(None, (first.machines.get(name, {}).get(key) for key in MACHINE)))
             roles = _roles([seen for seen in surveys if _may_serve(seen, name)], name)
             yield f"  {name:12} {roles}{f' ({known})' if known else ''}"
@@ -156,7 +153,7 @@ def as_text(surveys: Sequence[Survey], found: Sequence[Trouble], now: float, in_
     if not found and first.cluster:
         yield "Nothing needs attention."
     for trouble in found:
-        is_red = in_colour and trouble.level == troubles.CRITICAL
+        is_red = in_colour and trouble.level == catalog.CRITICAL
         level = f"{RED}{trouble.level.upper()}{PLAIN}" if is_red else trouble.level.upper()
         yield f"{level} {trouble.kind}: {trouble.text}"
         yield f"    {trouble.remedy}"
@@ -164,7 +161,7 @@ def as_text(surveys: Sequence[Survey], found: Sequence[Trouble], now: float, in_
         yield f"Not checked: {text}."
 
 
-def headline(seen: Survey, now: float) -> str:
+def headline(seen: Snapshot, now: float) -> str:
     """Who serves, and since when."""
     pair = seen.cluster
     addresses = [
@@ -187,7 +184,7 @@ def headline(seen: Survey, now: float) -> str:
     return f"{seen.pair}: {pair.holder}{here} serves {what}{since}."
 
 
-def _between_holders(seen: Survey, pair: Cluster, what: str, now: float) -> str:
+def _between_holders(seen: Snapshot, pair: Cluster, what: str, now: float) -> str:
     """What is so while Pacemaker knows of no holder: for some seconds that is a takeover."""
     step = pair.step
     if step:
@@ -198,7 +195,7 @@ def _between_holders(seen: Survey, pair: Cluster, what: str, now: float) -> str:
     return f"nobody serves {what}"
 
 
-def _roles(surveys: Sequence[Survey], name: str) -> str:
+def _roles(surveys: Sequence[Snapshot], name: str) -> str:
     """What a host is to the services. First comes what it serves."""
     found: dict[str, list[str]] = {SERVES: []}
     for seen in surveys:
@@ -207,7 +204,7 @@ def _roles(surveys: Sequence[Survey], name: str) -> str:
     return ", ".join(text.format(" and ".join(whom)) for text, whom in found.items() if whom)
 
 
-def role(seen: Survey, name: str) -> str:
+def role(seen: Snapshot, name: str) -> str:
     """What a host is to one service."""
     pair = seen.cluster
     if pair and name == pair.holder:
@@ -221,19 +218,19 @@ def role(seen: Survey, name: str) -> str:
     return "is joining" if troubles.is_joining(seen, name) else "could NOT take over {}"
 
 
-def connections(seen: Survey) -> Iterator[str]:
+def connections(seen: Snapshot) -> Iterator[str]:
     if seen.connections is not None and seen.connections_max:
         share = 100 * seen.connections / seen.connections_max
         replicated = seen.replication.replicated if seen.replication and not seen.here else 0
         others = f", and {replicated} replicated from the other host" if replicated else ""
         yield f"{seen.connections} connections here, {share:.0f} % of what the kernel can track{others}."
-        if seen.here and seen.makes_way:
-            chains = " and ".join(seen.makes_way)
+        if seen.here and seen.fast_path_yields_to:
+            chains = " and ".join(seen.fast_path_yields_to)
             yield f"No fast path, because your firewall rules are to see all packets ({chains})."
         yield ""
 
 
-def moves(seen: Survey) -> Iterator[str]:
+def moves(seen: Snapshot) -> Iterator[str]:
     if not seen.moves:
         return
     yield f"Last moves of {seen.service.what} to this host:"

@@ -153,7 +153,7 @@ def main(arguments: Sequence[str]) -> int:
             print("This host serves no clients. Run it on the active host.")
             return DONE
         wanted = options.seconds if networks else 0
-        traffic, seconds, is_whole = look(wanted, lambda address: service_of(address, networks))
+        traffic, seconds, is_whole = sample_traffic(wanted, lambda address: service_of(address, networks))
     except OSError as error:
         sys.stderr.write(f"evernat top: this host's connections could not be read: {error}\n")
         return FAILED
@@ -186,21 +186,21 @@ def _options(arguments: Sequence[str]) -> Options | None:
     return options if 0 < options.seconds <= SECONDS_MAX and options.count > 0 and is_known else None
 
 
-def look(seconds: float, service_of: Callable[[bytes], str | None]) -> tuple[Traffic, float, bool]:
+def sample_traffic(seconds: float, service_of: Callable[[bytes], str | None]) -> tuple[Traffic, float, bool]:
     """The traffic, the seconds that it took, and whether all of it was heard. Raises OSError.
 
     Each reading goes through the table in the same order. So a connection is read about as late in the second one.
     """
-    with conntrack.Ends() as ends:
+    with conntrack.DestroyEvents() as ends:
         began = time.monotonic()
         before = conntrack.dump()
-        early = ends.hear()
+        early = ends.receive()
         traffic = Traffic(_read(before), service_of)
         with contextlib.suppress(KeyboardInterrupt):
-            ends.hear(max(0.0, began + seconds - time.monotonic()))
+            ends.receive(max(0.0, began + seconds - time.monotonic()))
         ended = time.monotonic()
         after = conntrack.dump()
-        ends.hear()
+        ends.receive()
         traffic.end(_read(ends.pieces[:early]), is_early=True)
         traffic.end(_read(ends.pieces[early:]))
         traffic.close(_read(after))
@@ -215,7 +215,7 @@ def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[tuple[int, i
     """First and last address of the networks whose clients are served, and their service. Raises OSError."""
     found = []
     for service, settings in served:
-        told = data_path.DataPath(settings.data_path, settings.service_id).tell("clients")
+        told = data_path.DataPath(settings.data_path, settings.service_id).query("clients")
         if not told:
             raise OSError(f"{settings.data_path} does not tell the clients' networks")
         for network, served_by in (line.split() for line in told if len(line.split()) == 2):

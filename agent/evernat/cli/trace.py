@@ -11,10 +11,10 @@ import sys
 
 from _evernat_core.drift import CUT_OFF, cuts_off
 from evernat.aws import resolver
-from evernat.aws.endpoint import address_of, ec2_endpoint, is_inside
+from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
 from evernat.health import fixes, snapshot, troubles
 from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe
-from evernat.kernel.syn_probe import CannotTry
+from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import findings, managed
 from evernat.util import parsers
 
@@ -36,7 +36,7 @@ APPLY = "run evernat-router apply: it also removes what others have added to the
 IN_AWS = "check the network ACL of this host's subnet, its route to the internet gateway and the Elastic IP"
 
 
-class Obstacle:
+class Blocker:
     """Why the clients have no internet, and what to do about it."""
 
     def __init__(self, text: str, remedy: str) -> None:
@@ -67,7 +67,7 @@ def main(arguments: Sequence[str]) -> int:
         except NoClients:
             unused.append(f"The egress IP of {service.name} has no clients yet.")
             continue
-        except (CannotTry, OSError, ValueError) as error:
+        except (ProbeUnavailable, OSError, ValueError) as error:
             reasons.append(f"it could not be tried whether clients' connections pass this host: {error}")
             continue
         text, remedy = (obstacle.text, obstacle.remedy) if obstacle else ("", "")
@@ -96,7 +96,7 @@ def _server(url: str) -> str:
     return "/".join(url.split("/")[:3]).partition("?")[0]
 
 
-def find(settings: Settings, url: str = "") -> Obstacle | None:
+def find(settings: Settings, url: str = "") -> Blocker | None:
     """What keeps back a connection that is begun as by a client. url: a server that answers, by default EC2's.
 
     Raises NoClients, CannotTry, OSError, and ValueError for a server that has no address.
@@ -104,7 +104,7 @@ def find(settings: Settings, url: str = "") -> Obstacle | None:
     client = _client(settings)
     name, port = address_of(url or ec2_endpoint(settings.endpoint, settings.region))
     found = _resolve(name, port)
-    if not url and is_inside(found[0]):
+    if not url and is_vpc_address(found[0]):
         name, port = address_of(ON_THE_INTERNET)
         found = _resolve(name, port)
     stage = address = ""
@@ -117,11 +117,11 @@ def find(settings: Settings, url: str = "") -> Obstacle | None:
     if stage == syn_probe.UNANSWERED:
         return _in_aws(f"clients' connections leave this host, and no answer comes back (asked: {name})")
     if stage == syn_probe.UNTRANSLATED:
-        return Obstacle("clients' packets leave this host with their own addresses, which nobody can answer", APPLY)
+        return Blocker("clients' packets leave this host with their own addresses, which nobody can answer", APPLY)
     return _explain(stage, settings.link_config(), client, address)
 
 
-def _share(settings: Settings, client: str, server: tuple[str, int], name: str) -> Obstacle | None:
+def _share(settings: Settings, client: str, server: tuple[str, int], name: str) -> Blocker | None:
     """One connection may pass where others do not: a network ACL may let in a part of the ports."""
     from concurrent.futures import ThreadPoolExecutor
 
@@ -133,36 +133,36 @@ def _share(settings: Settings, client: str, server: tuple[str, int], name: str) 
     return _in_aws(f"{lost} of {MORE + 1} connections that were begun as by a client got no answer ({name})")
 
 
-def _in_aws(text: str) -> Obstacle:
-    return Obstacle(text, f"{IN_AWS}; {fixes.CHECK_AWS[managed.by()]}")
+def _in_aws(text: str) -> Blocker:
+    return Blocker(text, f"{IN_AWS}; {fixes.CHECK_AWS[managed.read_tool()]}")
 
 
-def _known(settings: Settings) -> Obstacle | None:
+def _known(settings: Settings) -> Blocker | None:
     """What the watcher has seen in AWS: a connection that passed may only have been lucky."""
-    found = [troubles.without(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
-    return Obstacle("; ".join(found), troubles.remedy_in_aws(found, managed.by())) if found else None
+    found = [troubles.strip_kind(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
+    return Blocker("; ".join(found), troubles.remedy_in_aws(found, managed.read_tool())) if found else None
 
 
-def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Obstacle:
+def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocker:
     """Who on this host drops the packets."""
     what = "clients' connections do not leave this host" if stage == syn_probe.STAYED else "clients get no answers"
-    view = netconfig.look(config)
+    view = netconfig.read_view(config)
     link = view.link.name if view.link else ""
     faults = netconfig.faults(view, config)
     if faults:
-        return Obstacle(f"{what}: {'; '.join(faults)}", APPLY)
+        return Blocker(f"{what}: {'; '.join(faults)}", APPLY)
     if stage == syn_probe.STAYED and foreign_rules.outgoing_link(server, client, link, config.mark) != link:
         rules = foreign_rules.rules_before(config.priority)
         if not rules:
-            return Obstacle(f"{what}: this host has no route for them", APPLY)
+            return Blocker(f"{what}: this host has no route for them", APPLY)
         named = " or ".join(f"'{rule}'" for rule in rules)
-        return Obstacle(f"{what}: the routing rule {named} leads them elsewhere", "find the tool that adds this rule")
-    chains = foreign_rules.droppers(HOOKS)
+        return Blocker(f"{what}: the routing rule {named} leads them elsewhere", "find the tool that adds this rule")
+    chains = foreign_rules.blocking_chains(HOOKS)
     if not chains:
-        return Obstacle(f"{what}: this host drops them", APPLY)
+        return Blocker(f"{what}: this host drops them", APPLY)
     named = " or ".join(f"'{chain}'" for chain in chains)
     remedy = "let it accept what this host forwards, or remove it: firewalld, ufw, a hardened image or an agent made it"
-    return Obstacle(f"{what}: the chain {named} drops them", remedy)
+    return Blocker(f"{what}: the chain {named} drops them", remedy)
 
 
 def _client(settings: Settings) -> str:
@@ -172,7 +172,7 @@ def _client(settings: Settings) -> str:
     """
     told = data_path.DataPath(settings.data_path, settings.service_id).answer("clients")
     if told is None:
-        raise CannotTry(f"{settings.data_path} does not tell the clients' networks")
+        raise ProbeUnavailable(f"{settings.data_path} does not tell the clients' networks")
     for network, served_by in (line.split() for line in told if len(line.split()) == 2):
         if served_by == settings.private_ip:
             address, _unused, prefix = network.partition("/")
@@ -180,7 +180,7 @@ def _client(settings: Settings) -> str:
     # The router lists the networks of all services. Only the agent eip has a service that may lack them.
     if settings.ip_elsewhere != settings.private_ip:
         raise NoClients
-    raise CannotTry(f"{settings.data_path} does not tell the clients' networks")
+    raise ProbeUnavailable(f"{settings.data_path} does not tell the clients' networks")
 
 
 def _resolve(name: str, port: int) -> list[str]:
@@ -188,7 +188,7 @@ def _resolve(name: str, port: int) -> list[str]:
     try:
         return [str(answer[4][0]) for answer in socket.getaddrinfo(name, port, socket.AF_INET, socket.SOCK_STREAM)]
     except OSError:
-        known = resolver.recall(name)
+        known = resolver.cached_address(name)
         if not known:
             raise
         return [known]

@@ -21,7 +21,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from evernat.health.snapshot import Survey
+    from evernat.health.snapshot import Snapshot
 
 
 PACKAGES = ("^corosync$", "^pacemaker", "^conntrackd$")  # their own scripts restart what belongs to them
@@ -36,7 +36,7 @@ def main(arguments: Sequence[str]) -> int:
         if arguments == ["hold"]:
             _write(SETTINGS, settings(all(map(may_restart, snapshot.take(True)))))
         elif arguments == ["tell"]:
-            _write(needs_restart.OLD, needs_restart.remember())
+            _write(needs_restart.OLD, needs_restart.save_suspects())
             _write(WAITING, "".join(f"{name}\n" for name in waiting(_simulated())))
         elif arguments == ["boot"]:
             print("".join(f"{reason}\n" for reason in needs_restart.reasons(needs_restart.processes())), end="")
@@ -49,7 +49,7 @@ def main(arguments: Sequence[str]) -> int:
     return 0
 
 
-def may_restart(seen: Survey) -> bool:
+def may_restart(seen: Snapshot) -> bool:
     """Whether the cluster may be restarted on this host: it does not serve, and is not about to."""
     if seen.here:
         return False

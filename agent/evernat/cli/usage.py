@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 import sys
 
-from evernat.pacemaker.ocf import VERSION
+from evernat import __version__
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ def main(arguments: Sequence[str]) -> int:
         sys.stdout.write(USAGE)
         return DONE
     if name in ("--version", "-V", "version"):
-        print(f"evernat.aws {VERSION}")
+        print(f"evernat.aws {__version__}")
         return DONE
     sys.stderr.write(f"{_problem(name, arguments[1:])}{USAGE}")
     return WRONG

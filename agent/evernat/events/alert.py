@@ -81,7 +81,7 @@ def _of_operation(alert: Mapping[str, str]) -> Event | None:
     return None
 
 
-def tell(environ: Mapping[str, str]) -> int:
+def handle_alert(environ: Mapping[str, str]) -> int:
     """The alert agent: journal, and spool. Always 0: Pacemaker could do nothing about it."""
     event = read_alert(environ)
     if event is None:
@@ -110,7 +110,7 @@ def tell(environ: Mapping[str, str]) -> int:
         **service,
         "text": event.text,
     }
-    spool.keep_for_all(known, settings)
+    spool.enqueue_for_all(known, settings)
     return 0
 
 

@@ -53,7 +53,7 @@ def ask_for_reason(name: str, host: str, service: str = "") -> str:
         seen = [cluster.parse(monitor, cib, each).hosts.get(host) for each in wanted]
     except ValueError:
         return ""
-    told = (about.complaint if name == alert.DEGRADED else about.failed for about in seen if about is not None)
+    told = (about.monitor_message if name == alert.DEGRADED else about.failed for about in seen if about is not None)
     return next(filter(None, told), "")
 
 
@@ -72,7 +72,7 @@ class Target:
         self._pause = AGAIN_SECONDS[0]
         self._told = ""
 
-    def work(self, path: str, now: Callable[[], float]) -> None:
+    def tick(self, path: str, now: Callable[[], float]) -> None:
         trouble = self._try(path)
         if not trouble:
             self._pause, self._told = AGAIN_SECONDS[0], ""
@@ -119,7 +119,7 @@ def deliver(
             return 0
         for target, oldest in waiting:
             if target.due <= now():
-                target.work(oldest, now)
+                target.tick(oldest, now)
         pause = min(target.due for target, _unused in waiting) - now()
         if pause > 0:
             sleep(min(pause, AGAIN_SECONDS[0]))  # something new may have come for another
@@ -128,10 +128,10 @@ def deliver(
 def _post(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     """To a webhook, as JSON. Raises ApiError, or Refused. Its URL may be a secret, and is in no error."""
     from _evernat_core.api import ApiError
-    from evernat.aws.http_client import HttpServer
+    from evernat.aws.http_client import HttpClient
 
     try:
-        server = HttpServer(str(settings[spool.WEBHOOK]), "the webhook")
+        server = HttpClient(str(settings[spool.WEBHOOK]), "the webhook")
     except ValueError:
         raise Refused("the webhook's URL is none") from None
     headers = {"Host": server.host_header, "Content-Type": "application/json"}
@@ -158,7 +158,7 @@ def _publish(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     topic = str(settings[spool.TOPIC])
     region = region_of(topic) or str(settings["region"])
     try:
-        session.to_service("sns", region).ask(message_of(event, topic), SEND_SECONDS)
+        session.service_client("sns", region).ask(message_of(event, topic), SEND_SECONDS)
     except ApiError as error:
         if error.code in NEVER:
             raise Refused(str(error)) from error

@@ -31,7 +31,7 @@ def read_settings() -> dict[str, Any]:
     return settings if isinstance(settings, dict) else {}
 
 
-def keep(event: Mapping[str, Any], target: str) -> None:
+def enqueue(event: Mapping[str, Any], target: str) -> None:
     """Keep an event until `deliver` has told a target. Where there is no room, it is in the journal alone."""
     with contextlib.suppress(OSError):
         files = waiting(target)
@@ -43,11 +43,11 @@ def keep(event: Mapping[str, Any], target: str) -> None:
         os.rename(f"{FOLDER}/{name}", f"{FOLDER}/{target}/{name}")
 
 
-def keep_for_all(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
+def enqueue_for_all(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     """For each target that there is."""
     for target in (WEBHOOK, TOPIC):
         if settings.get(target):
-            keep(event, target)
+            enqueue(event, target)
 
 
 def waiting(target: str) -> list[str]:

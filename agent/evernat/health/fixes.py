@@ -22,8 +22,8 @@ APPLY = "run terraform apply, which corrects the change in AWS"
 TOP = "evernat top --by connections shows which clients use it"
 SIZES = "docs/planning.md#instance-sizing"
 
-# These replace the fixes in troubles.KINDS, which are those for `site`.
-OF_KIND = {
+# These replace the fixes in catalog.KINDS, which are those for `site`.
+BY_KIND = {
     SITE: {},
     CONFIGURE: {
         "cut-off": REVERT,

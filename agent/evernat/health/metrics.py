@@ -8,8 +8,8 @@ import os
 import sys
 import time
 
-from evernat.health import snapshot, troubles
-from evernat.pacemaker import ocf
+from evernat import __version__
+from evernat.health import catalog, snapshot, troubles
 from evernat.state import api_errors
 
 TYPE_CHECKING = False
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from typing import Any
 
-    from evernat.health.snapshot import Survey
+    from evernat.health.snapshot import Snapshot
 
     Samples = Sequence[tuple[Mapping[str, str], float | None]]
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 GAUGE, COUNTER = "gauge", "counter"
 
 
-def write(surveys: Sequence[Survey], file: str) -> int:
+def write(surveys: Sequence[Snapshot], file: str) -> int:
     """To standard output, or into a file whose reader never sees half of it. Returns 0, or 1 if that failed."""
     text = "".join(lines(surveys))
     if not file:
@@ -43,7 +43,7 @@ def write(surveys: Sequence[Survey], file: str) -> int:
     return 0
 
 
-def lines(surveys: Sequence[Survey]) -> Iterator[str]:
+def lines(surveys: Sequence[Snapshot]) -> Iterator[str]:
     """One family after the other. Of several services, a sample has the home of its own, by which they are called.
 
     Not by a label `service`: Prometheus' operator gives each target one.
@@ -62,17 +62,17 @@ def _escape(text: str) -> str:
     return text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", " ")
 
 
-def _families(surveys: Sequence[Survey]) -> Iterator[tuple[str, str, str, Samples]]:
+def _families(surveys: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
     """What is this host's own is in each survey: the first one tells it."""
     host = surveys[0]
 
-    def each(value: Callable[[Survey], float | None]) -> Samples:
+    def each(value: Callable[[Snapshot], float | None]) -> Samples:
         return [({"home": seen.service.name}, value(seen)) for seen in surveys]
 
     labels = {
         "host": host.name,
         "interface": host.settings.interface_id if host.settings else "",
-        "version": ocf.VERSION,
+        "version": __version__,
     }
     yield "info", GAUGE, "This host, its interface and the version of its agents; always 1.", [(labels, 1)]
     yield "looked_timestamp_seconds", GAUGE, "When the host wrote these metrics.", [({}, time.time())]
@@ -115,20 +115,20 @@ def _families(surveys: Sequence[Survey]) -> Iterator[tuple[str, str, str, Sample
     yield "api_errors_total", COUNTER, "Errors of EC2 since this host booted.", errors
 
 
-def _troubles(surveys: Sequence[Survey]) -> Samples:
+def _troubles(surveys: Sequence[Snapshot]) -> Samples:
     """A row for each kind, and one for each service that could have it."""
-    known = (trouble for trouble in troubles.find_all(surveys) if trouble.level != troubles.INFO)
+    known = (trouble for trouble in troubles.find_all(surveys) if trouble.level != catalog.INFO)
     found = {(trouble.service, trouble.kind) for trouble in known}
     services = dict.fromkeys(["", *(seen.service.name for seen in surveys)])
     return [
         ({"home": service, "kind": kind, "level": level}, float((service, kind) in found))
         for service in services
-        for kind, (level, _unused) in troubles.KINDS.items()
-        if kind != troubles.ELSEWHERE
+        for kind, (level, _unused) in catalog.KINDS.items()
+        if kind != catalog.ELSEWHERE
     ]
 
 
-def _homes(surveys: Sequence[Survey]) -> Iterator[tuple[str, str, str, Samples]]:
+def _homes(surveys: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
     """What only a service with a home has. Where Pacemaker does not answer, it is not known."""
     known = [(seen, seen.cluster, {"home": seen.service.name}) for seen in surveys if seen.cluster]
     at_home: Samples = [(service, float(pair.holder == pair.home)) for _unused, pair, service in known]
@@ -139,14 +139,14 @@ def _homes(surveys: Sequence[Survey]) -> Iterator[tuple[str, str, str, Samples]]
     ]
     yield "home_ready", GAUGE, "Whether a service's home host serves it, or could.", ready
     critical: Samples = [
-        ({"home": seen.service.name}, float(any(each.level == troubles.CRITICAL for each in troubles.find(seen))))
+        ({"home": seen.service.name}, float(any(each.level == catalog.CRITICAL for each in troubles.find(seen))))
         for seen in surveys
     ]
     help_text = "Whether a critical trouble keeps a service's clients from the internet."
     yield "clients_without_nat", GAUGE, help_text, critical
 
 
-def _moves(surveys: Sequence[Survey]) -> Iterator[tuple[str, str, str, Samples]]:
+def _moves(surveys: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
     last: list[tuple[str, dict[str, Any]]] = [
         (seen.service.name, seen.moves[-1] if seen.moves else {"number": 0}) for seen in surveys
     ]
@@ -163,7 +163,7 @@ def _moves(surveys: Sequence[Survey]) -> Iterator[tuple[str, str, str, Samples]]
     yield "last_move_phase_seconds", GAUGE, "How long the last move to this host took, by phase.", phases
 
 
-def _connections(seen: Survey, links: Sequence[Survey]) -> Iterator[tuple[str, str, str, Samples]]:
+def _connections(seen: Snapshot, links: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
     """links: a survey for each conntrackd."""
 
     def summed(values: Iterable[int | None]) -> Samples:
@@ -179,12 +179,12 @@ def _connections(seen: Survey, links: Sequence[Survey]) -> Iterator[tuple[str, s
         "Connections that the kernel did not accept or ended early, by its own names.",
         dropped,
     )
-    held_back: Samples = [({"reason": name}, count) for name, count in seen.held_back.items()]
+    throttled_packets: Samples = [({"reason": name}, count) for name, count in seen.throttled_packets.items()]
     yield (
         "throttled_packets_total",
         COUNTER,
         "Packets that AWS delayed or dropped because the instance type allows no more, by the names of its driver.",
-        held_back,
+        throttled_packets,
     )
     told = [each.replication for each in links if each.replication]
     yield (

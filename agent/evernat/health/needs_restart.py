@@ -34,7 +34,7 @@ def reasons(suspects: Iterable[str] | None = None) -> list[str]:
     return found
 
 
-def remember() -> str:
+def save_suspects() -> str:
     """What `reasons` needs to know later: all processes with replaced libraries."""
     return "".join(f"{process}\n" for process, _unused in _outdated(processes()))
 

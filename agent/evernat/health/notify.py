@@ -11,30 +11,29 @@ import json
 import os
 import time
 
-from evernat.cli import status
 from evernat.events import alert, spool
-from evernat.health import troubles
+from evernat.health import catalog, snapshot, troubles
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from typing import Any
 
-    from evernat.health.snapshot import Survey
-    from evernat.health.troubles import Trouble
+    from evernat.health.catalog import Trouble
+    from evernat.health.snapshot import Snapshot
 
     Memory = dict[str, dict[str, Any]]  # by the trouble: since when, seen last (monotonic seconds), told, event
 
 
 FILE = "/run/evernat-troubles"
-LASTS = {troubles.CRITICAL: 30.0, troubles.WARNING: 120.0}  # seconds, as for the alerts of evernat.rules.yml
+LASTS = {catalog.CRITICAL: 30.0, catalog.WARNING: 120.0}  # seconds, as for the alerts of evernat.rules.yml
 OVER = 60.0  # seconds without it, after which it is over
 BEGIN, END = "trouble", "trouble-over"
 
 
-def tell(surveys: Sequence[Survey]) -> None:
+def queue_events(surveys: Sequence[Snapshot]) -> None:
     """What is new goes to the journal and into the spool. Raises OSError."""
-    ours = (each for each in troubles.find_all(surveys) if each.level != troubles.INFO and _is_ours(each, surveys))
+    ours = (each for each in troubles.find_all(surveys) if each.level != catalog.INFO and _is_ours(each, surveys))
     present = {_name(each): _event(each, surveys[0]) for each in ours}
     memory, new = follow(_recall(), present, time.monotonic())
     with open(f"{FILE}.new", "w", encoding="utf-8") as file:
@@ -51,7 +50,7 @@ def tell(surveys: Sequence[Survey]) -> None:
                 "EVERNAT_HOST": event["host"],
             }
         )
-        spool.keep_for_all({"pair": settings.get("pair"), "at": int(time.time()), **event}, settings)
+        spool.enqueue_for_all({"pair": settings.get("pair"), "at": int(time.time()), **event}, settings)
 
 
 def follow(memory: Memory, present: Mapping[str, dict[str, Any]], now: float) -> tuple[Memory, list[dict[str, Any]]]:
@@ -79,7 +78,7 @@ def _name(trouble: Trouble) -> str:
     return f"{trouble.kind} {trouble.host} {trouble.service}"
 
 
-def _event(trouble: Trouble, seen: Survey) -> dict[str, Any]:
+def _event(trouble: Trouble, seen: Snapshot) -> dict[str, Any]:
     return {
         "event": BEGIN,
         "host": trouble.host or seen.name,
@@ -91,11 +90,11 @@ def _event(trouble: Trouble, seen: Survey) -> dict[str, Any]:
     }
 
 
-def _is_ours(trouble: Trouble, surveys: Sequence[Survey]) -> bool:
+def _is_ours(trouble: Trouble, surveys: Sequence[Snapshot]) -> bool:
     """A host tells of itself. Of the pair, and of a host that is lost, the first one tells that is there."""
-    if trouble.kind == troubles.ELSEWHERE:
+    if trouble.kind == catalog.ELSEWHERE:
         return False
-    there = [name for name, host in status.hosts_of(surveys).items() if host.online]
+    there = [name for name, host in snapshot.hosts_of(surveys).items() if host.online]
     own = surveys[0].name
     return own == (trouble.host if trouble.host in there else next(iter(there), own))
 

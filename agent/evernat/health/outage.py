@@ -11,7 +11,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
-    from evernat.health.troubles import Trouble
+    from evernat.health.catalog import Trouble
     from evernat.pacemaker.cluster import Cluster
 
 
@@ -29,29 +29,29 @@ def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collec
     taker = pair.step.host if pair.step and pair.step.task == "start" else ""
     reason = _first(OF_PAIR, known, pair)
     if pair.is_disabled:
-        trouble.said = f"{what}: the resource {pair.service.resource} is disabled"
+        trouble.message = f"{what}: the resource {pair.service.resource} is disabled"
         trouble.remedy = START_IT.format(**vars(pair.service))
     elif reason is None and (taker or ready):
-        trouble.said = f"{what} yet: {f'{taker} is taking it' if taker else f'{_either(ready)} will take it'}"
+        trouble.message = f"{what} yet: {f'{taker} is taking it' if taker else f'{_either(ready)} will take it'}"
         trouble.remedy = WAIT
         _add_last_try(trouble, pair, [taker] if taker else ready)
     else:
         reason = reason or _first(OF_HOST, known, pair)
-        trouble.said = f"{what}, because {_of(reason)}" if reason else f"{what}: no host may take it"
+        trouble.message = f"{what}, because {_of(reason)}" if reason else f"{what}: no host may take it"
         trouble.remedy = reason.remedy if reason else ""
     trouble.passes = trouble.remedy in (WAIT, "")
 
 
 def _of(reason: Trouble) -> str:
     """In the middle of a sentence. What a host says of itself begins with its name."""
-    return reason.said.replace(f"{reason.host}: this host", reason.host, 1)
+    return reason.message.replace(f"{reason.host}: this host", reason.host, 1)
 
 
 def _add_last_try(trouble: Trouble, pair: Cluster, takers: Sequence[str]) -> None:
     """A start that failed may fail again, for as long as its reason is there."""
     for name in takers:
         for why in list(pair.hosts[name].failed_starts.values())[-1:]:
-            trouble.said += f". The last try on {name} failed: {why}"
+            trouble.message += f". The last try on {name} failed: {why}"
             trouble.remedy = AGAIN
 
 

@@ -2,13 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Looks at the pair from this host: at Pacemaker, at this kernel and at what was written down here. Changes nothing.
 
-No call to AWS. What needs root and is asked without it is `None`, and named in `Survey.unseen`.
+No call to AWS. What needs root and is asked without it is `None`, and named in `Snapshot.unseen`.
 """
 
 from __future__ import annotations
 
 import contextlib
-import importlib
 import json
 import os
 import time
@@ -45,7 +44,7 @@ ELASTIC_IP = "/etc/evernat/elastic_ip"  # written by Ansible
 SYNC_PORTS = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
 INSTANCE_TYPE = "/sys/devices/virtual/dmi/id/product_name"  # of an instance, as Nitro says it
 # Why the watcher bars this host, if the other one serves for certain.
-SERVED_ELSEWHERE = (decision.ELSEWHERE, decision.UNHEARD, decision.CLAIMED)
+SERVED_ELSEWHERE = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
 REPLICATION = {"replication": ["-s"], "queues": ["-s", "queue"]}
 COMMANDS = {
     "monitor": commands.MONITOR,
@@ -56,7 +55,7 @@ COMMANDS = {
 }
 
 
-class Survey:
+class Snapshot:
     """What was seen of one service, and of this host.
 
     cluster: None where Pacemaker does not answer, and `no_cluster` says why. settings: its agent's parameters as
@@ -84,7 +83,7 @@ class Survey:
         self.unseen: list[str] = []
         self.here = False
         self.faults: list[str] = []  # of the interface or the data path
-        self.unjudged = ""  # why rules and kernel switches could not be compared with what they should be
+        self.check_error = ""  # why rules and kernel switches could not be compared with what they should be
         self.repeated: list[str] = []  # repairs that do not last
         self.cut_from: list[str] = []  # members of the cluster that one of Corosync's links does not reach
         self.watcher = ""  # what is wrong with it
@@ -101,17 +100,19 @@ class Survey:
         self.connections_max: int | None = None
         self.crowding: list[str] = []
         self.dropped: dict[str, int] = {}
-        self.held_back: dict[str, int] = {}  # packets, by AWS, since this host booted; empty where nobody counts them
+        self.throttled_packets: dict[
+            str, int
+        ] = {}  # packets, by AWS, since this host booted; empty where nobody counts them
         self.limits: list[str] = []  # of the instance type, which it reaches lately
         self.instance_type = ""  # empty where that is not known
         self.replication: conntrackd.Statistics | None = None
         self.no_replication = ""
-        self.closed_by: list[str] = []  # chains of others that may drop what the hosts send each other
+        self.blocked_by: list[str] = []  # chains of others that may drop what the hosts send each other
         self.backlog: int | None = None  # messages that the other host has not confirmed yet
         self.moves: list[dict[str, Any]] = []
         self.outdated: list[str] = []  # why this host should boot
         self.restarts: list[str] = []  # units that still run what was there before an upgrade
-        self.makes_way: list[str] = []  # for whose firewall rules this host does without the fast path
+        self.fast_path_yields_to: list[str] = []  # for whose firewall rules this host does without the fast path
         self.updates: list[str] = []  # of the cluster's packages, left alone because the interface is here
 
     @property
@@ -125,12 +126,12 @@ class Survey:
         return self.barred_why if self.barred and not self.is_served_elsewhere and "EC2" in self.barred_why else ""
 
     @property
-    def is_deaf(self) -> bool:
+    def is_holding_off(self) -> bool:
         """Whether it leaves the interface to a host that it does not hear."""
-        return decision.UNHEARD in self.barred_why
+        return decision.PARTITIONED in self.barred_why
 
 
-def take(is_root: bool) -> list[Survey]:
+def take(is_root: bool) -> list[Snapshot]:
     """Look at everything, for some SECONDS at most. Returns a survey for each service; an interface is one."""
     deadline = Deadline(SECONDS)
     answers = _ask_all(deadline)
@@ -143,7 +144,7 @@ def take(is_root: bool) -> list[Survey]:
     if replacements.are_replaced():
         _look_for_replaced(surveys, machines, answers["cib"][1])
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()
-    tool, ports = managed.by(), _read(SYNC_PORTS)
+    tool, ports = managed.read_tool(), _read(SYNC_PORTS)
     state = terraform.read() if tool == managed.TERRAFORM else terraform.State()
     for survey in surveys:
         survey.tool, survey.terraform, survey.sync_ports = tool, state, ports or survey.sync_ports
@@ -151,7 +152,7 @@ def take(is_root: bool) -> list[Survey]:
     return surveys
 
 
-def _look_for_replaced(surveys: Sequence[Survey], machines: dict[str, dict[str, str]], cib: str) -> None:
+def _look_for_replaced(surveys: Sequence[Snapshot], machines: dict[str, dict[str, str]], cib: str) -> None:
     """A host that AWS has replaced is another instance than Ansible knew."""
     for name, instance_id in replacements.instances(cib).items():
         machines.get(name, {})["instance_id"] = instance_id
@@ -161,14 +162,19 @@ def _look_for_replaced(surveys: Sequence[Survey], machines: dict[str, dict[str, 
         survey.gone = gone
 
 
-def by_link(surveys: Sequence[Survey]) -> list[Survey]:
+def hosts_of(surveys: Sequence[Snapshot]) -> dict[str, cluster.Host]:
+    """Of all services, in the cluster's order. Of three hosts or more, each service has two."""
+    return {name: host for seen in surveys if seen.cluster for name, host in seen.cluster.hosts.items()}
+
+
+def by_link(surveys: Sequence[Snapshot]) -> list[Snapshot]:
     """One for each conntrackd of this host: of three hosts or more, each replicates with two."""
     found = {seen.settings.link: seen for seen in reversed(surveys) if seen.settings and seen.replication}
     return [found[link] for link in sorted(found)]
 
 
-def _take(service: Service, answers: Mapping[str, tuple[int, str]], is_root: bool, deadline: Deadline) -> Survey:
-    survey = Survey(service, is_root)
+def _take(service: Service, answers: Mapping[str, tuple[int, str]], is_root: bool, deadline: Deadline) -> Snapshot:
+    survey = Snapshot(service, is_root)
     survey.uptime = _uptime()
     parameters = _look_at_cluster(survey, answers)
     if survey.cluster:
@@ -189,7 +195,7 @@ def _take(service: Service, answers: Mapping[str, tuple[int, str]], is_root: boo
             survey.clock = findings.read(service_id, findings.CLOCK)
             survey.rights = findings.read(service_id, findings.RIGHTS)
             survey.fast_path = fast_path.why_off()
-            survey.makes_way = fast_path.gives_way_to()
+            survey.fast_path_yields_to = fast_path.yields_to()
             _look_at_watcher(survey)
             if survey.settings.replication:
                 if survey.settings.link != conntrackd.FIRST:
@@ -208,7 +214,7 @@ def _ask_all(deadline: Deadline) -> dict[str, tuple[int, str]]:
     return {name: commands.end(child, deadline) for name, child in children.items()}
 
 
-def _look_at_cluster(survey: Survey, answers: Mapping[str, tuple[int, str]]) -> Mapping[str, str]:
+def _look_at_cluster(survey: Snapshot, answers: Mapping[str, tuple[int, str]]) -> Mapping[str, str]:
     """Returns the parameters of what Pacemaker keeps, which it has on the disk too."""
     code, monitor = answers["monitor"]
     cib = answers["cib"][1] if answers["cib"][0] == 0 else ""
@@ -315,7 +321,7 @@ def settings_here() -> Iterator[tuple[Service, Settings]]:
         settings = _settings(in_stored(cib, service, macs)[2], service)
         if settings is not None:
             config = settings.link_config()
-            if not netconfig.is_stopped(netconfig.look(config), config):
+            if not netconfig.is_stopped(netconfig.read_view(config), config):
                 yield service, settings
 
 
@@ -329,18 +335,21 @@ def _own_macs() -> list[str]:
 
 def _settings(parameters: Mapping[str, str], service: Service = INTERFACE) -> Settings | None:
     """The values of its agent's parameters; None where one is missing or wrong."""
-    agent = importlib.import_module(f"{service.agent}.agent").AGENT
+    if service.agent == "eip":
+        from evernat.resources.eip.agent import AGENT
+    else:
+        from evernat.resources.eni.agent import AGENT
     try:
-        found: Settings = agent.settings_of({f"OCF_RESKEY_{each}": parameters[each] for each in parameters})
+        found: Settings = AGENT.settings_of({f"OCF_RESKEY_{each}": parameters[each] for each in parameters})
     except Failure:
         return None
     return found
 
 
-def _look_at_interface(survey: Survey, settings: Settings, deadline: Deadline) -> None:
+def _look_at_interface(survey: Snapshot, settings: Settings, deadline: Deadline) -> None:
     config = settings.link_config()
     try:
-        view = netconfig.look(config)
+        view = netconfig.read_view(config)
     except netconfig.HostError as error:
         if survey.is_root:
             survey.faults.append(str(error))
@@ -352,15 +361,15 @@ def _look_at_interface(survey: Survey, settings: Settings, deadline: Deadline) -
     if survey.here:
         survey.faults += netconfig.faults(view, config)
     path = data_path.DataPath(settings.data_path, settings.service_id)
-    survey.repeated = path.complaints()
+    survey.repeated = path.repair_warnings()
     try:
-        if not path.is_as_it_was():
+        if not path.is_unchanged():
             survey.faults += path.missing(deadline.part(CHECK_SECONDS))
     except data_path.PathError as error:
-        survey.unjudged = str(error)
+        survey.check_error = str(error)
 
 
-def _look_at_watcher(survey: Survey) -> None:
+def _look_at_watcher(survey: Snapshot) -> None:
     file = FILE.format(BARRED + survey.service.suffix)
     beat = read_beat(file)
     if lock_holder(file) is None:
@@ -373,18 +382,21 @@ def _look_at_watcher(survey: Survey) -> None:
             survey.watcher = "the watcher still runs the code of another release: Pacemaker's next monitor replaces it"
 
 
-def _look_at_connections(survey: Survey) -> None:
+def _look_at_connections(survey: Snapshot) -> None:
     survey.connections, survey.connections_max = conntrack_stats.connections()
-    survey.crowding = conntrack_stats.crowding()
+    survey.crowding = conntrack_stats.capacity_warnings()
     survey.dropped = conntrack_stats.dropped()
-    held_back = throttling.recall()
-    if held_back is not None:
-        survey.held_back, survey.limits = dict(held_back.totals), held_back.lately(time.monotonic())
+    throttled_packets = throttling.load()
+    if throttled_packets is not None:
+        survey.throttled_packets, survey.limits = (
+            dict(throttled_packets.totals),
+            throttled_packets.recent_limits(time.monotonic()),
+        )
         name = _read(INSTANCE_TYPE)
         survey.instance_type = name if "." in name and " " not in name else ""
 
 
-def _look_at_replication(survey: Survey, answers: Mapping[str, tuple[int, str]]) -> None:
+def _look_at_replication(survey: Snapshot, answers: Mapping[str, tuple[int, str]]) -> None:
     code, output = answers["replication"]
     survey.backlog = conntrackd.read_backlog(answers["queues"][1])
     if code != 0:
@@ -396,4 +408,4 @@ def _look_at_replication(survey: Survey, answers: Mapping[str, tuple[int, str]])
         survey.no_replication = str(error)
     if survey.cluster and any(host.lacks_connections for host in survey.cluster.hosts.values()):
         with contextlib.suppress(OSError):
-            survey.closed_by = foreign_rules.droppers((foreign_rules.INPUT, foreign_rules.OUTPUT))
+            survey.blocked_by = foreign_rules.blocking_chains((foreign_rules.INPUT, foreign_rules.OUTPUT))

@@ -11,6 +11,15 @@ import time
 
 from _evernat_core.drift import CUT_OFF, cuts_off, is_yours
 from evernat.health import fixes, outage
+from evernat.health.catalog import (
+    CONTACT,
+    CRITICAL,
+    ELSEWHERE,
+    INFO,
+    KINDS,
+    UNSERVED,
+    Trouble,
+)
 from evernat.pacemaker.cluster import BANNED
 from evernat.pacemaker.names import BARRED, PATH
 from evernat.state.findings import NOT_FORWARDING
@@ -20,88 +29,9 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
-    from evernat.health.snapshot import Survey
+    from evernat.health.snapshot import Snapshot
     from evernat.pacemaker.cluster import Cluster, Host
-    from evernat.pacemaker.names import Service
 
-
-WARNING, CRITICAL = "warning", "critical"
-INFO = "info"  # nobody is to be called for it: AWS is replacing a host
-UNSERVED = "unserved"
-ELSEWHERE = "elsewhere"  # what the other host says of itself, in short
-# What must pass between the hosts, for security groups, network ACLs and the hosts' own firewalls.
-CONTACT = "let UDP 5405, {ports} and 4789 and ICMP echo pass between the hosts, and echo to the interface's address"
-# The kinds: how bad, and what to do, with names that `Service` has, and the host's. A pair that serves and could not
-# fail over is a warning: nobody notices yet. No command here may cost connections or NAT, in whatever state it is typed
-# (tests/unit/agent/command/test_remedies.py). fixes.py has the fixes for clusters that `site` did not build.
-KINDS = {
-    UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
-    "broken": (
-        CRITICAL,
-        "run evernat-router apply to restore rules and switches;"
-        " journalctl -t '{agent}({resource})' shows what was tried",
-    ),
-    "not-forwarding": (CRITICAL, "run evernat trace on that host: it says who drops the clients' packets"),
-    "cut-off": (CRITICAL, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
-    "no-quorum": (
-        CRITICAL,
-        "run evernat status on the other host; if it does not serve, stop it in EC2's console, and this one takes over",
-    ),
-    "no-cluster": (WARNING, "run systemctl start pacemaker; if it fails, see journalctl -u corosync -u pacemaker"),
-    "host-lost": (WARNING, f"start {{host}} if EC2's console shows it stopped; if it runs, {CONTACT}"),
-    "host-standby": (WARNING, "once the work on it is done, run crm_standby --node {host} --delete"),
-    "maintenance": (
-        WARNING,
-        "once the work is done, run crm_attribute --type crm_config --name maintenance-mode --delete",
-    ),
-    "by-hand": (WARNING, "run crm_resource --resource {resource} --clear"),
-    "unready": (WARNING, "run crm_simulate --live-check --show-scores; -INFINITY for {resource} keeps it off a host"),
-    "failed": (WARNING, "fix the reason; Pacemaker forgets the failure after a minute"),
-    "watcher": (
-        WARNING,
-        "run crm_resource --resource {watcher}-clone {forget}, then see journalctl -t 'watch({watcher})'",
-    ),
-    "unprepared": (WARNING, "run evernat-router apply; journalctl -t 'watch({watcher})' shows what was tried"),
-    "unguarded": (
-        WARNING,
-        "let ICMP echo requests pass between the hosts' primary addresses and the interface's (security groups, INPUT)",
-    ),
-    "cut": (
-        WARNING,
-        "let UDP ports 5405 and 4789 pass between the two hosts: check network ACLs, security groups and route tables",
-    ),
-    "replication": (
-        WARNING,
-        "let UDP {port} {ports} pass between the hosts, and run systemctl start conntrackd on both, which ends nothing",
-    ),
-    "crowded": (WARNING, "set a larger table (router_conntrack); evernat top --by connections shows whose they are"),
-    "throttled": (WARNING, f"set a larger provision_instance_type: see {fixes.SIZES}"),
-    "drift": (WARNING, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
-    "ec2": (WARNING, f"{fixes.SITE_VERIFY}: it names the missing right, or why EC2 does not answer"),
-    "rights": (WARNING, f"{fixes.SITE_DEPLOY}; if the hosts' role is your own, add the right to it"),
-    "clock": (WARNING, "let systemd-timesyncd or chrony ask 169.254.169.123; EC2 refuses calls if it is 5 min wrong"),
-    "path": (WARNING, "check the subnet's route to the internet gateway, its network ACL and the Elastic IP"),
-    "fencing": (
-        WARNING,
-        f"{fixes.SITE_VERIFY}, which checks whether the hosts may fence each other",
-    ),
-    ELSEWHERE: (WARNING, "run evernat status on that host"),
-    "updates": (WARNING, f"{fixes.SITE_UPGRADE}, which installs them with one planned move"),
-    "reboot": (WARNING, f"{fixes.SITE_UPGRADE}, which boots one host after the other"),
-    "fast-path": (WARNING, f"{fixes.SITE_UPGRADE}; after its next boot the host tries it again"),
-    "repairs": (WARNING, "find the tool that changes rules or switches here; the log has what it changed (repaired=)"),
-    "change-failed": (
-        WARNING,
-        "fix the setting, then run terraform apply; journalctl -u evernat-apply on that instance has the output",
-    ),
-    "not-syncing": (WARNING, "run journalctl -u evernat-apply on {host}, which shows why it cannot read the bucket"),
-}
-
-# Problems of Terraform's rollout. They affect neither NAT nor failover.
-OF_ROLLOUT = {"change-failed", "not-syncing"}
-
-# Those that may be over in a moment, as after a boot or a move.
-PASSING = {"unserved", "watcher", "unguarded", "unready", "cut", "replication"}
 
 # The limits of an instance type, by the names of its network driver's counters.
 LIMITS = {
@@ -128,35 +58,7 @@ REASONS = {"host-lost", "host-standby", "by-hand", "failed", "watcher", "ec2"}
 REASONS_OF_PAIR = {"no-quorum", "maintenance"}
 
 
-class Trouble:
-    """host: the name of the host that it is about, empty for the pair. remedy: empty for that of its kind.
-
-    said: what is so; harm: what comes of it. alone: the services that no other host could take over, because of this.
-    passes: it may be over in a moment, without anybody's help. service: the one of several that has it, empty if it is
-    the pair's or the host's.
-    """
-
-    def __init__(self, kind: str, host: str, said: str, remedy: str = "", harm: str = "") -> None:
-        self.kind = kind
-        self.host = host
-        self.said = said
-        self.harm = harm
-        self.alone: list[Service] = []
-        self.level, _unused = KINDS[kind]
-        self.remedy = remedy
-        self.passes = kind in PASSING
-        self.service = ""
-
-    @property
-    def text(self) -> str:
-        homes = " and ".join(service.name for service in self.alone)
-        alone = (
-            f"nobody could take over {f'the clients of {homes}' if homes else 'the interface'}" if self.alone else ""
-        )
-        return ": ".join(filter(None, (self.said, self.harm or alone)))
-
-
-def find(survey: Survey) -> list[Trouble]:
+def find(survey: Snapshot) -> list[Trouble]:
     """All troubles, the worst first; one of a kind for each host: what it sees of itself says more than Pacemaker."""
     pair = survey.cluster
     if pair:
@@ -178,21 +80,21 @@ def find(survey: Survey) -> list[Trouble]:
     return sorted(found.values(), key=lambda trouble: trouble.level != CRITICAL)
 
 
-def find_all(surveys: Sequence[Survey]) -> list[Trouble]:
+def find_all(surveys: Sequence[Snapshot]) -> list[Trouble]:
     """Those of all services; what is wrong with a host is told once."""
     found: dict[tuple[str, str, str], Trouble] = {}
     for survey in surveys:
         for trouble in find(survey):
             if trouble.kind == "no-cluster" and not survey.missing_daemons:
-                trouble.said = _no_cluster(surveys)
-            key = trouble.kind, trouble.host, trouble.said
+                trouble.message = _no_cluster(surveys)
+            key = trouble.kind, trouble.host, trouble.message
             trouble.service = "" if key in found else survey.service.name
             trouble.alone = [*(found[key].alone if key in found else ()), *trouble.alone]
             found[key] = trouble
     return sorted(found.values(), key=lambda trouble: trouble.level != CRITICAL)
 
 
-def is_joining(survey: Survey, name: str) -> bool:
+def is_joining(survey: Snapshot, name: str) -> bool:
     """Whether a host has just come back, and gets what it lacks by itself."""
     host = survey.cluster.hosts.get(name) if survey.cluster else None
     if host is None or host.leaves:
@@ -201,15 +103,15 @@ def is_joining(survey: Survey, name: str) -> bool:
 
 
 def _usual_remedy(kind: str, tool: str) -> str:
-    return fixes.OF_KIND[tool].get(kind, KINDS[kind][1])
+    return fixes.BY_KIND[tool].get(kind, KINDS[kind][1])
 
 
-def _ports(survey: Survey) -> dict[str, str]:
+def _ports(survey: Snapshot) -> dict[str, str]:
     """Return the placeholders for the replication ports. With three or more nodes, each node has its own port."""
     return {"port": "ports" if "-" in survey.sync_ports else "port", "ports": survey.sync_ports}
 
 
-def _find_remedy(trouble: Trouble, survey: Survey) -> None:
+def _find_remedy(trouble: Trouble, survey: Snapshot) -> None:
     """That of its kind, fitted to what this host knows: it may be to wait, or the usual command would not help."""
     names = {**vars(survey.service), **_ports(survey), "host": trouble.host or "HOST"}
     trouble.remedy = trouble.remedy or _usual_remedy(trouble.kind, survey.tool).format(**names)
@@ -218,15 +120,15 @@ def _find_remedy(trouble: Trouble, survey: Survey) -> None:
         trouble.remedy = f"wait: this host has just booted; it should be in the cluster within {BOOT_SECONDS:.0f} s"
     elif trouble.passes and is_joining(survey, trouble.host):
         trouble.remedy = f"wait: {trouble.host} is joining, which takes up to {JOINING_SECONDS:.0f} s"
-    elif trouble.kind == "replication" and survey.closed_by and not survey.no_replication:
-        chains = " and ".join(f"'{chain}'" for chain in survey.closed_by)
+    elif trouble.kind == "replication" and survey.blocked_by and not survey.no_replication:
+        chains = " and ".join(f"'{chain}'" for chain in survey.blocked_by)
         ports = "{port} {ports}".format(**names)
         trouble.remedy = f"let UDP {ports} (router_sync_port) of the other host pass {chains} of this host's firewall"
     elif trouble.kind == "broken" and survey.cluster and survey.cluster.is_maintained:
         trouble.remedy = f"{KINDS['maintenance'][1]}: Pacemaker repairs nothing before"
 
 
-def is_ready(survey: Survey, name: str) -> bool:
+def is_ready(survey: Snapshot, name: str) -> bool:
     """Whether a host serves the interface, or would if the other one were lost now.
 
     Pacemaker's own scheduler judges that. A host without a watcher would stay barred, and that EC2 would refuse it is
@@ -238,11 +140,11 @@ def is_ready(survey: Survey, name: str) -> bool:
     if name == pair.holder:
         return True
     host = pair.hosts[name]
-    is_refused = name == survey.name and bool(survey.ec2 or survey.waits_for_ec2 or survey.is_deaf)
+    is_refused = name == survey.name and bool(survey.ec2 or survey.waits_for_ec2 or survey.is_holding_off)
     return pair.takers.get(name, False) and host.watches and not host.leaves and not is_refused
 
 
-def _unready(survey: Survey, known: Sequence[Trouble]) -> Iterator[Trouble]:
+def _unready(survey: Snapshot, known: Sequence[Trouble]) -> Iterator[Trouble]:
     """Hosts that could not take over for a reason that nothing else tells."""
     pair = survey.cluster
     if pair is None or not pair.holder or any(trouble.kind in REASONS_OF_PAIR for trouble in known):
@@ -255,7 +157,7 @@ def _unready(survey: Survey, known: Sequence[Trouble]) -> Iterator[Trouble]:
         yield Trouble("unready", name, f"{name} could not take over: Pacemaker {why}")
 
 
-def _no_cluster(surveys: Sequence[Survey]) -> str:
+def _no_cluster(surveys: Sequence[Snapshot]) -> str:
     harm = (
         f"It serves {seen.service.what}, but nothing monitors that."
         if seen.here
@@ -265,7 +167,7 @@ def _no_cluster(surveys: Sequence[Survey]) -> str:
     return f"Pacemaker does not answer on this host: {surveys[0].no_cluster}. {' '.join(harm)}"
 
 
-def _without_daemons(survey: Survey) -> Iterator[Trouble]:
+def _without_daemons(survey: Snapshot) -> Iterator[Trouble]:
     """Pacemaker may answer now and then, and look sound."""
     if survey.missing_daemons:
         names = ", ".join(survey.missing_daemons)
@@ -275,7 +177,7 @@ def _without_daemons(survey: Survey) -> Iterator[Trouble]:
         yield trouble
 
 
-def _of_pair(pair: Cluster, survey: Survey) -> Iterator[Trouble]:
+def _of_pair(pair: Cluster, survey: Snapshot) -> Iterator[Trouble]:
     what = pair.service.what
     if not pair.holder and not survey.is_served_elsewhere and not _is_still_here(pair, survey):
         if pair.is_quorate:
@@ -303,22 +205,22 @@ def _of_pair(pair: Cluster, survey: Survey) -> Iterator[Trouble]:
     yield from _unguarded(pair, survey.at)
     for host in pair.hosts.values():
         yield from _of_host(host, pair, survey)
-        if host.complaint and host.online and host.name != survey.name:
+        if host.monitor_message and host.online and host.name != survey.name:
             yield _told_by(host, survey.tool)
 
 
 def _told_by(host: Host, tool: str) -> Trouble:
     """What the other host's monitor said."""
     for kind, is_told in (
-        (NOT_FORWARDING, f"{NOT_FORWARDING}: " in host.complaint),
-        (CUT_OFF, cuts_off(host.complaint)),
+        (NOT_FORWARDING, f"{NOT_FORWARDING}: " in host.monitor_message),
+        (CUT_OFF, cuts_off(host.monitor_message)),
     ):
         if is_told:
-            said = without(kind, host.complaint)
+            said = strip_kind(kind, host.monitor_message)
             return Trouble(
                 kind, host.name, f"{host.name} says: {said}", remedy_in_aws([said], tool) if kind == CUT_OFF else ""
             )
-    return Trouble(ELSEWHERE, host.name, f"{host.name} says: {host.complaint}")
+    return Trouble(ELSEWHERE, host.name, f"{host.name} says: {host.monitor_message}")
 
 
 def _unguarded(pair: Cluster, now: float) -> Iterator[Trouble]:
@@ -337,12 +239,12 @@ def _unguarded(pair: Cluster, now: float) -> Iterator[Trouble]:
         yield Trouble("unguarded", host.name, f"the node attribute {BARRED} of {host.name} is {barred}: {harm}")
 
 
-def _is_still_here(pair: Cluster, survey: Survey) -> bool:
+def _is_still_here(pair: Cluster, survey: Snapshot) -> bool:
     """A stop serves until the interface leaves."""
     return survey.here and pair.step is not None and pair.step.task == "stop"
 
 
-def _lost(host: Host, pair: Cluster, survey: Survey) -> Trouble:
+def _lost(host: Host, pair: Cluster, survey: Snapshot) -> Trouble:
     """A host that is no member. One that serves is to be left running, whatever the cluster thinks of it."""
     name = host.name
     if host.joins and not host.leaves:
@@ -362,7 +264,7 @@ def _lost(host: Host, pair: Cluster, survey: Survey) -> Trouble:
     return trouble
 
 
-def _group_of(name: str, survey: Survey) -> str:
+def _group_of(name: str, survey: Snapshot) -> str:
     """Return the name of a node's Auto Scaling group, or a placeholder. Only `site` names the group after the node."""
     return name if survey.tool == SITE else survey.terraform.groups.get(name, "GROUP")
 
@@ -388,7 +290,7 @@ def _taken_back(name: str, at: float) -> Trouble:
     return trouble
 
 
-def _of_host(host: Host, pair: Cluster, survey: Survey) -> Iterator[Trouble]:
+def _of_host(host: Host, pair: Cluster, survey: Snapshot) -> Iterator[Trouble]:
     name = host.name
     if host.leaves or not host.online:
         yield _lost(host, pair, survey)
@@ -414,7 +316,7 @@ def _may_replicate(pair: Cluster | None) -> bool:
     return pair is not None and pair.holder != "" and all(host.online for host in pair.hosts.values())
 
 
-def _throttled(survey: Survey) -> Iterator[Trouble]:
+def _throttled(survey: Snapshot) -> Iterator[Trouble]:
     """AWS's limit for an instance, which no move cures."""
     if not survey.limits:
         return
@@ -431,7 +333,7 @@ def _throttled(survey: Survey) -> Iterator[Trouble]:
     yield Trouble("throttled", survey.name, f"{text} its limit of {reached}", remedy)
 
 
-def _of_rollout(survey: Survey) -> Iterator[Trouble]:
+def _of_rollout(survey: Snapshot) -> Iterator[Trouble]:
     """Yield what keeps a change by Terraform from reaching the instances."""
     state = survey.terraform
     if state.failed:
@@ -445,7 +347,7 @@ def _of_rollout(survey: Survey) -> Iterator[Trouble]:
         yield Trouble("not-syncing", survey.name, said, harm="terraform apply cannot change its configuration")
 
 
-def without(kind: str, reasons: str) -> str:
+def strip_kind(kind: str, reasons: str) -> str:
     """What was written down with its kind before it, for a line that names the kind already."""
     return reasons.replace(f"{kind}: ", "")
 
@@ -455,15 +357,15 @@ def remedy_in_aws(cuts: Sequence[str], tool: str) -> str:
     return fixes.NOT_MANAGED[tool] if all(map(is_yours, cuts)) else _usual_remedy(CUT_OFF, tool)
 
 
-def _of_here(survey: Survey) -> Iterator[Trouble]:
+def _of_here(survey: Snapshot) -> Iterator[Trouble]:
     """What only this host can see of itself."""
     name = survey.name
     if survey.not_forwarding and survey.here:
         text, *remedy = survey.not_forwarding
-        yield Trouble(NOT_FORWARDING, name, f"{name or 'this host'}: {without(NOT_FORWARDING, text)}", *remedy[:1])
+        yield Trouble(NOT_FORWARDING, name, f"{name or 'this host'}: {strip_kind(NOT_FORWARDING, text)}", *remedy[:1])
     for kind, texts in (
         ("broken" if survey.here else "unprepared", survey.faults),
-        ("unprepared", [survey.unjudged] if survey.unjudged else []),
+        ("unprepared", [survey.check_error] if survey.check_error else []),
         ("watcher", [survey.watcher] if survey.watcher else []),
         (
             "cut",
@@ -478,7 +380,7 @@ def _of_here(survey: Survey) -> Iterator[Trouble]:
             else [],
         ),
         ("crowded", survey.crowding),
-        (CUT_OFF, [without(CUT_OFF, text) for text in survey.drift if cuts_off(text)]),
+        (CUT_OFF, [strip_kind(CUT_OFF, text) for text in survey.drift if cuts_off(text)]),
         ("drift", [text for text in survey.drift if not cuts_off(text)]),
         (
             "ec2",

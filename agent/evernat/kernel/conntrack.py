@@ -67,7 +67,7 @@ def _ends(piece: bytes) -> bool:
     return False
 
 
-class Ends:
+class DestroyEvents:
     """Hears of each connection that ends, as long as it is open.
 
     pieces: what was heard, for `read`. lost: the kernel had no room for some of it.
@@ -82,13 +82,13 @@ class Ends:
         self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, ROOM)
         self._socket.bind((0, DESTROYED))
 
-    def __enter__(self) -> Ends:
+    def __enter__(self) -> DestroyEvents:
         return self
 
     def __exit__(self, *exc: object) -> None:
         self._socket.close()
 
-    def hear(self, seconds: float = 0.0) -> int:
+    def receive(self, seconds: float = 0.0) -> int:
         """Take what comes within a time; without one, what has come. Returns the number of pieces until now."""
         end = time.monotonic() + seconds
         while True:

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 PIECES = 8  # of the table, with some hundred connections each
 
 
-def some(networks: Sequence[str], most: int) -> list[str]:
+def client_addresses(networks: Sequence[str], most: int) -> list[str]:
     """Addresses of these networks; none if the kernel doesn't tell."""
     wanted = [ipaddress.IPv4Network(network) for network in networks]
     found: dict[str, None] = {}

@@ -21,7 +21,7 @@ def connections() -> tuple[int | None, int | None]:
     return count, most
 
 
-def crowding() -> list[str]:
+def capacity_warnings() -> list[str]:
     """Whether the table of connections has hardly any room left. The other host's would fill as fast: nothing moves."""
     count, most = connections()
     if not most or count is None or count < most * NEARLY_FULL:

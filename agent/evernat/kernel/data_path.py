@@ -36,7 +36,7 @@ class PathError(Exception):
     """The command, or the kernel, did not tell: nothing is known about the data path."""
 
 
-class Memory:
+class CheckState:
     """What is remembered from one monitor to the next, in /run: lost with it at a boot, and nothing depends on it.
 
     good: the fingerprint at the command's last good answer. repairs: when something was repaired (whole seconds of the
@@ -60,9 +60,9 @@ class DataPath:
         self.command = command
         self.file = FILE.format(service_id)  # where the memory is kept
 
-    def is_as_it_was(self) -> bool:
+    def is_unchanged(self) -> bool:
         """Whether there is no need to ask the command: the kernel is as at its last good answer. Raises PathError."""
-        return not self.command or fingerprint() == self.recall().good
+        return not self.command or fingerprint() == self.load_state().good
 
     def missing(self, deadline: Deadline) -> list[str]:
         """What the command finds missing; empty if all is as it should be. Raises PathError."""
@@ -71,17 +71,17 @@ class DataPath:
         if done.returncode == 1 and done.stdout:
             return done.stdout.splitlines()
         if done.returncode != 0:
-            raise PathError(process.why(done))
-        self.remember(Memory(before, self.recall().repairs))
+            raise PathError(process.failure_reason(done))
+        self.save_state(CheckState(before, self.load_state().repairs))
         return []
 
     def apply(self, deadline: Deadline) -> None:
         """Have the command put it right. Raises PathError."""
         done = process.run([str(self.command), "apply"], min(APPLY_SECONDS, deadline.left()))
         if done.returncode != 0:
-            raise PathError(process.why(done))
+            raise PathError(process.failure_reason(done))
 
-    def tell(self, verb: str) -> list[str]:
+    def query(self, verb: str) -> list[str]:
         """What the command answers to another question; nothing where it knows none, as an earlier release's."""
         return self.answer(verb) or []
 
@@ -92,35 +92,35 @@ class DataPath:
         done = process.run([self.command, verb], CHECK_SECONDS)
         return done.stdout.splitlines() if done.returncode == 0 else None
 
-    def note_repair(self) -> None:
-        memory = self.recall()
+    def record_repair(self) -> None:
+        memory = self.load_state()
         memory.repairs.append(int(time.monotonic()))
-        self.remember(memory)
+        self.save_state(memory)
 
     def forget_repairs(self) -> None:
         """The operator has seen them: a probe is what `crm_resource --cleanup` has run."""
-        memory = self.recall()
+        memory = self.load_state()
         if memory.repairs:
-            self.remember(Memory(memory.good, []))
+            self.save_state(CheckState(memory.good, []))
 
-    def complaints(self) -> list[str]:
+    def repair_warnings(self) -> list[str]:
         """What the operator is to be told of repairs that do not last."""
-        if not self.recall().repeated(time.monotonic()):
+        if not self.load_state().repeated(time.monotonic()):
             return []  # the text has no number: Pacemaker keeps the first reason while the code stays the same
         often = f"repaired {REPEATED} times or more within {REPEATED_SECONDS / 60:.0f} min"
         return [f"{often}: another tool on this host keeps changing it; the log shows what was repaired (repaired=)"]
 
-    def recall(self) -> Memory:
+    def load_state(self) -> CheckState:
         """An empty one if there is none, or none that can be read."""
         try:
             with open(self.file) as file:
                 repairs, _unused, good = file.read().partition("\n")
         except (OSError, ValueError):
-            return Memory("", [])
+            return CheckState("", [])
         moments = [parsers.number(word) for word in repairs.split()]
-        return Memory(good, [at for at in moments if at is not None])
+        return CheckState(good, [at for at in moments if at is not None])
 
-    def remember(self, memory: Memory) -> None:
+    def save_state(self, memory: CheckState) -> None:
         """Without a place to write to, each monitor asks the command again."""
         now = time.monotonic()
         repairs = " ".join(str(at) for at in memory.repairs if 0 <= now - at <= REPEATED_SECONDS)

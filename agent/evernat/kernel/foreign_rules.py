@@ -44,7 +44,7 @@ class Chain:
         return f"{self.family} {self.table} {self.name}"
 
 
-def droppers(hooks: Sequence[int]) -> list[str]:
+def blocking_chains(hooks: Sequence[int]) -> list[str]:
     """The chains of others that may drop packets at these hooks, as `nft list chain` takes them. Raises OSError."""
     return of_others(_chains(), hooks)
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The truth on this host: is the interface here, and does it forward? And what start and stop change on the host.
 
-`look()` reads the kernel, `faults()` judges what it read without I/O. No API, no metadata service, no disk, no child.
+`read_view()` reads the kernel, `faults()` judges what it read without I/O. No API, no metadata service, no disk, no
+child.
 
 A link may be renamed at any moment: it comes as `eth0`, and udev makes that `ens6`. So it is known by its MAC, then by
 its index. Only a routing rule has to name it: whoever reads or writes one sees to it that the name still holds.
@@ -168,7 +169,7 @@ def find_link(mac: str | None, links: list[Link]) -> Link | None:
     return min((link for link in links if link.mac == mac), key=lambda link: link.index, default=None)
 
 
-def look(config: LinkConfig) -> View:
+def read_view(config: LinkConfig) -> View:
     """Read all that `faults` judges. Raises HostError."""
     try:
         with Netlink() as kernel:

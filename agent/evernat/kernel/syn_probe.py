@@ -46,7 +46,7 @@ SO_ATTACH_FILTER, ETH_P_ALL = 26, 3
 SYN, RST, ACK = 0x02, 0x04, 0x10
 
 
-class CannotTry(Exception):
+class ProbeUnavailable(Exception):
     """This host lacks what it takes, which says nothing about its clients."""
 
 
@@ -60,7 +60,7 @@ class Segment:
         self.leaves = leaves
 
 
-def judge(seen: Iterable[Segment], client: str) -> str:
+def classify(seen: Iterable[Segment], client: str) -> str:
     """How far a client's SYN and its answer came, by what the link showed of them. A refusal is an answer too."""
     stage = STAYED
     for each in seen:
@@ -81,7 +81,7 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
         with Netlink() as kernel, _watch(sequence) as wire:
             link = find_link(mac, kernel.links())
             if link is None:
-                raise CannotTry(f"no link has the MAC {mac}")
+                raise ProbeUnavailable(f"no link has the MAC {mac}")
             wire.bind((link.name, ETH_P_ALL))
             file = os.open(DEVICE, os.O_RDWR | os.O_CLOEXEC)
             try:
@@ -91,14 +91,14 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
                     os.write(file, packet(client, server, port, sequence, SYN))
                     later = [moment for moment in (*SENT_AT, SECONDS) if moment > at]
                     seen += _read(wire, client, began + later[0])
-                    if judge(seen, client) == PASSED:
+                    if classify(seen, client) == PASSED:
                         break
                 os.write(file, packet(client, server, port, sequence + 1, RST))
             finally:
                 os.close(file)
     except OSError as error:
-        raise CannotTry(str(error)) from error
-    return judge(seen, client)
+        raise ProbeUnavailable(str(error)) from error
+    return classify(seen, client)
 
 
 def _lead_to(kernel: Netlink, link: Link, file: int) -> None:
@@ -112,7 +112,7 @@ def _lead_to(kernel: Netlink, link: Link, file: int) -> None:
     """
     done = run(["tc", "-batch", "-"], TC_SECONDS, commands)
     if done.returncode != 0:
-        raise CannotTry(f"tc: {done.stderr.strip()}")
+        raise ProbeUnavailable(f"tc: {done.stderr.strip()}")
 
 
 def _watch(sequence: int) -> socket.socket:
@@ -135,7 +135,7 @@ def _watch(sequence: int) -> socket.socket:
 def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
     """What the link shows until then, or until the client has its answer."""
     found: list[Segment] = []
-    while not found or judge(found[-1:], client) != PASSED:
+    while not found or classify(found[-1:], client) != PASSED:
         wire.settimeout(max(0.001, until - time.monotonic()))
         try:
             data, where = wire.recvfrom(128)

@@ -18,7 +18,7 @@ from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import saved_cib
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log
-from evernat.util.process import run, why
+from evernat.util.process import failure_reason, run
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ def bring(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
     interface_id, mac, region = parameters["interface_id"], parameters["mac_address"], parameters["region"]
     try:
         metadata = Metadata()
-        client = session.to_ec2(region, parameters.get("endpoint"), metadata, mac=mac)
+        client = session.ec2_client(region, parameters.get("endpoint"), metadata, mac=mac)
         own_id = find_instance_id(metadata, min(ID_SECONDS, deadline.left()))
         attach(client, MonotonicClock(), interface_id, own_id, deadline.at)
         if netconfig.wait_for_link(mac, deadline.part(LINK_SECONDS)) is None:
@@ -100,5 +100,5 @@ def bring(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
     if "data_path" in parameters:  # some of its rules are the link's
         done = run([parameters["data_path"], "apply"], APPLY_SECONDS)
         if done.returncode:
-            log("warning", action="attach", reason=f"the watcher will repair the data path: {why(done)}")
+            log("warning", action="attach", reason=f"the watcher will repair the data path: {failure_reason(done)}")
     return 0

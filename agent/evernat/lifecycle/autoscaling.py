@@ -49,8 +49,8 @@ class Aws:
 
     def __init__(self, parameters: Mapping[str, str]) -> None:
         region, metadata = parameters["region"], Metadata()
-        self._ec2 = session.to_ec2(region, parameters.get("endpoint"), metadata)
-        self._scaling = session.to_service("autoscaling", region, metadata)
+        self._ec2 = session.ec2_client(region, parameters.get("endpoint"), metadata)
+        self._scaling = session.service_client("autoscaling", region, metadata)
         self._metadata = metadata
 
     def own_id(self, seconds: float) -> str:

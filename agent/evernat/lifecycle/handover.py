@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from evernat.pacemaker.commands import OWN_NAME
 from evernat.util.log import Log
-from evernat.util.process import run, why
+from evernat.util.process import failure_reason, run
 
 if TYPE_CHECKING:
     import subprocess
@@ -32,7 +32,11 @@ def main() -> int:
     log, began = Log("evernat-handover", os.environ), time.monotonic()
     done = hand_over(own_name(), MOVE_SECONDS)
     if done.returncode:
-        log("warning", action="handover", reason=f"the other host takes over only after this one: {why(done)}")
+        log(
+            "warning",
+            action="handover",
+            reason=f"the other host takes over only after this one: {failure_reason(done)}",
+        )
     else:
         log("notice", action="handover", seconds=time.monotonic() - began, moved=done.stdout)
     return 0

@@ -17,9 +17,9 @@ from evernat.pacemaker import cluster
 from evernat.pacemaker.ocf import Failure
 from evernat.pacemaker.saved_cib import NOTHING_SEEN, STORED_CIB
 from evernat.util.log import Log
-from evernat.util.process import run, why
+from evernat.util.process import failure_reason, run
 from evernat.watcher.partition import eni_witness
-from evernat.watcher.partition.eni_witness import AILING, NOBODY, OFF, OURS
+from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, OURS
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -44,13 +44,13 @@ def main() -> int:
     began, told = time.monotonic(), ""
     while _waits():
         is_late = time.monotonic() - began >= JOIN_SECONDS
-        found, problem = look(lambda: _is_here(settings.mac_address), ask if is_late else None)
+        found, problem = evaluate(lambda: _is_here(settings.mac_address), ask if is_late else None)
         if found:
             done = run(WAIT_NO_LONGER, COMMAND_SECONDS)
             if done.returncode == 0:
                 log("notice", action="alone", reason=f"this host does not wait for the other one: {found}")
                 return 0
-            problem = why(done)
+            problem = failure_reason(done)
         if problem and problem != told:
             log("warning", action="alone", reason=f"this host waits for the other one: {problem}")
             told = problem
@@ -58,7 +58,7 @@ def main() -> int:
     return 0
 
 
-def look(is_here: Callable[[], bool], ask: Callable[[], eni_witness.Sight] | None) -> tuple[str, str]:
+def evaluate(is_here: Callable[[], bool], ask: Callable[[], eni_witness.Observation] | None) -> tuple[str, str]:
     """Why this host may serve alone, and why it may not; one is empty, or both while it is too early to tell.
 
     ask: EC2; None while the other host is given the time to join.
@@ -71,7 +71,7 @@ def look(is_here: Callable[[], bool], ask: Callable[[], eni_witness.Sight] | Non
         who = ask().who
     except (ApiError, Failure) as error:
         return "", f"EC2 does not say who has the interface: {error}"
-    return (who, "") if who in (NOBODY, OURS, OFF, AILING) else ("", who)
+    return (who, "") if who in (NOBODY, OURS, OFF, IMPAIRED) else ("", who)
 
 
 def _waits() -> bool:

@@ -33,8 +33,8 @@ def main(arguments: Sequence[str]) -> int:
     if unit not in restarts.DAEMONS or not is_upgrade or not _serves():
         return ALLOWED
     if unit not in restarts.waiting():
-        restarts.note(unit, _process_of(unit))
-    later = fixes.RESTART_LATER[managed.by()]
+        restarts.record(unit, _process_of(unit))
+    later = fixes.RESTART_LATER[managed.read_tool()]
     sys.stderr.write(f"evernat: {unit} is not restarted now, because this host serves. {later}\n")
     return FORBIDDEN
 

@@ -17,7 +17,7 @@ from evernat.aws.imds import NoSuchItem
 from evernat.events import alert, spool
 from evernat.lifecycle.handover import hand_over, own_name
 from evernat.pacemaker.names import TAKEN_BACK
-from evernat.util.process import run, why
+from evernat.util.process import failure_reason, run
 
 if TYPE_CHECKING:
     from evernat.aws.imds import Metadata
@@ -40,7 +40,7 @@ def follow(metadata: Metadata, log: Log) -> None:
         return
     told = ""
     while True:
-        told = look(metadata, log, told)
+        told = poll_notice(metadata, log, told)
         time.sleep(ASK_SECONDS)
 
 
@@ -54,7 +54,7 @@ def is_spot(metadata: Metadata) -> bool | None:
         return None
 
 
-def look(metadata: Metadata, log: Log, told: str) -> str:
+def poll_notice(metadata: Metadata, log: Log, told: str) -> str:
     """Heed the notice, if there is one. told: the one that is known. Returns that of now."""
     try:
         notice = metadata.item(NOTICE, CALL_SECONDS)
@@ -82,7 +82,7 @@ def leave(log: Log, at: int, is_news: bool) -> None:
     began = time.monotonic()
     done = hand_over(name, MOVE_SECONDS)
     if done.returncode:
-        log("warning", action="leave", reason=f"the other host does not take over yet: {why(done)}")
+        log("warning", action="leave", reason=f"the other host does not take over yet: {failure_reason(done)}")
     elif is_news:
         log("notice", action="leave", seconds=time.monotonic() - began, told=done.stdout)
 
@@ -100,4 +100,4 @@ def _tell(name: str, at: int) -> None:
     )
     settings = spool.read_settings()
     event = {"pair": settings.get("pair"), "at": int(time.time()), "event": EVENT, "host": name, "text": text}
-    spool.keep_for_all(event, settings)
+    spool.enqueue_for_all(event, settings)

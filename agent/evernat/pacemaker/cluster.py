@@ -51,7 +51,7 @@ class Host:
         self.is_given_up = False
         self.failed = ""
         self.failed_starts: dict[tuple[str, str], str] = {}
-        self.complaint = ""
+        self.monitor_message = ""
 
     @property
     def lacks_connections(self) -> bool:
@@ -76,7 +76,7 @@ class Cluster:
     until the end of a planned move. since: when the holder's start ended (seconds since the epoch), None where
     Pacemaker has forgotten. parameters: of the resource eni. banned: hosts that a constraint keeps the interface from,
     each with its id; preferred: hosts that somebody has by crm_resource. fencing: hosts that are to be fenced, and are
-    not yet. step: what is under way. heeds_requests: a rule moves it to the host that is wanted. takers: whether
+    not yet. step: what is under way. accepts_move_requests: a rule moves it to the host that is wanted. takers: whether
     Pacemaker would start the interface on a host, had the other one lost it; a host that is not there was not asked
     about.
     """
@@ -96,7 +96,7 @@ class Cluster:
         self.idle_fences: list[str] = []
         self.banned: dict[str, str] = {}
         self.preferred: list[str] = []
-        self.heeds_requests = False
+        self.accepts_move_requests = False
         self.parameters: dict[str, str] = {}
         self.step: Step | None = None
         self.takers: dict[str, bool] = {}
@@ -140,7 +140,7 @@ def parse(monitor: str, cib: str, service: Service = INTERFACE, own_name: str = 
             cluster.banned.setdefault(ban.get("node", ""), ban.get("id", ""))
     rules = {rule.get("id", ""): rule for rule in wanted.iterfind(f".//rsc_location[@rsc='{service.resource}']")}
     cluster.preferred = [rule.get("node", "") for name, rule in rules.items() if name.startswith(PREFERRED)]
-    cluster.heeds_requests = f"{service.resource}-where-{WANTED}" in rules
+    cluster.accepts_move_requests = f"{service.resource}-where-{WANTED}" in rules
     if f"{service.resource}-{AT_HOME}" in rules:
         cluster.home = rules[f"{service.resource}-{AT_HOME}"].get("node", "")
     return cluster
@@ -331,7 +331,7 @@ def _read_operations(cluster: Cluster, cib: Element) -> None:
                 began = number(operation.get("last-rc-change", ""))
                 cluster.step = Step("stop" if task == "stop" else "start", host.name, began)
         elif task == "monitor" and number(operation.get("rc-code", "")) == OCF_DEGRADED:
-            host.complaint = one_line(operation.get("exit-reason", "")) or "no reason was given"
+            host.monitor_message = one_line(operation.get("exit-reason", "")) or "no reason was given"
         elif is_of_service and task in TAKING and host.name == cluster.holder:
             cluster.since = max(filter(None, (cluster.since, _ended(operation))), default=None)
 

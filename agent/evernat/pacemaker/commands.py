@@ -7,7 +7,7 @@ from __future__ import annotations
 import os
 
 from evernat.util import process
-from evernat.util.process import NOT_RUN, TOO_LATE
+from evernat.util.process import NOT_RUN, TIMED_OUT
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ def end(child: subprocess.Popen[str] | None, deadline: Deadline, given: str | No
     except subprocess.TimeoutExpired:
         child.kill()
         child.communicate()
-        return TOO_LATE, f"no answer within {deadline.spent():.0f} s"
+        return TIMED_OUT, f"no answer within {deadline.spent():.0f} s"
     return child.returncode, output
 
 

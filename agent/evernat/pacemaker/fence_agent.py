@@ -74,7 +74,7 @@ shutting-down are waited for, anything else is a failure. It stops nothing: it i
 </resource-agent>"""
 
 
-def judge(states: Mapping[str, str], own: str, target: str) -> tuple[str, str]:
+def classify(states: Mapping[str, str], own: str, target: str) -> tuple[str, str]:
     """Pure: whether the target is "gone", "going" or "alive", or that it is "unknown", and why.
 
     This host must be among what EC2 tells: only then is what is missing gone, and not in another region or account.
@@ -115,7 +115,7 @@ class Account:
     def __init__(self, region: str) -> None:
         metadata = Metadata()
         self.own = find_instance_id(metadata, CALL_SECONDS)
-        self._client = session.to_ec2(region, metadata=metadata)
+        self._client = session.ec2_client(region, metadata=metadata)
 
     def states(self, *instances: str) -> dict[str, str]:
         """By their ids: a call that names none fails while any zone of the region is disrupted (API reference).
@@ -138,7 +138,7 @@ class Account:
         for instance in instances:
             try:
                 stop = {"Action": "StopInstances", "Force": "true", "InstanceId.1": instance}
-                self._client.rehearse(stop, CALL_SECONDS)
+                self._client.dry_run(stop, CALL_SECONDS)
                 is_protected = self._is_protected(instance)
             except ApiError as error:
                 if error.code != "InvalidInstanceID.NotFound":
@@ -177,12 +177,12 @@ def act(options: Mapping[str, str]) -> str:
     target = _checked(options, "plug", parsers.aws_id("i"))
     seconds = _checked({"power_timeout": str(DEFAULT_SECONDS), **options}, "power_timeout", parsers.integer(1, 3600))
     deadline = Deadline(seconds)
-    return wait_gone(lambda: judge(account.states(account.own, target), account.own, target), deadline, time.sleep)
+    return wait_gone(lambda: classify(account.states(account.own, target), account.own, target), deadline, time.sleep)
 
 
 def _monitor(account: Account, options: Mapping[str, str]) -> str:
     """Whether this host could fence the other one: it knows who it is, and may stop both."""
-    verdict, told = judge(account.states(account.own), account.own, account.own)
+    verdict, told = classify(account.states(account.own), account.own, account.own)
     if verdict == "unknown":
         raise ocf.Failure(told)
     hosts = [host for host in options.get("hosts", "").split(",") if host]

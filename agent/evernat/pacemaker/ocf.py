@@ -11,6 +11,7 @@ import os
 import signal
 import sys
 
+from evernat import __version__
 from evernat.util import parsers
 from evernat.util.deadline import Deadline
 from evernat.util.log import REASON_MAX, Log, one_line
@@ -20,8 +21,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
     from typing import Any
 
-
-VERSION = "0.4.0"  # the collection's, as galaxy.yml has it
 
 OCF_SUCCESS = 0
 OCF_ERR_GENERIC = 1
@@ -108,7 +107,8 @@ class Settings:
     """An agent's parameters as values. Each agent has a subclass that describes them, with their types."""
 
     def __init__(self, values: Mapping[str, Any]) -> None:
-        self.__dict__.update(values)
+        for name, value in values.items():
+            setattr(self, name, value)
 
     @classmethod
     def parameters(cls) -> list[Parameter]:
@@ -243,7 +243,7 @@ class Agent:
         )
         return f"""<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
-<resource-agent name="{escape(self.name)}" version="{VERSION}">
+<resource-agent name="{escape(self.name)}" version="{__version__}">
 <version>1.1</version>
 <longdesc lang="en">
 {escape(self.longdesc)}

@@ -98,7 +98,7 @@ def run_command(argv: Sequence[str], seconds: float) -> str:
     """What a command printed. Raises ReplicaError if it fails or takes longer."""
     done = process.run(argv, seconds)
     if done.returncode != 0:
-        raise ReplicaError(process.why(done))
+        raise ReplicaError(process.failure_reason(done))
     return done.stdout
 
 

@@ -195,7 +195,7 @@ class Follower:
         )
 
     def _tell(self, whole: bool, why: str) -> None:
-        file = markers.of(self._service, markers.STATE)
+        file = markers.path_for(self._service, markers.STATE)
         # It may not have been written, for want of room.
         if whole != markers.read_state(self._service) or not os.path.exists(file):
             with contextlib.suppress(OSError):
@@ -203,7 +203,7 @@ class Follower:
         self.whole, self.why = whole, why
 
 
-class OneOfSeveral(Follower):
+class MultiServiceFollower(Follower):
     """For a pair with several services: this host may serve others, whose connections stay.
 
     public_ip: by which the connections of this service are known. A start of any service brings those of all.
@@ -230,7 +230,7 @@ class OneOfSeveral(Follower):
             last = now
         if last is None or last < self._cleared_at:
             return False
-        is_new_here = not os.path.exists(markers.of(self._service, markers.MARK))
+        is_new_here = not os.path.exists(markers.path_for(self._service, markers.MARK))
         return is_new_here or super()._are_over(now, served_since)
 
     def _clear(self) -> None:

@@ -20,7 +20,7 @@ MARK = "/run/evernat-connections"
 STATE = "/run/evernat-replica"
 
 
-def of(service: str, path: str) -> str:
+def path_for(service: str, path: str) -> str:
     """The file of one service, where the pair has several. service: the id of its Elastic IP, or empty."""
     return f"{path}-{service}" if service else path
 
@@ -28,7 +28,7 @@ def of(service: str, path: str) -> str:
 def read_state(service: str = "") -> bool:
     """Whether the Follower takes the replica for whole; False where none has told."""
     try:
-        with open(of(service, STATE), "rb") as file:
+        with open(path_for(service, STATE), "rb") as file:
             return file.read().strip() == b"1"
     except OSError:
         return False
@@ -36,7 +36,7 @@ def read_state(service: str = "") -> bool:
 
 def mark(began: float, service: str = "") -> None:
     """Where /run is full there is none: that connections live on counts for more than that old ones are cleared."""
-    for path in dict.fromkeys((MARK, of(service, MARK))):
+    for path in dict.fromkeys((MARK, path_for(service, MARK))):
         try:
             write(path, str(began))
         except OSError:
@@ -50,7 +50,7 @@ def marked(service: str = "") -> float | None:
     Raises ValueError or OSError for a mark that cannot be read.
     """
     try:
-        with open(of(service, MARK)) as file:
+        with open(path_for(service, MARK)) as file:
             return float(file.read())
     except FileNotFoundError:
         return None

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
     from evernat.util.deadline import Deadline
 
-LOOK_SECONDS = 3.0  # for a question on which nothing hangs
+READ_SECONDS = 3.0  # for a question on which nothing hangs
 
 
 class Client(eni_move.Client, Protocol):
@@ -38,9 +38,9 @@ class Client(eni_move.Client, Protocol):
         """Detach as a dry run: ApiError unless it would be allowed."""
 
 
-class Tools:
+class Dependencies:
     def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
-        self.ec2 = session.to_ec2(
+        self.ec2 = session.ec2_client(
             settings.region, settings.endpoint, private_ip=settings.private_ip or "", is_urgent=True
         )
         self.client: Client = self.ec2

@@ -32,7 +32,11 @@ def monitor(call: Call) -> int:
 
         return repair.monitor(call, path)
     else:
-        lesser = [*findings.worst_first(call.settings.service_id), *path.complaints(), *conntrack_stats.crowding()]
+        lesser = [
+            *findings.worst_first(call.settings.service_id),
+            *path.repair_warnings(),
+            *conntrack_stats.capacity_warnings(),
+        ]
     if found:
         raise Failure("; ".join(found))
     return ocf.degraded(lesser)
@@ -46,13 +50,13 @@ def reload_agent(call: Call) -> int:
 
 def _is_as_it_was(path: data_path.DataPath) -> bool:
     try:
-        return path.is_as_it_was()
+        return path.is_unchanged()
     except data_path.PathError:
         return False
 
 
 def _look(config: netconfig.LinkConfig) -> netconfig.View:
     try:
-        return netconfig.look(config)
+        return netconfig.read_view(config)
     except netconfig.HostError as error:
         raise Failure(str(error)) from error

@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar
 from _evernat_core.api import ApiError
 from _evernat_core.eni_move import MoveError
 from evernat.pacemaker.ocf import Failure
-from evernat.resources.dependencies import LOOK_SECONDS
+from evernat.resources.dependencies import READ_SECONDS
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from _evernat_core.api import Clock
     from evernat.pacemaker.ocf import Call
-    from evernat.resources.dependencies import Tools
+    from evernat.resources.dependencies import Dependencies
     from evernat.util.deadline import Deadline
 
 Result = TypeVar("Result")
@@ -53,7 +53,7 @@ class Mover(ABC):
     moved: str
     undone: str
 
-    def __init__(self, call: Call, tools: Tools) -> None:
+    def __init__(self, call: Call, tools: Dependencies) -> None:
         self.failed = 0
         self.instance_id = ""
         self._call = call
@@ -86,7 +86,7 @@ class Mover(ABC):
         """This host's instance id, asked for until the time is up. Raises Failure."""
         while not self.instance_id:
             try:
-                self.instance_id = self._tools.instance_id(min(LOOK_SECONDS, max(until.left(), 0.1)))
+                self.instance_id = self._tools.instance_id(min(READ_SECONDS, max(until.left(), 0.1)))
             except ApiError as error:
                 if until.left() <= 1.0:
                     raise Failure(f"this host's instance id could not be found out: {error}") from error
@@ -97,7 +97,7 @@ class Mover(ABC):
         self._call.log(level, action=self._call.action, **fields)
 
 
-def insist(
+def retry_refused(
     move: Callable[[], Result],
     failed: int,
     log: Callable[..., None],

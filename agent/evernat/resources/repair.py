@@ -66,7 +66,7 @@ def monitor(call: Call, path: DataPath) -> int:
     config = call.settings.link_config()
     deadline = call.deadline.part(REPAIR_SECONDS)
     with Lock(call.settings.service_id, Deadline(0.0)) as locked:
-        found = look(config, path, deadline)
+        found = inspect_path(config, path, deadline)
         step = next_step(found, call.settings.repair, locked)
         if step == REPAIR:
             left, error = _repair(config, path, found, deadline)
@@ -76,10 +76,10 @@ def monitor(call: Call, path: DataPath) -> int:
     return _conclude(call, path, found, step)
 
 
-def look(config: netconfig.LinkConfig, path: DataPath, deadline: Deadline) -> Findings:
+def inspect_path(config: netconfig.LinkConfig, path: DataPath, deadline: Deadline) -> Findings:
     """All that can be known of the data path. Raises Failure if the kernel does not tell."""
     try:
-        view = netconfig.look(config)
+        view = netconfig.read_view(config)
     except netconfig.HostError as error:
         raise Failure(str(error)) from error
     if netconfig.is_stopped(view, config):
@@ -91,14 +91,14 @@ def look(config: netconfig.LinkConfig, path: DataPath, deadline: Deadline) -> Fi
     )
 
 
-def in_reserve(call: Call, path: DataPath) -> int:
+def monitor_standby(call: Call, path: DataPath) -> int:
     """A monitor's part on the host without the ENI, which may have to take it at any moment. Never a failure."""
     deadline = call.deadline.part(REPAIR_SECONDS)
     missing, unknown = _ask_command(path, deadline)  # not under the lock: a start is not to wait for it
     with Lock(call.settings.service_id, Deadline(0.0)) as locked:
         if next_step(Findings(lesser=missing, unknown=unknown), call.settings.repair, locked) == REPAIR:
             missing, unknown = _repair_in_reserve(call, path, missing, deadline)
-    return ocf.degraded([*missing, unknown, *path.complaints()])
+    return ocf.degraded([*missing, unknown, *path.repair_warnings()])
 
 
 def apply_for_start(call: Call, path: DataPath, missing: list[str]) -> None:
@@ -132,7 +132,7 @@ def _apply(path: DataPath, deadline: Deadline) -> str:
 def _ask_command(path: DataPath, deadline: Deadline) -> tuple[list[str], str]:
     """What is missing, and why that is not known."""
     try:
-        return ([] if path.is_as_it_was() else path.missing(deadline)), ""
+        return ([] if path.is_unchanged() else path.missing(deadline)), ""
     except PathError as error:
         return [], str(error)
 
@@ -147,7 +147,7 @@ def _repair(config: netconfig.LinkConfig, path: DataPath, found: Findings, deadl
         error = error or str(caught)  # another host may have taken the ENI at this moment: the look tells
     until = deadline.part(VERIFY_SECONDS)
     while True:
-        left = look(config, path, deadline)
+        left = inspect_path(config, path, deadline)
         if left.gone or error or not (left.faults or left.lesser) or until.left() <= 0:
             return left, error
         time.sleep(VERIFY_INTERVAL)
@@ -167,12 +167,12 @@ def _tell_repair(call: Call, path: DataPath, repaired: list[str], error: str = "
     """One line for each repair; and the operator is told where they do not last, see DataPath.complaints."""
     if not repaired:
         return
-    path.note_repair()
+    path.record_repair()
     call.log(
         "warning",
         action=call.action,
         repaired="; ".join(repaired),
-        repairs=path.recall().repeated(time.monotonic()) or None,
+        repairs=path.load_state().repeated(time.monotonic()) or None,
         error=error or None,
         seconds=call.deadline.spent(),
     )
@@ -185,5 +185,9 @@ def _conclude(call: Call, path: DataPath, found: Findings, step: str) -> int:
         return ocf.OCF_NOT_RUNNING
     if step == FAIL:
         raise Failure("; ".join(found.faults))
-    others = [*findings.worst_first(call.settings.service_id), *path.complaints(), *conntrack_stats.crowding()]
+    others = [
+        *findings.worst_first(call.settings.service_id),
+        *path.repair_warnings(),
+        *conntrack_stats.capacity_warnings(),
+    ]
     return ocf.degraded([*found.lesser, found.unknown, *others])

@@ -20,7 +20,7 @@ from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
 from evernat.replication.conntrackd import ReplicaError
 from evernat.resources import repair
-from evernat.resources.dependencies import LOOK_SECONDS, Tools
+from evernat.resources.dependencies import READ_SECONDS, Dependencies
 from evernat.state import failed_starts, moves
 from evernat.util.lock import Lock
 
@@ -32,11 +32,11 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 GIVE_BACK_SHARE, GIVE_BACK_MAX = 0.2, 10.0  # what a start keeps of its time to undo its own attach
-CONFIGURE_SECONDS = 5.0  # of the first start; see failed_starts.patience
+CONFIGURE_SECONDS = 5.0  # of the first start; see failed_starts.step_timeout
 VERIFY_INTERVAL = 0.05
 
 
-def start(call: Call, tools: Tools, mover: Callable[[Call, Any], Mover]) -> int:
+def start(call: Call, tools: Dependencies, mover: Callable[[Call, Any], Mover]) -> int:
     """Returns 0, or raises Failure with code 1. mover: made of the call and the tools."""
     until = call.deadline.part(call.deadline.left() / 2)
     with Lock(call.settings.service_id, until, "start") as locked:
@@ -49,7 +49,7 @@ def start(call: Call, tools: Tools, mover: Callable[[Call, Any], Mover]) -> int:
 
 
 class _Start:
-    def __init__(self, call: Call, tools: Tools, mover: Mover) -> None:
+    def __init__(self, call: Call, tools: Dependencies, mover: Mover) -> None:
         self.call = call
         self.settings: Settings = call.settings
         self.tools = tools
@@ -64,7 +64,7 @@ class _Start:
         self.failed = 0  # starts before this one
 
     def run(self) -> int:
-        view = netconfig.look(self.config)
+        view = netconfig.read_view(self.config)
         if view.link is not None and not netconfig.faults(view, self.config):
             self.call.log("info", action="start", rc=0, **self.settings.named, already="running")
             self.failed = failed_starts.undo(self.settings.service_id)
@@ -107,7 +107,7 @@ class _Start:
         failed_starts.forget(self.settings.service_id)
         if self.failed:
             name = f"fail-count-{self.call.environ.get('OCF_RESOURCE_INSTANCE', 'eni')}#start_0"
-            self.tools.attrd(["--name", name, "--delete"], self.call.deadline.part(LOOK_SECONDS))
+            self.tools.attrd(["--name", name, "--delete"], self.call.deadline.part(READ_SECONDS))
 
     def _take(self) -> None:
         fenced = self.settings.fencing and self.tools.is_alone(self.until.left())
@@ -154,7 +154,7 @@ class _Start:
     def _configure(self) -> None:
         """Configure and verify, again if another tool came between. Never leaves half of it up."""
         began = self.tools.clock.now()
-        deadline = self.call.deadline.part(failed_starts.patience(CONFIGURE_SECONDS, self.failed))
+        deadline = self.call.deadline.part(failed_starts.step_timeout(CONFIGURE_SECONDS, self.failed))
         try:
             while True:
                 found = self._try_to_configure()
@@ -175,7 +175,7 @@ class _Start:
         """Returns what keeps the interface from serving."""
         try:
             netconfig.configure(self.config)
-            return netconfig.faults(netconfig.look(self.config), self.config)
+            return netconfig.faults(netconfig.read_view(self.config), self.config)
         except netconfig.HostError as error:
             return [str(error)]
 
@@ -201,14 +201,14 @@ class _Start:
         outcome = self.outcome
         if outcome is None:
             return
-        moves.note(
+        moves.record(
             {
                 "at": time.time(),
                 **self.settings.named,
                 "previous": outcome.previous_instance_id,
                 "forced": outcome.forced,
                 "seconds": round(self.tools.clock.now() - self.began, 3),
-                "why": why_moved(outcome.previous_instance_id, self.tools.has_lost_a_host(LOOK_SECONDS)),
+                "why": why_moved(outcome.previous_instance_id, self.tools.has_lost_a_host(READ_SECONDS)),
                 "phases": {phase: round(self.phases.get(phase, 0.0), 3) for phase in self.mover.phases},
                 "connections": self.commit and self.commit.flows,
             }

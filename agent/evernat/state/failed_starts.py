@@ -46,7 +46,7 @@ def pause(failed: int) -> float:
     return 0.0 if failed <= AT_ONCE else min(PAUSE_MAX, 2.0 ** (failed - AT_ONCE - 1))
 
 
-def patience(seconds: float, failed: int) -> float:
+def step_timeout(seconds: float, failed: int) -> float:
     """Seconds for a step that has no sure limit: as many for the second start, then twice as many for each."""
     return seconds * 2.0 ** min(max(0, failed - 1), 10)
 

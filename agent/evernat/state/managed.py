@@ -12,7 +12,7 @@ SITE, CONFIGURE, TERRAFORM = "site", "configure", "terraform"
 TOOLS = (SITE, CONFIGURE, TERRAFORM)
 
 
-def by() -> str:
+def read_tool() -> str:
     """Return one of TOOLS. The role writes no file for the default, `site`."""
     try:
         with open(FILE, encoding="ascii") as file:
@@ -24,4 +24,4 @@ def by() -> str:
 
 def may_create_routes() -> bool:
     """Return False if Terraform decides which routes exist: a failover during `destroy` would recreate them."""
-    return by() != TERRAFORM
+    return read_tool() != TERRAFORM

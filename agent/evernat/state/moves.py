@@ -35,7 +35,7 @@ def read() -> list[dict[str, Any]]:
     return moves
 
 
-def note(move: Mapping[str, Any]) -> None:
+def record(move: Mapping[str, Any]) -> None:
     """Add a move, and forget the oldest. All can read it: there are ids in it, and no secrets."""
     moves = read()
     moves.append({"number": moves[-1]["number"] + 1 if moves else 1, **move})

@@ -13,7 +13,7 @@ DAEMONS = {  # unit: its process
 }
 
 
-def note(unit: str, process: str) -> None:
+def record(unit: str, process: str) -> None:
     """process: its number."""
     with open(FILE, "a") as file:
         file.write(f"{unit} {process}\n")

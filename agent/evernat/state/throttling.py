@@ -46,7 +46,7 @@ class State:
         self.totals = totals
         self.reached = reached
 
-    def lately(self, now: float) -> list[str]:
+    def recent_limits(self, now: float) -> list[str]:
         """The limits that are reached again and again."""
         since = now - READINGS * INTERVAL
         return [name for name in self.reached if sum(since < at <= now for at in self.reached[name]) >= LASTING]
@@ -72,15 +72,15 @@ def advance(before: State | None, read: Mapping[int, Mapping[str, int]], now: fl
     since = now - READINGS * INTERVAL
     reached = {name: [at for at in before.reached.get(name, []) if at > since] for name in REASONS}
     packets = grown.pop(PACKETS)
-    for name, held_back in grown.items():
+    for name, throttled_packets in grown.items():
         enough = max(LEAST, SHARE * packets * per_reading) if name in OF_ALL_PACKETS else LEAST
-        if held_back * per_reading >= enough:
+        if throttled_packets * per_reading >= enough:
             reached[name].append(now)
-    totals = {name: before.totals.get(name, 0) + held_back for name, held_back in grown.items()}
+    totals = {name: before.totals.get(name, 0) + throttled_packets for name, throttled_packets in grown.items()}
     return State(now, links, totals, {name: moments for name, moments in reached.items() if moments})
 
 
-def recall() -> State | None:
+def load() -> State | None:
     """None where nothing was read yet, or no link has such counters."""
     try:
         with open(FILE, encoding="utf-8") as file:
@@ -90,7 +90,7 @@ def recall() -> State | None:
         return None
 
 
-def remember(state: State) -> None:
+def save(state: State) -> None:
     """Where /run is full, the next reading tries it again."""
     new = f"{FILE}.{os.getpid()}"
     with contextlib.suppress(OSError):

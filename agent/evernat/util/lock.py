@@ -17,7 +17,7 @@ FILE = "/run/evernat-eni-{}.lock"
 class Lock:
     """Held for as long as one of them works, a human's by hand included. The kernel frees it if its process dies.
 
-    deed: what it is held for, if that is to be known afterwards (last_deed).
+    deed: what it is held for, if that is to be known afterwards (last_action).
     """
 
     def __init__(self, service_id: str | None, deadline: Deadline, deed: str = "") -> None:
@@ -68,7 +68,7 @@ def is_locked(service_id: str) -> bool:
     return False
 
 
-def last_deed(service_id: str) -> str:
+def last_action(service_id: str) -> str:
     """What the lock was held for last, or is held for; empty if that is not known."""
     try:
         with open(FILE.format(service_id)) as file:

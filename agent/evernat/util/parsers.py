@@ -123,7 +123,7 @@ def http_url(text: str) -> str:
     return text.rstrip("/")
 
 
-def several(parse: Callable[[str], Any]) -> Callable[[str], list[Any]]:
+def list_of(parse: Callable[[str], Any]) -> Callable[[str], list[Any]]:
     """Values separated by commas."""
     return lambda text: [parse(part.strip()) for part in text.split(",")]
 

@@ -16,7 +16,7 @@ Result = TypeVar("Result")
 HOLDS = 1.0  # seconds for which an answer, or silence, is taken for true
 
 
-class Early(Generic[Result]):
+class Prefetch(Generic[Result]):
     """Asks from now on, in a thread."""
 
     def __init__(self, ask: Callable[[], Result], now: Callable[[], float] = time.monotonic) -> None:

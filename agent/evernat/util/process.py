@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 
-NOT_RUN, TOO_LATE = 127, -1
+NOT_RUN, TIMED_OUT = 127, -1
 
 
 def run(argv: Sequence[str], seconds: float, given: str = "") -> subprocess.CompletedProcess[str]:
@@ -25,12 +25,12 @@ def run(argv: Sequence[str], seconds: float, given: str = "") -> subprocess.Comp
     except OSError as error:
         return subprocess.CompletedProcess(argv, NOT_RUN, "", f"{argv[0]}: {error}")
     except subprocess.TimeoutExpired:
-        return subprocess.CompletedProcess(argv, TOO_LATE, "", f"{' '.join(argv)} did not end within {seconds:.1f} s")
+        return subprocess.CompletedProcess(argv, TIMED_OUT, "", f"{' '.join(argv)} did not end within {seconds:.1f} s")
 
 
-def why(done: subprocess.CompletedProcess[str]) -> str:
+def failure_reason(done: subprocess.CompletedProcess[str]) -> str:
     """Why one failed, with its name, on one line."""
     said = "; ".join((done.stderr or done.stdout).splitlines())
-    if done.returncode in (NOT_RUN, TOO_LATE):
+    if done.returncode in (NOT_RUN, TIMED_OUT):
         return said
     return f"{' '.join(done.args)} ended with {done.returncode}: {said or 'no output'}"

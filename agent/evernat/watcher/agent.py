@@ -103,7 +103,7 @@ def validate_all(call: Call) -> int:
         from evernat.watcher.checks import drift_scan
 
         try:
-            clock = drift_scan.of(call.settings).rehearse()
+            clock = drift_scan.build_scanner(call.settings).dry_run()
             _refresh_findings(call.settings)
         except ApiError as error:
             raise Failure(f"the slow check cannot ask EC2 what it needs: {error}") from error
@@ -120,9 +120,9 @@ def _refresh_findings(settings: Settings) -> None:
 
     service_id = str(settings.service_id)
     if findings.read(service_id):
-        findings.write(service_id, drift.reasons(drift_scan.of(settings).find()))
+        findings.write(service_id, drift.reasons(drift_scan.build_scanner(settings).find()))
     if findings.read(service_id, findings.TROUBLE):
-        trouble = drift_scan.of(settings).look_from_standby().trouble
+        trouble = drift_scan.build_scanner(settings).scan_from_standby().trouble
         findings.write(service_id, [trouble] if trouble else [], findings.TROUBLE)
 
 
@@ -153,7 +153,7 @@ def _trouble(call: Call) -> str:
 def _replace_daemon(call: Call, trouble: str) -> None:
     """Another daemon in the place of one that is of no use. The attributes stay meanwhile. Raises Failure."""
     start(_hurried(call))
-    _data_path(call).note_repair()
+    _data_path(call).record_repair()
     call.log("warning", action=call.action, repaired=trouble, seconds=call.deadline.spent())
 
 
@@ -242,13 +242,13 @@ def _keep_data_path(call: Call) -> int:
         return ocf.OCF_SUCCESS
     path = _data_path(call)
     try:
-        if _is_here(settings) or (path.is_as_it_was() and not path.complaints()):
+        if _is_here(settings) or (path.is_unchanged() and not path.repair_warnings()):
             return ocf.OCF_SUCCESS
     except (OSError, data_path.PathError):
         pass  # told by what follows
     from evernat.resources import repair
 
-    return repair.in_reserve(call, path)
+    return repair.monitor_standby(call, path)
 
 
 def _is_here(settings: Settings) -> bool | None:

@@ -48,7 +48,7 @@ class Attribute:
         if verdict.value == self.written:
             self.why = verdict.why
 
-    def work(self) -> None:
+    def tick(self) -> None:
         """Start, look after, or end the child; never waits."""
         if self._child is not None:
             self._look_after(self._child)
@@ -120,7 +120,7 @@ class Replica:
         self._now = now
         self._whole_at: float | None = None
 
-    def work(self, here: bool, answers: bool) -> None:
+    def tick(self, here: bool, answers: bool) -> None:
         """Tell the follower what was observed, and Pacemaker what it found. Never waits."""
         follower = self._follower
         follower.observe(here, answers)
@@ -129,4 +129,4 @@ class Replica:
         is_news = self._whole_at is None or self._now() - self._whole_at > NOT_WHOLE_SECONDS
         if follower.why and (follower.whole or is_news):
             self.attribute.set(Verdict(int(follower.whole), follower.why))
-        self.attribute.work()
+        self.attribute.tick()

@@ -11,14 +11,15 @@ import signal
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.pacemaker.names import HOLDER, PATH, REPLICA, WANTED
 from evernat.pacemaker.ocf import Call
-from evernat.util.lock import is_locked, last_deed
+from evernat.util.lock import is_locked, last_action
 from evernat.watcher.attributes import Attribute, Replica
 from evernat.watcher.checks import drift_scan
-from evernat.watcher.decision import UNHEARD, Loss, Patience
+from evernat.watcher.decision import PARTITIONED, Loss, ProbeThresholds
 from evernat.watcher.heartbeat import read_beat, write_beat
 from evernat.watcher.loop import Watcher
+from evernat.watcher.modes.select import mode_of
 from evernat.watcher.probes import Probes
-from evernat.watcher.tcp_probe import Server
+from evernat.watcher.tcp_probe import TcpProbe
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -63,8 +64,8 @@ def _run_daemon(call: Call, path: str) -> None:
     fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     settings = call.settings
     name, port = address_of(ec2_endpoint(settings.endpoint, settings.region))
-    given_up = settings.probes
-    patience = Patience(given_up, max(given_up, -(-settings.patience_ms // settings.interval_ms)))
+    peer_up = settings.probes
+    thresholds = ProbeThresholds(peer_up, max(peer_up, -(-settings.patience_ms // settings.interval_ms)))
     barred = Attribute(settings.attribute, call.log)
 
     def beat(value: int | None, replica: int | None, path: int | None) -> None:
@@ -72,14 +73,14 @@ def _run_daemon(call: Call, path: str) -> None:
         # The `site` of an earlier release removes this library, and its monitor replaces only what has ended.
         daemon.stopping = daemon.stopping or not os.path.exists(__file__)
 
-    follower, claims, sharing = settings.kind.parts(call)
+    follower, claims, dual_active = mode_of(settings).build_components(call)
     check = _check_drift(call) if settings.checks_drift else None
     daemon = Watcher(
         Probes(settings, settings.hosts or ()),
         settings.interval_ms / 1000,
-        patience,
-        Server(name, port),
-        Loss(lambda: _may_leave(settings.service_id), patience),
+        thresholds,
+        TcpProbe(name, port),
+        Loss(lambda: _may_leave(settings.service_id), thresholds),
         barred,
         beat,
         lambda: _is_starting(settings.service_id),
@@ -87,12 +88,12 @@ def _run_daemon(call: Call, path: str) -> None:
         check=check,
         path=_follow_path(call) if settings.path_targets else None,
         claims=claims,
-        home=_go_home(call) if settings.home_after else None,
+        failback=_go_home(call) if settings.home_after else None,
         holder=_remember_holder(call),
         forwarding=_follow_forwarding(call, check) if settings.data_path and settings.service_id else None,
-        sharing=sharing,
+        dual_active=dual_active,
         throttling=_look_for_throttling(),
-        unheard=_doubt_silence(call, last) if claims is None and settings.interface_id else None,
+        hold_off=_doubt_silence(call, last) if claims is None and settings.interface_id else None,
         fast_path=_watch_fast_path(call, one_of_several=claims is not None)
         if settings.data_path and settings.service_id
         else None,
@@ -107,7 +108,7 @@ def _run_daemon(call: Call, path: str) -> None:
 
 
 def _is_starting(service_id: str) -> bool:
-    return is_locked(service_id) and last_deed(service_id) == "start"
+    return is_locked(service_id) and last_action(service_id) == "start"
 
 
 def _may_leave(service_id: str | None) -> bool:
@@ -115,7 +116,7 @@ def _may_leave(service_id: str | None) -> bool:
 
     AWS may end that attachment only once the next start here is under way.
     """
-    return not service_id or last_deed(service_id) == "stop" or _is_starting(service_id)
+    return not service_id or last_action(service_id) == "stop" or _is_starting(service_id)
 
 
 def _follow_replica(call: Call, follower: Follower) -> Replica:
@@ -127,16 +128,16 @@ def _follow_path(call: Call) -> Any:
     from evernat.watcher.checks import uplink
 
     settings = call.settings
-    targets = [Server(name, port) for name, port in settings.path_targets]
+    targets = [TcpProbe(name, port) for name, port in settings.path_targets]
     prober = uplink.Prober(
         settings.mac_address,
         settings.private_ip,
         targets,
-        Server(*address_of(ec2_endpoint(settings.endpoint, settings.region))),
+        TcpProbe(*address_of(ec2_endpoint(settings.endpoint, settings.region))),
         settings.attribute_like(PATH),
     )
     health = uplink.Health(settings.path_holddown)
-    return uplink.Path(health, prober.ask, Attribute(settings.attribute_like(PATH), call.log), call.log)
+    return uplink.UplinkCheck(health, prober.ask, Attribute(settings.attribute_like(PATH), call.log), call.log)
 
 
 def _follow_forwarding(call: Call, check: Any) -> Any:
@@ -148,32 +149,32 @@ def _follow_forwarding(call: Call, check: Any) -> Any:
     service = settings.attribute_like("")[1:]  # as its attributes end
     return forwarding.Forwarding(
         settings.service_id,
-        lambda: "".join(path.tell("counters")),
+        lambda: "".join(path.query("counters")),
         lambda: forwarding.trace(service),
         call.log,
-        ask_ec2=check.hurry if check is not None else lambda: None,
+        ask_ec2=check.run_now if check is not None else lambda: None,
     )
 
 
 def _look_for_throttling() -> Any:
     from evernat.watcher.checks import throttling
 
-    return throttling.Throttling(throttling.look)
+    return throttling.Throttling(throttling.poll_counters)
 
 
 def _doubt_silence(call: Call, last: Beat | None) -> Any:
     """last: the heartbeat of the daemon before this one, with its reason."""
     from evernat.pacemaker.commands import sees_others
     from evernat.watcher.partition import eni_witness
-    from evernat.watcher.partition.hold_off import Unheard
+    from evernat.watcher.partition.hold_off import HoldOff
 
     settings = call.settings
-    return Unheard(
+    return HoldOff(
         lambda: _may_leave(settings.service_id),
         eni_witness.connect(settings, settings.interface_id),
         sees_others,
         call.log,
-        goes_on=last is not None and last.why == UNHEARD,
+        resumed=last is not None and last.why == PARTITIONED,
     )
 
 
@@ -188,29 +189,31 @@ def _watch_fast_path(call: Call, one_of_several: bool) -> Any:
             link = netconfig.find_link(call.settings.mac_address, kernel.links())
         return link.name if link else ""
 
-    def tell_router(word: str) -> object:
+    def run_router(word: str) -> object:
         return run([str(call.settings.data_path), "fast-path", word], fast_path.ROUTER_SECONDS)
 
     is_chosen = fast_path.Choice().is_mine if one_of_several else None
-    return fast_path.FastPath(find_link, tell_router, call.log, is_chosen=is_chosen)
+    return fast_path.FastPath(find_link, run_router, call.log, is_chosen=is_chosen)
 
 
 def _go_home(call: Call) -> Any:
-    from evernat.watcher.failback import Home
+    from evernat.watcher.failback import Failback
 
-    return Home(call.settings.home_after, Attribute(call.settings.attribute_like(WANTED), call.log))
+    return Failback(call.settings.home_after, Attribute(call.settings.attribute_like(WANTED), call.log))
 
 
 def _remember_holder(call: Call) -> Any:
     from evernat.watcher import last_holder
 
     name, host = call.settings.attribute_like(HOLDER), call.environ.get("OCF_RESKEY_CRM_meta_on_node")
-    return last_holder.Holder(lambda replaces: last_holder.write(name, host, replaces), call.log) if host else None
+    return (
+        last_holder.HolderRecorder(lambda replaces: last_holder.write(name, host, replaces), call.log) if host else None
+    )
 
 
 def _check_drift(call: Call) -> Any:
     from evernat.watcher.checks import drift
 
     settings = call.settings
-    ec2 = drift_scan.of(settings)
-    return drift.Check(settings.service_id, settings.check_interval, ec2.look, ec2.look_from_standby, call.log)
+    ec2 = drift_scan.build_scanner(settings)
+    return drift.DriftCheck(settings.service_id, settings.check_interval, ec2.scan, ec2.scan_from_standby, call.log)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""May this host have the interface? `judge()` decides from what was observed, without I/O.
+"""May this host have the interface? `decide()` decides from what was observed, without I/O.
 
 A ring that is cut makes both hosts believe they are alone. An active host that still answers on the interface's
 address, asked by the primary link, proves that it serves, and is left alone. One that is silent altogether may stand
@@ -23,7 +23,7 @@ ELSEWHERE = "it answers elsewhere"
 CLAIMED = "the other host has told EC2 that it serves"
 UNKNOWN = "EC2 does not say whether the other host serves"
 LOST = "the other host has it by now"
-UNHEARD = "the other host has taken it, but this host does not hear that one"
+PARTITIONED = "the other host has taken it, but this host does not hear that one"
 
 
 class Verdict:
@@ -32,33 +32,33 @@ class Verdict:
         self.why = why
 
 
-class Patience:
+class ProbeThresholds:
     """After how many unanswered probes in a row the ENI counts as silent.
 
-    given_up: while its host answers, which has given it up or lost it. stands_still: while its host is silent too: it
+    peer_up: while its host answers, which has given it up or lost it. peer_silent: while its host is silent too: it
     may be dead, or stand still for a moment.
     """
 
-    def __init__(self, given_up: int, stands_still: int) -> None:
-        self.given_up = given_up
-        self.stands_still = stands_still
+    def __init__(self, peer_up: int, peer_silent: int) -> None:
+        self.peer_up = peer_up
+        self.peer_silent = peer_silent
 
-    def on_a_lossy_way(self) -> Patience:
+    def for_lossy_link(self) -> ProbeThresholds:
         """Some lost probes are no news there: a verdict that changes each second is work for Pacemaker."""
-        return Patience(self.stands_still, self.stands_still)
+        return ProbeThresholds(self.peer_silent, self.peer_silent)
 
 
-def judge(
+def decide(
     here: bool,
     silent_probes: int,
     host_answers: bool,
-    patience: Patience,
+    thresholds: ProbeThresholds,
     reaches_ec2: Callable[[], bool],
     given_up: bool = False,
     taken: bool = False,
     lost: bool = False,
     claimed: Callable[[], str] = lambda: "",
-    unheard: bool = False,
+    partitioned: bool = False,
 ) -> Verdict | None:
     """The answer to what was observed; None while it is too early to tell: the last answer holds.
 
@@ -66,7 +66,8 @@ def judge(
     host_answers: whether the other host answered on its own address at the same time.
     reaches_ec2: whether this host can reach the EC2 endpoint; asked only where it matters.
     given_up: this host's path to the internet is lost and the other one's is fine: it lets the ENI go, and keeps off.
-    taken: the other host is just taking the ENI (see Loss). unheard: it has, and is not heard (see unheard.py).
+    taken: the other host is just taking the ENI (see Loss).
+    partitioned: it has, and is not heard (see partition/hold_off.py).
     lost, claimed: who has an Elastic IP, as far as EC2 tells (see claims.py). claimed is asked only where it matters,
     and says why this host must leave it alone: CLAIMED or UNKNOWN.
     """
@@ -78,9 +79,9 @@ def judge(
         return Verdict(BARRED, ELSEWHERE)
     if taken:
         return Verdict(BARRED, "it has left this host without a stop: the other one is taking it")
-    if unheard:
-        return Verdict(BARRED, UNHEARD)
-    if silent_probes < (patience.given_up if host_answers else patience.stands_still):
+    if partitioned:
+        return Verdict(BARRED, PARTITIONED)
+    if silent_probes < (thresholds.peer_up if host_answers else thresholds.peer_silent):
         return None
     claim = "" if host_answers else claimed()
     if claim:
@@ -99,22 +100,22 @@ class Loss:
     """
 
     def __init__(
-        self, was_stopped: Callable[[], bool], patience: Patience, now: Callable[[], float] = time.monotonic
+        self, was_stopped: Callable[[], bool], thresholds: ProbeThresholds, now: Callable[[], float] = time.monotonic
     ) -> None:
         self._was_stopped = was_stopped
-        self._patience = patience
+        self._thresholds = thresholds
         self._now = now
         self._was_here = False
         self._host_silent = 0
         self._until = 0.0
 
-    def work(self, here: bool, eni_answers: bool, host_answers: bool) -> bool:
+    def tick(self, here: bool, eni_answers: bool, host_answers: bool) -> bool:
         """What a round saw; returns whether the ENI is on its way to the other host."""
         if self._was_here and not here and not self._was_stopped():
             self._until = self._now() + TAKEN_SECONDS
             self._host_silent = 0
         self._was_here = here
         self._host_silent = 0 if host_answers else self._host_silent + 1
-        if here or eni_answers or self._host_silent >= self._patience.given_up:
+        if here or eni_answers or self._host_silent >= self._thresholds.peer_up:
             self._until = 0.0
         return self._now() < self._until

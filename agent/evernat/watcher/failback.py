@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 AGAIN_SECONDS = 60.0  # Pacemaker has forgotten the request then, or could not fulfil it: the time begins anew
 
 
-class Home:
+class Failback:
     """The node attribute `wanted` of the host that is the service's home: 1 while it wants the service back.
 
     A rule of the cluster has the service moved there by plan. seconds: how long the host must have been able to serve.
@@ -31,7 +31,7 @@ class Home:
         self._well_since: float | None = None
         self._asked_at = 0.0
 
-    def work(self, here: bool, served: bool, ready: bool) -> None:
+    def tick(self, here: bool, served: bool, ready: bool) -> None:
         """What a round saw. served: by the other host. ready: this one has all its connections, and could take it.
 
         Never waits.
@@ -51,4 +51,4 @@ class Home:
                 if self.attribute.written != 1:
                     self._asked_at = now
                 self.attribute.set(Verdict(1, f"this host could have served it for {self._seconds:.0f} s"))
-        self.attribute.work()
+        self.attribute.tick()

@@ -24,7 +24,7 @@ WRITE_SECONDS, AGAIN_SECONDS = 5.0, 1.0
 ALONE_SECONDS = 3.0  # after which the other host, which served as well, has stopped
 
 
-class Holder:
+class HolderRecorder:
     """Has a service's new host written down, in the background.
 
     write: is told whether another name is to be replaced. Returns what went wrong, or nothing.
@@ -41,7 +41,7 @@ class Holder:
         self._replaces = False  # a watcher that starts where the service is knows nothing of the time before
         self._has_complained = False
 
-    def work(self, here: bool, answers: bool) -> None:
+    def tick(self, here: bool, answers: bool) -> None:
         """What a round saw. answers: the other host serves, too. Never waits."""
         now = self._now()
         self._take(now, here)

@@ -9,6 +9,7 @@ import time
 
 from evernat.kernel import icmp, netconfig
 from evernat.kernel.netlink import Netlink
+from evernat.watcher.modes.select import mode_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -40,7 +41,7 @@ class Probes:
         try:
             if self._kernel is None:
                 self._kernel = Netlink()
-            return bool(self._settings.kind.is_here(self._settings, self._kernel))
+            return bool(mode_of(self._settings).is_here(self._settings, self._kernel))
         except OSError:
             self._kernel = None
             return None

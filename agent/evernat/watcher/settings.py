@@ -9,10 +9,6 @@ from evernat.pacemaker.names import BARRED
 from evernat.pacemaker.ocf import parameter
 from evernat.util import parsers
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from typing import Any
-
 
 def _repairable(text: str) -> str:
     from _evernat_core import drift  # only where something may be put right
@@ -45,7 +41,7 @@ class Settings(ocf.Settings):
     hosts: list[str] | None = parameter(
         "The primary private IPv4 addresses of the cluster's hosts, separated by commas. They are probed too. If a"
         " host answers but the ENI does not, the host has given the ENI up. If both are silent, it is off or paused.",
-        parsers.several(parsers.ipv4),
+        parsers.list_of(parsers.ipv4),
     )
     patience_ms: int = parameter(
         "Milliseconds for which the ENI and its host must both be silent until the ENI counts as silent. A value just"
@@ -74,16 +70,16 @@ class Settings(ocf.Settings):
     )
     security_groups: list[str] | None = parameter(
         "Ids of the ENI's security groups, separated by commas. Empty: not checked.",
-        parsers.several(parsers.aws_id("sg")),
+        parsers.list_of(parsers.aws_id("sg")),
     )
     route_tables: list[str] | None = parameter(
         "Ids of the route tables whose default route leads to the ENI, separated by commas. Empty: not checked.",
-        parsers.several(parsers.aws_id("rtb")),
+        parsers.list_of(parsers.aws_id("rtb")),
     )
     repair_drift: list[str] | None = parameter(
         "Any of source_dest_check, delete_on_termination, elastic_ip and route, separated by commas. The host's IAM"
         " role needs the rights. Empty: differences are only reported.",
-        parsers.several(_repairable),
+        parsers.list_of(_repairable),
     )
     data_path: str | None = parameter(
         "The same command as eni's. This agent runs it on the host without the ENI.", parsers.command
@@ -98,7 +94,7 @@ class Settings(ocf.Settings):
         "Servers on the internet as NAME:PORT, separated by commas, to which both hosts open TCP connections every 2"
         " seconds. The host with the ENI uses its address, the other one the primary link. If only the host with the"
         " ENI has lost all of them, it gives the ENI up, once. Empty: the internet is not tested.",
-        parsers.several(parsers.server),
+        parsers.list_of(parsers.server),
     )
     path_holddown: int = parameter(
         "For this many seconds after taking the ENI, a host keeps it even if no target answers.",
@@ -130,19 +126,7 @@ class Settings(ocf.Settings):
     @property
     def service_id(self) -> str | None:
         """As the agent that keeps the service has it."""
-        found: str | None = self.kind.service_id(self)
-        return found
-
-    @property
-    def kind(self) -> Any:
-        """What a watcher does for the kind of its service, as functions."""
-        if self.peer_ip:
-            from evernat.watcher.modes import eip
-
-            return eip
-        from evernat.watcher.modes import eni
-
-        return eni
+        return self.elastic_ip if self.peer_ip else self.interface_id
 
     @property
     def ip_elsewhere(self) -> str:

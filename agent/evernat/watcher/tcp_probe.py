@@ -22,7 +22,7 @@ REACHABLE_SECONDS, UNREACHABLE_SECONDS = 5.0, 0.5  # how long the result of a co
 RESOLVE_SECONDS, RESOLVE_AGAIN_SECONDS = 300.0, 5.0
 
 
-class Server:
+class TcpProbe:
     """A server, such as the EC2 endpoint. It is reachable if it takes a TCP connection: that is no API call.
 
     Names are resolved in a thread and ahead of need: the resolver may hang just when the answer counts.
@@ -32,7 +32,7 @@ class Server:
         self._name = name
         self._port = port
         self._now = now
-        known = resolver.recall(name)  # also from before a reboot
+        known = resolver.cached_address(name)  # also from before a reboot
         self._addresses: list[Any] = [(known, port)] if known else []
         self._thread: threading.Thread | None = None
         self._resolved_at: float | None = None

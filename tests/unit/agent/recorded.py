@@ -7,7 +7,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from evernat.health import snapshot
-from evernat.health.snapshot import Survey
+from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster
 
 RECORDED = Path(__file__).parent / "pacemaker"
@@ -15,9 +15,9 @@ MONITOR, CIB = ((RECORDED / f"{name}.xml").read_text() for name in ("crm_mon", "
 ZONES_MONITOR, ZONES_CIB = ((RECORDED / f"zones_{name}.xml").read_text() for name in ("crm_mon", "cib"))
 
 
-def seen(here: str = "nat-a", monitor: str = MONITOR, cib: str = CIB) -> Survey:
+def seen(here: str = "nat-a", monitor: str = MONITOR, cib: str = CIB) -> Snapshot:
     """What the survey of a host is, with all that only the kernel tells as it should be."""
-    found = Survey()
+    found = Snapshot()
     found.cluster = cluster.parse(monitor, cib)
     found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}
     found.pair, found.name = found.cluster.name, here
@@ -28,11 +28,11 @@ def seen(here: str = "nat-a", monitor: str = MONITOR, cib: str = CIB) -> Survey:
     return found
 
 
-def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = ZONES_CIB) -> list[Survey]:
+def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = ZONES_CIB) -> list[Snapshot]:
     """The same of the pair's two services; each is served at home."""
     surveys = []
     for service in cluster.services(cib):
-        found = Survey()
+        found = Snapshot()
         found.service = service
         found.cluster = cluster.parse(monitor, cib, service, here)
         found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}

@@ -14,33 +14,40 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
 
+from evernat.main import main
+
 MORE = ["more"]
-COMMANDS = ("cloudwatch", "events", "look", "measure", "move", "top", "trace", "updates")
+COMMANDS = ("cloudwatch", "events", "move", "top", "trace", "updates")
 
 
 @pytest.mark.parametrize(
     ("name", "module", "function", "given"),
     [
-        *((name, f"command.{name}", "main", (MORE,)) for name in COMMANDS),
-        *((name, f"instance.{name}", "main", ()) for name in ("alone", "attach", "handover")),
-        ("group", "instance.group", "main", (MORE,)),
-        ("policy", "instance.restarts", "main", (MORE,)),
+        *((name, f"cli.{name}", "main", (MORE,)) for name in COMMANDS),
+        *((name, f"lifecycle.{name}", "main", ()) for name in ("attach", "handover")),
+        ("look", "cli.collect", "main", (MORE,)),
+        ("measure", "cli.measure.command", "main", (MORE,)),
+        ("alone", "lifecycle.lone_start", "main", ()),
+        ("group", "lifecycle.autoscaling", "main", (MORE,)),
+        ("policy", "lifecycle.policy_rc", "main", (MORE,)),
         ("deliver", "events.delivery", "deliver", ()),
-        ("metrics", "command.status", "main", (["metrics", *MORE],)),
+        ("metrics", "cli.status", "main", (["metrics", *MORE],)),
     ],
 )
 def test_each_name_leads_to_its_program(
     monkeypatch: pytest.MonkeyPatch, name: str, module: str, function: str, given: tuple[object, ...]
 ) -> None:
     program = Mock(return_value=7)
-    monkeypatch.setattr(importlib.import_module(module), function, program)
+    monkeypatch.setattr(importlib.import_module(f"evernat.{module}"), function, program)
     assert (started(monkeypatch, name, *MORE), program.call_args.args) == (7, given)
 
 
-@pytest.mark.parametrize(("name", "package"), [("eni", "eni"), ("eip", "eip"), ("watch", "watcher")])
+@pytest.mark.parametrize(
+    ("name", "package"), [("eni", "resources.eni"), ("eip", "resources.eip"), ("watch", "watcher")]
+)
 def test_each_agent_gets_its_action(monkeypatch: pytest.MonkeyPatch, name: str, package: str) -> None:
     agent = Mock(**{"main.return_value": 7})
-    monkeypatch.setattr(importlib.import_module(f"{package}.agent"), "AGENT", agent)
+    monkeypatch.setattr(importlib.import_module(f"evernat.{package}.agent"), "AGENT", agent)
     assert (started(monkeypatch, name, "monitor"), agent.main.call_args.args) == (7, (["monitor"],))
 
 
@@ -48,7 +55,7 @@ def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("evernat.pacemaker.fence_agent.main", lambda arguments, options: (arguments, options))
-    monkeypatch.setattr("evernat.events.alert.tell", lambda environ: environ["CRM_alert_kind"])
+    monkeypatch.setattr("evernat.events.alert.handle_alert", lambda environ: environ["CRM_alert_kind"])
     monkeypatch.setattr("evernat.cli.status.main", lambda arguments: "usage")
     assert (started(monkeypatch, "gone", *MORE), started(monkeypatch)) == ((MORE, sys.stdin), "usage")
     monkeypatch.setenv("CRM_alert_kind", "node")
@@ -71,4 +78,4 @@ def test_what_is_printed_into_a_file_is_there_as_it_ends(
 
 def started(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> object:
     monkeypatch.setattr(sys, "argv", ["evernat", *arguments])
-    return runpy.run_path(str(LIBRARY / "__main__.py"))["main"]()
+    return main()

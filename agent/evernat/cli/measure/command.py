@@ -10,7 +10,6 @@ whether it might. How each is taken off: measure_eni.py, measure_eip.py.
 from __future__ import annotations
 
 import contextlib
-import importlib
 import json
 import os
 import platform
@@ -21,10 +20,11 @@ import time
 from typing import TYPE_CHECKING, Any, Callable, Union
 
 from _evernat_core.api import ApiError
+from evernat import __version__
 from evernat.cli import usage
+from evernat.cli.measure.base import Refused
 from evernat.health import snapshot, troubles
 from evernat.kernel import netconfig
-from evernat.pacemaker import ocf
 from evernat.util import parsers
 from evernat.util.log import one_line
 from evernat.util.process import run
@@ -33,9 +33,9 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from evernat.cli.measure import eip, eni
-    from evernat.health.snapshot import Survey
+    from evernat.health.snapshot import Snapshot
 
-    Subject = Union[eip.Subject, eni.Subject]  # what can be taken off this host and put back
+    Measurement = Union[eip.Measurement, eni.Measurement]  # what can be taken off this host and put back
 
 
 USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--out FILE]
@@ -43,15 +43,9 @@ USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--o
   With a host per zone it measures each service that this host serves, or the one that is named.
 """
 RUNS, RUNS_MAX = 10, 100
-CALL_SECONDS = 10.0
-LOOK_AGAIN = 0.05
 PAUSE = 2.0  # with NAT, between two runs
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # the last one comes when the ssh connection is lost
 MAINTENANCE = ["crm_attribute", "--type", "crm_config", "--name", "maintenance-mode"]
-
-
-class Refused(Exception):
-    """It cannot be measured here, or not now."""
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -61,7 +55,7 @@ def main(arguments: Sequence[str]) -> int:
         options = _options(arguments)
         found = _open(options["service"])
         for each in found:
-            each.rehearse()
+            each.dry_run()
         if not options["interrupt"]:
             for each in found:
                 print(f"EC2 would allow this host to {each.what}.")
@@ -117,7 +111,7 @@ def _options(arguments: Sequence[str]) -> dict[str, Any]:
     return options
 
 
-def _open(service: str) -> list[Subject]:
+def _open(service: str) -> list[Measurement]:
     """What this host serves of a sound pair: the interface, or its services, or the one that is named, or Refused."""
     if os.geteuid() != 0:
         raise Refused("this needs root")
@@ -129,7 +123,7 @@ def _open(service: str) -> list[Subject]:
     return [_subject(seen) for seen in served]
 
 
-def choose(surveys: Sequence[Survey], service: str) -> list[Survey]:
+def choose(surveys: Sequence[Snapshot], service: str) -> list[Snapshot]:
     """Those that this host serves, or the one that is named. Raises Refused."""
     if service not in ("", *(seen.service.name for seen in surveys)):
         raise Refused(f"there is no service {service}: the hosts serve {' and '.join(s.service.whom for s in surveys)}")
@@ -141,14 +135,19 @@ def choose(surveys: Sequence[Survey], service: str) -> list[Survey]:
     return served
 
 
-def _subject(seen: Survey) -> Subject:
-    """Each way has a module of its own."""
-    way = importlib.import_module(f"command.measure_{seen.service.agent}")
-    subject: Subject = way.Subject(seen.service.name, seen.settings)
-    return subject
+def _subject(seen: Snapshot) -> Measurement:
+    """Return the measurement for the service's resource agent."""
+    settings: Any = seen.settings  # of that agent's own Settings class
+    if seen.service.agent == "eip":
+        from evernat.cli.measure import eip
+
+        return eip.Measurement(seen.service.name, settings)
+    from evernat.cli.measure import eni
+
+    return eni.Measurement(seen.service.name, settings)
 
 
-def _measure(found: Sequence[Subject], runs: int) -> list[list[dict[str, float]]]:
+def _measure(found: Sequence[Measurement], runs: int) -> list[list[dict[str, float]]]:
     """The runs of each. Pacemaker looks away meanwhile. Its end puts all back, also after an error or a signal."""
     measured: list[list[dict[str, float]]] = [[] for _unused in found]
     _on_endings(_interrupt)
@@ -169,7 +168,7 @@ def _measure(found: Sequence[Subject], runs: int) -> list[list[dict[str, float]]
     return measured
 
 
-def _put_back(found: Sequence[Subject]) -> None:
+def _put_back(found: Sequence[Measurement]) -> None:
     """Each in turn, and then Pacemaker looks again. An error ends only its own step."""
     with contextlib.ExitStack() as steps:
         steps.callback(_tell_pacemaker, "--delete")
@@ -213,7 +212,7 @@ def summary(
         "region": region,
         "instance_type": instance_type,
         "kernel": platform.release(),
-        "version": ocf.VERSION,
+        "version": __version__,
         "runs": [{name: round(run[name], 3) for name in steps} for run in runs],
     }
 

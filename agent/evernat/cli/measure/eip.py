@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Callable
 from _evernat_core.api import ApiError
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.aws.imds import Metadata
-from evernat.cli.measure.command import CALL_SECONDS, LOOK_AGAIN, Refused
+from evernat.cli.measure.base import CALL_SECONDS, POLL_INTERVAL, Refused
 from evernat.resources.eip.association import associate, default_route
 from evernat.resources.eip.dependencies import connect
 
@@ -32,7 +32,7 @@ STEPS = {
 }
 
 
-class Subject:
+class Measurement:
     """A service that this host serves. Its calls raise ApiError or Refused."""
 
     steps = STEPS
@@ -58,7 +58,7 @@ class Subject:
     def what(self) -> str:
         return f"take {self.settings.public_ip} off and put it back"
 
-    def rehearse(self) -> None:
+    def dry_run(self) -> None:
         """Whether EC2 would let this host do it."""
         settings = self.settings
         calls = [
@@ -67,7 +67,7 @@ class Subject:
             *(default_route("ReplaceRoute", table, settings.interface_id) for table in settings.route_tables or ()),
         ]
         for call in calls:
-            self.client.ec2.rehearse(call, CALL_SECONDS)
+            self.client.ec2.dry_run(call, CALL_SECONDS)
 
     def move_off_and_on(self) -> dict[str, float]:
         """One run: the seconds of each of `steps`."""
@@ -119,7 +119,7 @@ class Subject:
             if self._flows() == flows:
                 return (before + looked) / 2 - began
             before = looked
-            self._sleep(LOOK_AGAIN)
+            self._sleep(POLL_INTERVAL)
             if looked - began > seconds:
                 raise Refused(
                     f"no packet came back within {seconds:.0f} s"

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from evernat.aws import ec2, session
 from evernat.aws.imds import Metadata, find_instance_id
-from evernat.cli.measure.command import CALL_SECONDS, LOOK_AGAIN, Refused
+from evernat.cli.measure.base import CALL_SECONDS, POLL_INTERVAL, Refused
 from evernat.kernel import netconfig
 from evernat.util.deadline import Deadline
 
@@ -27,7 +27,7 @@ STEPS = {
 }
 
 
-class Subject:
+class Measurement:
     """The ENI on this host, as EC2 and as the kernel have it. Its calls raise ApiError."""
 
     what = "detach and attach the interface"
@@ -39,13 +39,13 @@ class Subject:
         self.settings = settings
         self.config = settings.link_config()
         address = str(settings.private_ip)
-        self.client = session.to_ec2(settings.region, settings.endpoint, metadata, private_ip=address)
+        self.client = session.ec2_client(settings.region, settings.endpoint, metadata, private_ip=address)
         self.instance_id = settings.instance_id or find_instance_id(metadata, CALL_SECONDS)
         self.instance_type = metadata.item("instance-type", CALL_SECONDS)
         self.index = 0
         self._asked = ""  # a state that EC2 was asked for, and has not shown yet
 
-    def rehearse(self) -> None:
+    def dry_run(self) -> None:
         """Whether EC2 would let this host detach and attach. Raises ApiError or Refused."""
         held = self.client.describe(self.settings.interface_id, CALL_SECONDS).held
         if held is None or held.instance_id != self.instance_id:
@@ -53,7 +53,7 @@ class Subject:
         self.index = held.device_index
         self.client.may_detach(held.attachment_id, CALL_SECONDS)
         interface_id = self.settings.interface_id
-        ec2.permitted(lambda: self.client.may_attach(interface_id, self.instance_id, self.index, CALL_SECONDS))
+        ec2.check_permitted(lambda: self.client.may_attach(interface_id, self.instance_id, self.index, CALL_SECONDS))
 
     def move_off_and_on(self) -> dict[str, float]:
         """One run: the seconds of each of STEPS."""
@@ -97,7 +97,7 @@ class Subject:
             before = time.monotonic()
             if before - began > STEP_SECONDS:
                 raise Refused(f"the interface was still {seen} after {STEP_SECONDS:.0f} s, not {status}")
-            time.sleep(LOOK_AGAIN)
+            time.sleep(POLL_INTERVAL)
         self._asked = ""
         return (before + time.monotonic()) / 2 - began
 

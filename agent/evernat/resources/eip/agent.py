@@ -17,17 +17,17 @@ from evernat.resources.monitor import reload_agent
 
 def start(call: Call) -> int:
     from evernat.resources import guard
-    from evernat.util.prefetch import Early
+    from evernat.util.prefetch import Prefetch
 
-    answers = Early(lambda: guard.answers(call.settings))
-    from evernat.resources.eip.dependencies import Tools
+    answers = Prefetch(lambda: guard.answers(call.settings))
+    from evernat.resources.eip.dependencies import Dependencies
 
-    tools = Tools(call.settings, answers)
-    tools.elastic_ip.describe_early()
-    from evernat.resources import start as resources_start  # takes a while to load
-    from evernat.resources.eip.mover import ElasticIp
+    tools = Dependencies(call.settings, answers)
+    tools.elastic_ip.prefetch_description()
+    from evernat.resources import start as common_start  # takes a while to load
+    from evernat.resources.eip.mover import EipMover
 
-    return resources_start.start(call, tools, ElasticIp)
+    return common_start.start(call, tools, EipMover)
 
 
 def monitor(call: Call) -> int:
@@ -41,22 +41,22 @@ def monitor(call: Call) -> int:
 
 def stop(call: Call) -> int:
     """Out of service here. The other host takes the Elastic IP from wherever it leads to."""
-    from evernat.resources import stop as resources_stop
+    from evernat.resources import stop as common_stop
     from evernat.resources.eip import mirror
 
-    return resources_stop.stop(call, lambda _served: mirror.keep(call.settings.mark))
+    return common_stop.stop(call, lambda _served: mirror.disable(call.settings.mark))
 
 
 def migrate_to(call: Call) -> int:
     from evernat.resources.eip import migrate
 
-    return migrate.to(call)
+    return migrate.migrate_to(call)
 
 
 def migrate_from(call: Call) -> int:
     from evernat.resources.eip import migrate
 
-    return migrate.begin(call)
+    return migrate.migrate_from(call)
 
 
 def validate_all(call: Call) -> int:

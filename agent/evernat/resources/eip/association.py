@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 STRANGER = "that is none of this pair's hosts, so somebody has moved it there"
-HERE, TAKE, LOOK_AGAIN, LOST = "here", "take", "look again", "lost"
+HERE, TAKE, POLL_INTERVAL, LOST = "here", "take", "look again", "lost"
 
 
 class Association:
@@ -62,7 +62,7 @@ def next_step(seen: Association, is_here: bool, aimed: str | None, reads: int) -
         return HERE
     if aimed is None or seen.association_id in ("", aimed):
         return TAKE
-    return LOOK_AGAIN if reads < 2 else LOST
+    return POLL_INTERVAL if reads < 2 else LOST
 
 
 def associate(allocation_id: str, interface_id: str, private_ip: str, from_other: bool = False) -> Mapping[str, str]:

@@ -26,7 +26,7 @@ PART = (
 )
 
 
-def note(call: Call) -> None:
+def record_switchover(call: Call) -> None:
     """The service has come here by plan. Where /run is full, that is not known later."""
     source = call.environ.get("OCF_RESKEY_CRM_meta_migrate_source")
     if source:

@@ -14,7 +14,7 @@ from evernat.aws import responses
 from evernat.resources.eip import claim_tags
 from evernat.resources.eip.association import Association, associate, default_route
 from evernat.state import managed
-from evernat.util.prefetch import Early
+from evernat.util.prefetch import Prefetch
 
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
@@ -33,7 +33,7 @@ SOONEST, LATEST = 0.05, 0.7  # seconds between two tries, while clients may have
 EAGER_TRIES = 8  # of a claim, with the shortest pauses: the other host may ask for it in a moment
 
 
-def soon(times: int, rng: random.Random) -> float:
+def retry_delay(times: int, rng: random.Random) -> float:
     """Seconds before a call is made again that has failed so many times in a row.
 
     An account has a bucket for the calls of each action, which EC2 fills by some a second. Two hosts that try for the
@@ -43,8 +43,8 @@ def soon(times: int, rng: random.Random) -> float:
 
 
 def eagerly(times: int, rng: random.Random) -> float:
-    """As `soon`, and sooner at first."""
-    return soon(max(1, times - EAGER_TRIES), rng)
+    """As `retry_delay`, and sooner at first."""
+    return retry_delay(max(1, times - EAGER_TRIES), rng)
 
 
 class Client:
@@ -54,25 +54,25 @@ class Client:
         """call_time: what an earlier connection has learnt of EC2's speed."""
         self.ec2 = ec2
         self.allocation_id = allocation_id
-        self._early: Early[Association] | None = None
+        self._early: Prefetch[Association] | None = None
         self._call_time = call_time or CallTime(TRY_SECONDS)
         self._random = random.Random()
 
-    def describe_early(self) -> None:
+    def prefetch_description(self) -> None:
         """In the background, ahead of the first `describe`: until that returns, the connection is in use."""
-        self._early = Early(lambda: self._describe(EARLY_SECONDS))
+        self._early = Prefetch(lambda: self._describe(EARLY_SECONDS))
 
     def describe(self, timeout: float) -> Association:
         early, self._early = self._early, None
         return early() if early else self._describe(timeout)
 
-    def describe_anew(self, instance_id: str, timeout: float, is_patient: bool = True) -> Association:
+    def describe_consistent(self, instance_id: str, timeout: float, is_patient: bool = True) -> Association:
         """An answer that shows all that was written on the Elastic IP before this call. instance_id: this host's.
 
         It takes as long as EC2's answers are old. Where this host may not write marks, EC2 says so (DENIED).
         is_patient: False to end with the first error.
         """
-        insist = self.insist if is_patient else self._try
+        insist = self.call_with_retries if is_patient else self._try
         began, asked = time.monotonic(), time.time()
         insist(partial(self.ec2.ask, claim_tags.mark(self.allocation_id, instance_id, asked)), timeout)
         while True:
@@ -86,11 +86,11 @@ class Client:
                 raise ApiError("Timeout", f"for {timeout:.0f} s, EC2 did not show what was written before")
             time.sleep(until_next)
 
-    def insist(
+    def call_with_retries(
         self,
         call: Callable[[float], Result],
         timeout: float,
-        pause: Callable[[int, random.Random], float] = soon,
+        pause: Callable[[int, random.Random], float] = retry_delay,
     ) -> Result:
         """Make a call until EC2 has answered it: one that does no harm twice. It is given the seconds it may take."""
         until = time.monotonic() + timeout
@@ -117,7 +117,7 @@ class Client:
         An address that leads to nobody does so again.
         """
         try:
-            self.insist(partial(self.associate, interface_id, private_ip), timeout)
+            self.call_with_retries(partial(self.associate, interface_id, private_ip), timeout)
         except ApiError as error:
             if not error.stale:
                 raise
@@ -168,7 +168,7 @@ class Client:
         end = time.monotonic() + timeout
         while True:
             assumed = self.ec2.clock_error
-            self.insist(write, end - time.monotonic(), eagerly)
+            self.call_with_retries(write, end - time.monotonic(), eagerly)
             if not seconds or abs(self.ec2.clock_error - assumed) <= CLOCK_SECONDS:
                 return
 

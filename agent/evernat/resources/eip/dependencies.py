@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Callable
 from evernat.aws import session
 from evernat.replication import conntrackd
 from evernat.replication.commit import Commit
-from evernat.resources import dependencies as resources_dependencies
+from evernat.resources import dependencies as common_dependencies
 from evernat.resources.eip.client import Client
 
 if TYPE_CHECKING:
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
 
 
-class Tools(resources_dependencies.Tools):
+class Dependencies(common_dependencies.Dependencies):
     def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
         super().__init__(settings, answers)
         self.elastic_ip = Client(self.ec2, settings.allocation_id)
@@ -30,4 +30,4 @@ class Tools(resources_dependencies.Tools):
 
 def connect(region: str, endpoint: str | None, allocation_id: str, call_time: CallTime | None = None) -> Client:
     """A connection of its own: one is for one thread. call_time: as the client has it."""
-    return Client(session.to_ec2(region, endpoint, is_urgent=True), allocation_id, call_time)
+    return Client(session.ec2_client(region, endpoint, is_urgent=True), allocation_id, call_time)

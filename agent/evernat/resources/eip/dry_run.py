@@ -41,7 +41,7 @@ def refused(ec2: Ec2, wanted: Sequence[Mapping[str, str]], timeout: float) -> di
     answers: dict[str, ApiError] = {}
     for parameters in wanted:
         try:
-            ec2.rehearse(parameters, end - time.monotonic())
+            ec2.dry_run(parameters, end - time.monotonic())
         except ApiError as error:
             if error.lost or error.busy:
                 raise
@@ -49,7 +49,7 @@ def refused(ec2: Ec2, wanted: Sequence[Mapping[str, str]], timeout: float) -> di
     return answers
 
 
-def told(answers: Mapping[str, ApiError]) -> str:
+def format_refusals(answers: Mapping[str, ApiError]) -> str:
     """Missing rights have one cause, and any other refusal has its own."""
     denied = {name: error for name, error in answers.items() if error.code == DENIED}
     rights = f"its role may not call {', '.join(denied)}: {next(iter(denied.values())).message}" if denied else ""

@@ -19,7 +19,7 @@ NFT_SECONDS = 5.0
 FORGET_WAYS = "/proc/sys/net/ipv4/route/flush"  # whoever knows a way looks for it anew, known connections too
 
 
-def share(mark: int) -> None:
+def enable(mark: int) -> None:
     """From now on the other host gets a copy of each packet. Raises Failure."""
     problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {MOVE_SECONDS}s }}")
     if problem:
@@ -30,7 +30,7 @@ def share(mark: int) -> None:
             file.write("1")
 
 
-def keep(mark: int) -> None:
+def disable(mark: int) -> None:
     """The end of a move, on either host."""
     _nft(f"flush set ip evernat moving_{mark}")
     if os.path.exists(FAST_PATH):
@@ -40,7 +40,7 @@ def keep(mark: int) -> None:
 def mirror(mark: int, begins: bool) -> str:
     """One of both; returns what went wrong, or nothing."""
     try:
-        (share if begins else keep)(mark)
+        (enable if begins else disable)(mark)
     except Failure as failure:
         return str(failure)
     return ""

@@ -20,9 +20,9 @@ from _evernat_core.eni_move import MoveError
 from evernat.kernel import netconfig
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import HERE, LOOK_AGAIN, LOST, STRANGER, next_step
-from evernat.resources.eip.client import LATEST, soon
-from evernat.resources.mover import Mover, insist
+from evernat.resources.eip.association import HERE, LOST, POLL_INTERVAL, STRANGER, next_step
+from evernat.resources.eip.client import LATEST, retry_delay
+from evernat.resources.mover import Mover, retry_refused
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
     from evernat.resources.eip.association import Association
     from evernat.resources.eip.client import Client
-    from evernat.resources.eip.dependencies import Tools
+    from evernat.resources.eip.dependencies import Dependencies
     from evernat.resources.eip.settings import Settings
     from evernat.resources.mover import Outcome
     from evernat.util.deadline import Deadline
@@ -40,11 +40,11 @@ Result = TypeVar("Result")
 CALL_SECONDS = 3.0
 OWN_ID_SECONDS = 20.0
 LINK_SECONDS = 5.0  # the interface is there from the host's boot on
-LOOK_SECONDS = 0.2  # between two reads, where one may be old
+REREAD_INTERVAL = 0.2  # between two reads, where one may be old
 READ_HOLDS = 5.0  # seconds for which an end may follow what was read: the other host may claim it meanwhile
 STILL_HELD_SECONDS = 2.0  # after that EC2 is asked again whether the address leads here, before a route is written
 ROUTE_SECONDS = 5.0  # for which a route is tried without that question, while EC2 is too busy for it
-ANEW_SECONDS = 15.0  # for which EC2's answers may be old
+FRESH_READ_SECONDS = 15.0  # for which EC2's answers may be old
 
 NONE, NEW, KNOWN = "", "new", "known"  # trouble that this start has had with EC2
 
@@ -59,12 +59,12 @@ class Moved:
         self.phases = phases
 
 
-class ElasticIp(Mover):
+class EipMover(Mover):
     phases = ("describe", "disassociate", "associate", "routes", "connections", "configure")
     moved = "associated"
     undone = "left for the next start"
 
-    def __init__(self, call: Call, tools: Tools) -> None:
+    def __init__(self, call: Call, tools: Dependencies) -> None:
         super().__init__(call, tools)
         self._settings: Settings = call.settings
         self._now = tools.clock.now
@@ -80,13 +80,13 @@ class ElasticIp(Mover):
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         self._find_own_id(until.part(OWN_ID_SECONDS))
-        seen = insist(lambda: self._move(fenced, until), self.failed, self._log, self._tools.clock)
+        seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._tools.clock)
         began = self._now()
         self._put_routes(until)
         self._seconds["routes"] = self._now() - began
         return Moved(seen, self.instance_id, self._seconds)
 
-    def take_by_plan(self, until: Deadline) -> Outcome:
+    def take_planned(self, until: Deadline) -> Outcome:
         """The same while the other host serves still, and knows of it: in one call, so that it is never free.
 
         There is time for it, as both hosts serve meanwhile. Raises ApiError or Failure.
@@ -127,8 +127,8 @@ class ElasticIp(Mover):
                 self._log("debug", step=step, seen=str(seen))
                 if step == LOST:
                     raise MoveError(f"lost the race: {seen}", "LostRace")
-                if step == LOOK_AGAIN:
-                    self._pause(LOOK_SECONDS, until, "a second look at who has it")
+                if step == POLL_INTERVAL:
+                    self._pause(REREAD_INTERVAL, until, "a second look at who has it")
                     continue
                 if step != HERE:
                     self._take(seen, fenced, until)
@@ -138,7 +138,9 @@ class ElasticIp(Mover):
                 errors += 1
                 if not (error.lost or error.busy or error.stale):
                     raise MoveError(f"EC2 refused: {error}", error.code) from error
-                self._pause(0.0 if error.stale and errors == 1 else soon(errors, self._random), until, str(error))
+                self._pause(
+                    0.0 if error.stale and errors == 1 else retry_delay(errors, self._random), until, str(error)
+                )
 
     def _look(self, until: Deadline, is_first: bool) -> Association:
         """Who has it. What the watcher has asked a moment ago is not asked again, unless EC2 has trouble since then.
@@ -212,7 +214,7 @@ class ElasticIp(Mover):
         """Who has it by now: an old answer may show who had it before the last move, and no claim yet."""
         client = self._tools.elastic_ip
         try:
-            return client.describe_anew(self.instance_id, min(ANEW_SECONDS, until.left()))
+            return client.describe_consistent(self.instance_id, min(FRESH_READ_SECONDS, until.left()))
         except ApiError as error:
             if error.code != DENIED:
                 raise
@@ -261,7 +263,7 @@ class ElasticIp(Mover):
                     return ""
                 if until.left() <= LATEST:
                     return f"the default route of {table} could not be put here: {error}"
-                self._tools.clock.sleep(soon(1, self._random))
+                self._tools.clock.sleep(retry_delay(1, self._random))
 
     def _is_still_held(self, client: Client, until: Deadline) -> bool:
         """A host that stood still since it took the address may have lost it: then the routes are another one's."""
@@ -296,7 +298,7 @@ class ElasticIp(Mover):
             call,
             self._tools.clock,
             self._now() + end.left(),
-            lambda times: soon(times, self._random),
+            lambda times: retry_delay(times, self._random),
             lambda error: error.busy or (error.lost and busy_for is None),
         )
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 from evernat.kernel.netconfig import OwnLink
 from evernat.pacemaker.ocf import parameter
-from evernat.resources import settings as resources_settings
+from evernat.resources import settings as common_settings
 from evernat.util import parsers
 
 
-class Settings(resources_settings.Settings):
+class Settings(common_settings.Settings):
     allocation_id: str = parameter(
         "Allocation id of the Elastic IP, such as eipalloc-0123456789abcdef0.",
         parsers.aws_id("eipalloc"),
@@ -25,7 +25,7 @@ class Settings(resources_settings.Settings):
     route_tables: list[str] | None = parameter(
         "Ids of the clients' route tables, separated by commas. Their default routes lead to the host that serves."
         " Empty: the Elastic IP has no clients yet.",
-        parsers.several(parsers.aws_id("rtb")),
+        parsers.list_of(parsers.aws_id("rtb")),
         reloadable=True,
     )
     mark: int = parameter(

@@ -11,16 +11,16 @@ from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
 from evernat.resources.eip import dry_run
-from evernat.resources.eip.dependencies import Tools
+from evernat.resources.eip.dependencies import Dependencies
 
 if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
 
 
-def validate(call: Call, tools: Tools | None = None) -> int:
+def validate(call: Call, tools: Dependencies | None = None) -> int:
     """Changes nothing (DryRun). Returns 0, or raises Failure."""
     settings: Settings = call.settings
-    tools = tools or Tools(settings)
+    tools = tools or Dependencies(settings)
     try:
         missing = netconfig.missing_for_start(settings.link_config())
         if missing:
@@ -29,7 +29,7 @@ def validate(call: Call, tools: Tools | None = None) -> int:
         calls = dry_run.calls(seen, settings.interface_id, settings.private_ip, settings.route_tables or ())
         refused = dry_run.refused(tools.elastic_ip.ec2, calls, call.deadline.left())
         if refused:
-            raise Failure(dry_run.told(refused))
+            raise Failure(dry_run.format_refusals(refused))
     except (ApiError, netconfig.HostError) as error:
         raise Failure(str(error)) from error
     return ocf.OCF_SUCCESS

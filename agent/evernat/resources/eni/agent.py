@@ -17,17 +17,17 @@ from evernat.resources.monitor import monitor, reload_agent
 def start(call: Call) -> int:
     from evernat.pacemaker.commands import sees_others
     from evernat.resources import guard
-    from evernat.util.prefetch import Early
+    from evernat.util.prefetch import Prefetch
 
-    answers, others = Early(lambda: guard.answers(call.settings)), Early(sees_others)
-    from evernat.resources.dependencies import Tools
+    answers, others = Prefetch(lambda: guard.answers(call.settings)), Prefetch(sees_others)
+    from evernat.resources.dependencies import Dependencies
 
-    tools = Tools(call.settings, answers)
+    tools = Dependencies(call.settings, answers)
     tools.sees_others = others
-    from evernat.resources import start as resources_start  # takes a while to load
-    from evernat.resources.eni.mover import Interface
+    from evernat.resources import start as common_start  # takes a while to load
+    from evernat.resources.eni.mover import EniMover
 
-    return resources_start.start(call, tools, Interface)
+    return common_start.start(call, tools, EniMover)
 
 
 def stop(call: Call) -> int:

@@ -14,9 +14,9 @@ from _evernat_core.eni_move import MoveError, move
 from _evernat_core.eni_plan import Wanted
 from evernat.kernel import netconfig
 from evernat.pacemaker.ocf import Failure
-from evernat.resources.dependencies import LOOK_SECONDS
+from evernat.resources.dependencies import READ_SECONDS
 from evernat.resources.guard import HolderGuard
-from evernat.resources.mover import Mover, insist
+from evernat.resources.mover import Mover, retry_refused
 from evernat.state import failed_starts
 from evernat.util.deadline import Deadline
 
@@ -25,19 +25,19 @@ if TYPE_CHECKING:
 
     from _evernat_core.eni_move import Outcome
     from evernat.pacemaker.ocf import Call
-    from evernat.resources.dependencies import Tools
+    from evernat.resources.dependencies import Dependencies
     from evernat.resources.eni.settings import Settings
 
 OWN_ID_SECONDS = 20.0
-LINK_SECONDS = 10.0  # of the first start; see failed_starts.patience. AWS publishes no time for the link
+LINK_SECONDS = 10.0  # of the first start; see failed_starts.step_timeout. AWS publishes no time for the link
 
 
-class Interface(Mover):
+class EniMover(Mover):
     phases = ("describe", "detach", "attach", "link", "connections", "configure")
     moved = "attached"
     undone = "detached again"
 
-    def __init__(self, call: Call, tools: Tools) -> None:
+    def __init__(self, call: Call, tools: Dependencies) -> None:
         super().__init__(call, tools)
         self._settings: Settings = call.settings
         self._last_error = ""
@@ -45,8 +45,8 @@ class Interface(Mover):
 
     def is_ours(self) -> bool:
         try:
-            own_id = self._find_own_id(Deadline(LOOK_SECONDS, self._tools.clock.now))
-            held = self._tools.client.describe(self._settings.interface_id, LOOK_SECONDS).held
+            own_id = self._find_own_id(Deadline(READ_SECONDS, self._tools.clock.now))
+            held = self._tools.client.describe(self._settings.interface_id, READ_SECONDS).held
         except (ApiError, Failure) as error:
             self._log("warning", reason=f"the link is here, but EC2 could not be asked: {error}")
             return True
@@ -80,13 +80,13 @@ class Interface(Mover):
             may_be_free = is_free and not self._last_error
             return move(client, clock, wanted, end, self._log_event, guard, is_free=may_be_free)
 
-        self._outcome = insist(move_it, self.failed, self._log, clock, self._explain)
+        self._outcome = retry_refused(move_it, self.failed, self._log, clock, self._explain)
         return self._outcome
 
     def wait_until_here(self, until: Deadline) -> bool:
         """For LINK_SECONDS at first, and on while EC2 itself has not done its part."""
         while until.left() > 0:
-            patience = until.part(failed_starts.patience(LINK_SECONDS, self.failed))
+            patience = until.part(failed_starts.step_timeout(LINK_SECONDS, self.failed))
             if netconfig.wait_for_link(self._settings.mac_address, patience) is not None:
                 return True
             if not self._is_attaching(until):
@@ -95,7 +95,7 @@ class Interface(Mover):
 
     def give_back(self, deadline: Deadline) -> None:
         """Never by Force; does not wait for the end."""
-        own_id = self.instance_id or self._tools.instance_id(min(LOOK_SECONDS, deadline.left()))
+        own_id = self.instance_id or self._tools.instance_id(min(READ_SECONDS, deadline.left()))
         wanted = Wanted(self._settings.interface_id, None, from_instance_id=own_id, force="never", wait=False)
         move(self._tools.client, self._tools.clock, wanted, self._tools.clock.now() + deadline.left(), self._log_event)
 
@@ -107,7 +107,7 @@ class Interface(Mover):
     def _is_attaching(self, until: Deadline) -> bool:
         """Whether EC2 itself has not done its part yet. Where it cannot be asked, it could not take the ENI back."""
         try:
-            seen = self._tools.client.describe(self._settings.interface_id, min(LOOK_SECONDS, until.left()))
+            seen = self._tools.client.describe(self._settings.interface_id, min(READ_SECONDS, until.left()))
         except ApiError:
             return True
         return seen.held is not None and seen.held.instance_id == self.instance_id and seen.held.status == "attaching"

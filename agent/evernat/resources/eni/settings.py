@@ -5,11 +5,11 @@
 from __future__ import annotations
 
 from evernat.pacemaker.ocf import parameter
-from evernat.resources import settings as resources_settings
+from evernat.resources import settings as common_settings
 from evernat.util import parsers
 
 
-class Settings(resources_settings.Settings):
+class Settings(common_settings.Settings):
     interface_id: str = parameter(
         "Id of the ENI, such as eni-0123456789abcdef0.", parsers.aws_id("eni"), required=True, unique=True
     )

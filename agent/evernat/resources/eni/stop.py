@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING
 
 from evernat.kernel import netconfig
 from evernat.pacemaker.ocf import Call
-from evernat.resources import stop as resources_stop
-from evernat.resources.dependencies import LOOK_SECONDS, Tools
-from evernat.resources.eni.mover import Interface
+from evernat.resources import stop as common_stop
+from evernat.resources.dependencies import READ_SECONDS, Dependencies
+from evernat.resources.eni.mover import EniMover
 
 if TYPE_CHECKING:
     from evernat.resources.eni.settings import Settings
@@ -25,16 +25,16 @@ STOP_ASK_SECONDS = 2.0  # what a stop waits for EC2's answers while it still ser
 STOP_API_SECONDS = 5.0  # a stop is over locally by then; the next holder can detach as well
 
 
-def stop(call: Call, tools: Tools | None = None) -> int:
+def stop(call: Call, tools: Dependencies | None = None) -> int:
     """0 once the interface is out of service here."""
     leave = _Leave(call, tools)
-    return resources_stop.stop(call, leave.afterwards, leave.while_serving)
+    return common_stop.stop(call, leave.afterwards, leave.while_serving)
 
 
 class _Leave:
     """A stop's part at EC2. Its errors are logged: out of service here is what counts, the next holder can detach."""
 
-    def __init__(self, call: Call, tools: Tools | None) -> None:
+    def __init__(self, call: Call, tools: Dependencies | None) -> None:
         self.call = call
         self.settings: Settings = call.settings
         self.tools = tools
@@ -69,18 +69,18 @@ class _Leave:
         """Whether no other host of the cluster is there to take the interface; False if that cannot be told."""
         with contextlib.suppress(Exception):  # a stop does not fail for it
             tools = self._tools()
-            return tools is not None and tools.is_alone(LOOK_SECONDS)
+            return tools is not None and tools.is_alone(READ_SECONDS)
         return False
 
     def _give_back(self, deadline: Deadline) -> None:
         tools = self._tools()
         if tools is not None:
-            Interface(self.call, tools).give_back(deadline)
+            EniMover(self.call, tools).give_back(deadline)
             self.is_asked = True
 
-    def _tools(self) -> Tools | None:
+    def _tools(self) -> Dependencies | None:
         """None where the parameters do not say which interface of which region."""
         if self.settings.interface_id is None or self.settings.region is None:
             return None
-        self.tools = self.tools or Tools(self.settings)
+        self.tools = self.tools or Dependencies(self.settings)
         return self.tools

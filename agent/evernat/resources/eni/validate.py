@@ -11,16 +11,16 @@ from evernat.aws import ec2
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
-from evernat.resources.dependencies import Tools
+from evernat.resources.dependencies import Dependencies
 
 if TYPE_CHECKING:
     from _evernat_core.eni_plan import Interface
     from evernat.resources.eni.settings import Settings
 
 
-def validate(call: Call, tools: Tools | None = None) -> int:
+def validate(call: Call, tools: Dependencies | None = None) -> int:
     """Changes nothing (DryRun). Returns 0, or raises Failure."""
-    tools = tools or Tools(call.settings)
+    tools = tools or Dependencies(call.settings)
     interface_id = call.settings.interface_id
     try:
         missing = netconfig.missing_for_start(call.settings.link_config())
@@ -29,12 +29,12 @@ def validate(call: Call, tools: Tools | None = None) -> int:
         instance_id = tools.instance_id(call.deadline.left())
         interface = tools.client.describe(interface_id, call.deadline.left())
         _check_interface(interface, call.settings)
-        ec2.permitted(
+        ec2.check_permitted(
             lambda: tools.client.may_attach(interface_id, instance_id, call.settings.device_index, call.deadline.left())
         )
         held = interface.held
         if held is not None:
-            ec2.permitted(lambda: tools.client.may_detach(held.attachment_id, call.deadline.left()))
+            ec2.check_permitted(lambda: tools.client.may_detach(held.attachment_id, call.deadline.left()))
     except (ApiError, netconfig.HostError) as error:
         raise Failure(str(error)) from error
     return ocf.OCF_SUCCESS

@@ -52,10 +52,10 @@ class Record:
         return [f"EC2 has not answered for more than {self._expiry:.0f} s; last seen: {seen}"]
 
 
-class Check:
+class DriftCheck:
     """Looks now and then, by one way while the ENI is here and by another elsewhere, and writes down what was found.
 
-    `work()` never waits.
+    `tick()` never waits.
     """
 
     def __init__(
@@ -63,7 +63,7 @@ class Check:
         service_id: str,
         interval: float,
         look: Callable[[], Outcome],
-        look_from_standby: Callable[[], Outcome],
+        scan_from_standby: Callable[[], Outcome],
         log: Log,
         now: Callable[[], float] = time.monotonic,
         share: Callable[[float, float], float] = random.uniform,
@@ -71,7 +71,7 @@ class Check:
         self._interface_id = service_id
         self._interval = interval
         self._look = look
-        self._look_from_standby = look_from_standby
+        self._look_from_standby = scan_from_standby
         self._log = log
         self._now = now
         self._share = share
@@ -84,7 +84,7 @@ class Check:
         self._told: list[str] | None = None  # None: the file may be an earlier daemon's
         self._noted = ("", "", "")
 
-    def work(self, here: bool) -> None:
+    def tick(self, here: bool) -> None:
         """Start a look, or take what one has brought. here: the ENI's link is on this host."""
         now = self._now()
         if here != self._here:
@@ -101,7 +101,7 @@ class Check:
             self._background.begin(here, lambda: self._run(look))
         self._tell(self._record.reasons(now))
 
-    def hurry(self) -> None:
+    def run_now(self) -> None:
         """The clients are not as they were: the host that serves is to look now. Any thread may say so."""
         self._is_wanted = True
 

@@ -18,7 +18,8 @@ from evernat.kernel.data_path import DataPath
 from evernat.state import managed
 from evernat.watcher.checks import silent_clients
 from evernat.watcher.checks.forwarding import COUNTERS
-from evernat.watcher.checks.vpc_path import HostsOwn, Reader, Surroundings
+from evernat.watcher.checks.vpc_path import PrimaryInterface, Reader, VpcPath
+from evernat.watcher.modes.select import mode_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -56,7 +57,7 @@ class Outcome:
         self.lacking = lacking
 
 
-class Account:
+class DriftScanner:
     """EC2, asked with a client of its own each time: a connection or credentials would be too old by the next."""
 
     def __init__(
@@ -64,21 +65,21 @@ class Account:
         expected: Expected,
         allowed: Sequence[str],
         connect: Callable[[], tuple[Ec2, Callable[[float], str]]],
-        rehearse: Callable[[Ec2, str, float], list[Finding]],
+        dry_run: Callable[[Ec2, str, float], list[Finding]],
         mac: str = "",
-        surroundings: Surroundings | None = None,
+        path_check: VpcPath | None = None,
         now: Callable[[], float] = time.monotonic,
     ) -> None:
         """rehearse: a takeover by this instance. mac: of the interface, by which EC2 finds it."""
         self.expected = expected
         self._mac = mac
-        self._rehearse = rehearse
+        self._rehearse = dry_run
         self._allowed = allowed
         self._connect = connect  # the client, and what tells this instance's id within some seconds
         self._now = now
-        self._surroundings = surroundings or Surroundings()
+        self._path_check = path_check or VpcPath()
 
-    def look(self) -> Outcome:
+    def scan(self) -> Outcome:
         """One look, and a second one where something was put right. Ends within CHECK_SECONDS."""
         from _evernat_core.api import ApiError
 
@@ -101,7 +102,7 @@ class Account:
                 found = self._judge(client, end, here)
             except ApiError as error:
                 wrong.append(str(error))
-        return Outcome(found, "; ".join(wrong), repaired, _clock(client.clock_error), self._surroundings.lacking)
+        return Outcome(found, "; ".join(wrong), repaired, _clock(client.clock_error), self._path_check.lacking)
 
     def find(self) -> list[Finding]:
         """What is wrong now. Puts nothing right. Raises ApiError."""
@@ -113,10 +114,10 @@ class Account:
         """Raises ApiError."""
         with _as_expected():
             seen, reader = self.read(client, end), Reader(client, lambda: end - self._now())
-            around = self._surroundings.judge(reader, self.expected, seen, self._now())
+            around = self._path_check.evaluate(reader, self.expected, seen, self._now())
         return [*drift.compare(self.expected, seen, here), *around]
 
-    def look_from_standby(self) -> Outcome:
+    def scan_from_standby(self) -> Outcome:
         """Whether EC2 would let this host take the ENI: the read that a move begins with, and an attach as DryRun.
 
         What it would refuse is trouble. A finding is what only makes a takeover worse.
@@ -133,7 +134,7 @@ class Account:
             return Outcome([], f"this host could not take over: {error}")
         return Outcome(found, clock=_clock(client.clock_error))
 
-    def rehearse(self) -> str:
+    def dry_run(self) -> str:
         """Whether all that a look may need is permitted: reads, and repairs as DryRun. Raises ApiError.
 
         Returns how far this host's clock is off, empty if it is not.
@@ -145,11 +146,11 @@ class Account:
         target = "" if self.expected.may_create_routes else "another target"  # CreateRoute, or ReplaceRoute
         worst = Seen(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, target))
         for repair, _why in drift.calls(drift.compare(self.expected, worst, ""), self._allowed):
-            client.rehearse(repair, end - self._now())
+            client.dry_run(repair, end - self._now())
         return _clock(client.clock_error)
 
     def read(self, client: Ec2, end: float) -> Seen:
-        """The ENI, and the VPC's routes. By filter, as `one_interface` says why."""
+        """The ENI, and the VPC's routes. By filter, as `describe_interface_call` says why."""
         from _evernat_core.api import DENIED, ApiError
 
         item = self._describe(client, end)
@@ -162,9 +163,9 @@ class Account:
 
     def _describe(self, client: Ec2, end: float) -> Any:
         from _evernat_core.api import ApiError
-        from evernat.aws.ec2 import one_interface
+        from evernat.aws.ec2 import describe_interface_call
 
-        wanted = one_interface(self.expected.interface_id, self.expected.private_ip, self._mac)
+        wanted = describe_interface_call(self.expected.interface_id, self.expected.private_ip, self._mac)
         root = client.ask(wanted, end - self._now())
         item = root.find("./{*}networkInterfaceSet/{*}item")
         if item is None:
@@ -212,7 +213,7 @@ def _text(element: Any, path: str) -> str:
     return (element.findtext("{*}" + path) or "").strip()
 
 
-def of(settings: Settings) -> Account:
+def build_scanner(settings: Settings) -> DriftScanner:
     """The one that the parameters of the agent watch name."""
 
     def connect() -> tuple[Any, Callable[[float], str]]:
@@ -220,7 +221,7 @@ def of(settings: Settings) -> Account:
         from evernat.aws.imds import Metadata, find_instance_id
 
         metadata = Metadata()
-        client = session.to_ec2(settings.region, settings.endpoint, metadata)
+        client = session.ec2_client(settings.region, settings.endpoint, metadata)
         return client, lambda timeout: find_instance_id(metadata, timeout)
 
     expected = Expected(
@@ -236,18 +237,18 @@ def of(settings: Settings) -> Account:
 
     def clients() -> list[str]:
         """Of all services that this host may have: their interface lets all of them in."""
-        return sorted({line.split()[0] for line in path.tell("clients") if line.strip()})
+        return sorted({line.split()[0] for line in path.query("clients") if line.strip()})
 
     def count() -> tuple[int, int] | None:
-        found = COUNTERS.search("".join(path.tell("counters")))
+        found = COUNTERS.search("".join(path.query("counters")))
         return (int(found.group(1)), int(found.group(2))) if found else None
 
     def some_clients() -> list[str]:
-        from evernat.kernel.conntrack_sample import some
+        from evernat.kernel.conntrack_sample import client_addresses
 
-        return some(clients(), silent_clients.MOST)
+        return client_addresses(clients(), silent_clients.MOST)
 
-    def host() -> HostsOwn:
+    def host() -> PrimaryInterface:
         from _evernat_core.api import ApiError
         from evernat.aws.imds import Metadata
 
@@ -256,10 +257,10 @@ def of(settings: Settings) -> Account:
             own = [metadata.item(name, METADATA_SECONDS) for name in ("mac", "local-ipv4")]
             groups = metadata.item(f"network/interfaces/macs/{own[0]}/security-group-ids", METADATA_SECONDS)
         except ApiError:
-            return HostsOwn()  # what the hosts hear of each other is told by Corosync and the probes, too
-        return HostsOwn(groups.split(), (each for each in settings.hosts or () if each not in own))
+            return PrimaryInterface()  # what the hosts hear of each other is told by Corosync and the probes, too
+        return PrimaryInterface(groups.split(), (each for each in settings.hosts or () if each not in own))
 
-    rehearse = partial(settings.kind.rehearse, settings)
+    dry_run = partial(mode_of(settings).dry_run_takeover, settings)
     allowed = settings.repair_drift or ()
-    surroundings = Surroundings(clients, host, silent_clients.Talkers(count, some_clients))
-    return Account(expected, allowed, connect, rehearse, settings.mac_address, surroundings)
+    path_check = VpcPath(clients, host, silent_clients.ActiveClients(count, some_clients))
+    return DriftScanner(expected, allowed, connect, dry_run, settings.mac_address, path_check)

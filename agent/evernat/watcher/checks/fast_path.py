@@ -126,22 +126,22 @@ class Rules:
 
 
 class FastPath:
-    """Looks while the interface is here. `work()` never waits."""
+    """Looks while the interface is here. `tick()` never waits."""
 
     def __init__(
         self,
         find_link: Callable[[], str],
-        tell_router: Callable[[str], object],
+        run_router: Callable[[str], object],
         log: Log,
         now: Callable[[], float] = time.monotonic,
         is_chosen: Callable[[], bool] | None = None,
     ) -> None:
-        """find_link: the name of the interface's link. tell_router: runs `evernat-router fast-path`, with a word.
+        """find_link: the name of the interface's link. run_router: runs `evernat-router fast-path`, with a word.
 
         is_chosen: where several watchers have one link, which is always here, whether this one is to look after it.
         """
         self._find_link = find_link
-        self._tell_router = tell_router
+        self._tell_router = run_router
         self._log = log
         self._now = now
         self._is_chosen = is_chosen
@@ -151,7 +151,7 @@ class FastPath:
         self._judge = Judge()
         self._background: Background[object] = Background()
 
-    def work(self, here: bool) -> None:
+    def tick(self, here: bool) -> None:
         """here: the interface is on this host."""
         now = self._now()
         self._background.take(here)
@@ -201,7 +201,7 @@ def why_off() -> str:
     return ""
 
 
-def gives_way_to() -> list[str]:
+def yields_to() -> list[str]:
     """The chains of others that are to see all packets, as `nft list chain` takes them."""
     with contextlib.suppress(OSError, ValueError), open(OTHERS) as file:
         return file.read().splitlines()

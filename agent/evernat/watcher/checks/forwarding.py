@@ -133,7 +133,7 @@ class Habit:
 
 
 class Forwarding:
-    """Looks while the service is here, and writes down why its clients get no answers. `work()` never waits."""
+    """Looks while the service is here, and writes down why its clients get no answers. `tick()` never waits."""
 
     def __init__(
         self,
@@ -161,7 +161,7 @@ class Forwarding:
         self._found: list[str] = []
         self._told: list[str] | None = None  # None: the file may be an earlier daemon's
 
-    def work(self, here: bool) -> None:
+    def tick(self, here: bool) -> None:
         """here: the service is on this host."""
         now = self._now()
         if here != self._here:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 MOST = 20  # clients that stand for all
 
 
-class Talkers:
+class ActiveClients:
     """What became of the clients' connections since the last look, and who had some."""
 
     def __init__(self, count: Callable[[], tuple[int, int] | None], sample: Callable[[], Iterable[str]]) -> None:
@@ -33,7 +33,7 @@ class Talkers:
         self._seen: tuple[int, int] | None = None
         self._known: list[str] = []
 
-    def look(self) -> None:
+    def poll(self) -> None:
         before, self._seen = self._seen, self._count()
         self.are_answered = bool(before and self._seen and self._seen[1] > before[1])
         is_silent = self._seen is not None and before is not None and self._seen[0] == before[0]
@@ -42,7 +42,7 @@ class Talkers:
         self.missed = self._known if is_silent else []
 
 
-def judge(interfaces: Sequence[Raw], groups: Mapping[str, Raw]) -> list[Finding]:
+def evaluate(interfaces: Sequence[Raw], groups: Mapping[str, Raw]) -> list[Finding]:
     """interfaces: of clients that talked. A finding if none of them may send any more."""
     own = [[each["GroupId"] for each in interface.get("Groups") or ()] for interface in interfaces]
     if not own or any(_may_send([groups[each] for each in ids if each in groups]) for ids in own):

@@ -20,13 +20,13 @@ if TYPE_CHECKING:
 MEANT_SECONDS = 86400.0
 
 
-class Before:
+class SubnetBaseline:
     """When each subnet was last seen with a way to the internet through the pair. Times are monotonic seconds."""
 
     def __init__(self) -> None:
         self._open: dict[str, float] = {}
 
-    def judge(self, tables: Sequence[Raw], acls: Sequence[Raw], clients: Sequence[str], now: float) -> list[Finding]:
+    def evaluate(self, tables: Sequence[Raw], acls: Sequence[Raw], clients: Sequence[str], now: float) -> list[Finding]:
         """tables, acls: all of the VPC. clients: ids of the route tables that lead to the pair."""
         subnets = sorted({subnet for each in (*tables, *acls) for subnet in _subnets(each)})
         behind = {subnet: routes.table_of(subnet, tables) for subnet in subnets}

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Throttling:
-    """`work()` never waits: the device itself answers, which may take long while it leaves."""
+    """`tick()` never waits: the device itself answers, which may take long while it leaves."""
 
     def __init__(self, look: Callable[[], None], now: Callable[[], float] = time.monotonic) -> None:
         self._look = look
@@ -25,7 +25,7 @@ class Throttling:
         self._due = 0.0
         self._background: Background[None] = Background()
 
-    def work(self, here: bool) -> None:
+    def tick(self, here: bool) -> None:
         """here: the service is on this host. The other links have a limit too."""
         self._background.take(here)
         if self._background.thread is None and self._now() >= self._due:
@@ -36,12 +36,12 @@ class Throttling:
         """What was read stays true."""
 
 
-def look() -> None:
+def poll_counters() -> None:
     """One reading. Of several watchers on a host, the first one does it for all."""
-    now, before = time.monotonic(), throttling.recall()
+    now, before = time.monotonic(), throttling.load()
     if before is not None and 0 <= now - before.at < throttling.INTERVAL / 2:
         return
     with contextlib.suppress(OSError):
         state = throttling.advance(before, ena_counters.read(), now)
         if state is not None:
-            throttling.remember(state)
+            throttling.save(state)

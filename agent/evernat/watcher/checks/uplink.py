@@ -4,7 +4,8 @@
 primary link?
 
 `Health` is what is made of the answers, without I/O: the node attribute `path`, and when the active host gives the
-interface up. `Path` asks every few seconds, in a thread. A host gives up only what it had: the internet answered here
+interface up. `UplinkCheck` asks every few seconds, in a thread. A host gives up only what it had: the internet answered
+here
 since the interface came, it no longer does, and the other host's attribute says that it does there. So a fault that
 follows the interface costs one move, and one that both hosts see costs none.
 """
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 
     from evernat.util.log import Log
     from evernat.watcher.attributes import Attribute
-    from evernat.watcher.tcp_probe import Server
+    from evernat.watcher.tcp_probe import TcpProbe
 
 
 LOST, GOOD, UNKNOWN = 0, 1, 2
@@ -113,7 +114,7 @@ class Round:
 class Prober:
     """Asks the targets, and how the other host is. Blocks: for half a second for each address that is silent."""
 
-    def __init__(self, mac: str, ip: str, targets: Sequence[Server], endpoint: Server, name: str = PATH) -> None:
+    def __init__(self, mac: str, ip: str, targets: Sequence[TcpProbe], endpoint: TcpProbe, name: str = PATH) -> None:
         """name: of the node attribute."""
         self._mac = mac
         self._ip = ip
@@ -151,8 +152,8 @@ def _query(name: str) -> str:
     return output if told else ""
 
 
-class Path:
-    """Rounds of probes, their attribute, and the decision. `work()` never waits."""
+class UplinkCheck:
+    """Rounds of probes, their attribute, and the decision. `tick()` never waits."""
 
     def __init__(
         self,
@@ -171,7 +172,7 @@ class Path:
         self._background: Background[Round] = Background()
         self._told = ""
 
-    def work(self, here: bool) -> bool:
+    def tick(self, here: bool) -> bool:
         """Whether this host gives the ENI up, or has just done so. here: the ENI's link is on this host."""
         now = self._now()
         self._health.place(here, now)
@@ -180,7 +181,7 @@ class Path:
             self._take(brought, now)
         if self._background.thread is None and now >= self._due:
             self._begin(here, now)
-        self.attribute.work()
+        self.attribute.tick()
         return self._health.is_giving_up(now)
 
     def _begin(self, here: bool, now: float) -> None:

@@ -13,10 +13,10 @@ from _evernat_core import drift, firewalls
 from _evernat_core import routes as core_routes
 from _evernat_core.api import DENIED, ApiError
 from _evernat_core.drift import Finding
-from evernat.aws.boto_format import described
+from evernat.aws.boto_format import from_xml
 from evernat.watcher.checks import silent_clients
-from evernat.watcher.checks.silent_clients import Talkers
-from evernat.watcher.checks.subnet_baseline import Before
+from evernat.watcher.checks.silent_clients import ActiveClients
+from evernat.watcher.checks.subnet_baseline import SubnetBaseline
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -62,10 +62,10 @@ class Reader:
                 raise
             self.denied.append(f"ec2:{action}")
             return []
-        return [described(item) for item in root.findall(f"./{{*}}{LISTS[action]}/{{*}}item")]
+        return [from_xml(item) for item in root.findall(f"./{{*}}{LISTS[action]}/{{*}}item")]
 
 
-class HostsOwn:
+class PrimaryInterface:
     """The security groups of this host's own interface, and the addresses of the other hosts."""
 
     def __init__(self, groups: Iterable[str] = (), others: Iterable[str] = ()) -> None:
@@ -73,26 +73,26 @@ class HostsOwn:
         self.others = tuple(others)
 
 
-class Surroundings:
+class VpcPath:
     """Looked at each minute, with what earlier looks showed of the clients."""
 
     def __init__(
         self,
         clients: Callable[[], Sequence[str]] = tuple,
-        host: Callable[[], HostsOwn] = HostsOwn,
-        who_talks: Talkers | None = None,
+        host: Callable[[], PrimaryInterface] = PrimaryInterface,
+        active_clients: ActiveClients | None = None,
     ) -> None:
         """clients: their CIDRs. host: what the metadata service tells of this host, without a call to EC2."""
         self.clients = clients
         self.host = host
-        self.who_talks = who_talks or Talkers(lambda: None, tuple)
+        self.active_clients = active_clients or ActiveClients(lambda: None, tuple)
         self.lacking = ""  # rights, by the last look
-        self._before = Before()
+        self._before = SubnetBaseline()
 
-    def judge(self, reader: Reader, expected: Expected, seen: Seen, now: float) -> list[Finding]:
+    def evaluate(self, reader: Reader, expected: Expected, seen: Seen, now: float) -> list[Finding]:
         """Raises ApiError."""
         host, clients = self.host(), self.clients()
-        self.who_talks.look()
+        self.active_clients.poll()
         acls = reader.read("DescribeNetworkAcls", {"vpc-id": [seen.vpc_id]})
         groups = reader.read("DescribeSecurityGroups", {"group-id": sorted(seen.groups | host.groups)})
         found = [
@@ -101,13 +101,13 @@ class Surroundings:
             *drift.way_out(seen.subnet_id, seen.tables, is_of_site=False),
             *_ways_back(seen, clients),
             *drift.further_routes(seen.tables, expected.tables, _of_pair(reader, expected, seen)),
-            *self._before.judge(seen.tables, acls, expected.tables, now),
+            *self._before.evaluate(seen.tables, acls, expected.tables, now),
         ]
         of_host = [group for group in groups if group["GroupId"] in host.groups]
         if of_host and host.others:
             found += _of_gaps(drift.SECURITY_GROUPS, firewalls.groups_of_hosts(of_host, host.others))
-        found += _silenced(reader, seen.vpc_id, self.who_talks.missed)
-        if not self.who_talks.are_answered:  # it would leave nobody an answer
+        found += _silenced(reader, seen.vpc_id, self.active_clients.missed)
+        if not self.active_clients.are_answered:  # it would leave nobody an answer
             found += _block_public_access(reader, seen)
         what = " and ".join(dict.fromkeys(reader.denied))
         self.lacking = f"this host's role may not call {what}: a cut there would not be noticed" if what else ""
@@ -181,4 +181,4 @@ def _silenced(reader: Reader, vpc_id: str, missed: Sequence[str]) -> list[Findin
     interfaces = reader.read("DescribeNetworkInterfaces", wanted)
     ids = sorted({group["GroupId"] for each in interfaces for group in each.get("Groups") or ()})
     groups = reader.read("DescribeSecurityGroups", {"group-id": ids})
-    return silent_clients.judge(interfaces, {each["GroupId"]: each for each in groups})
+    return silent_clients.evaluate(interfaces, {each["GroupId"]: each for each in groups})

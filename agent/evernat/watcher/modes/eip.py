@@ -17,14 +17,10 @@ if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
     from evernat.replication.follower import Follower
     from evernat.watcher.partition.claims import Claims
-    from evernat.watcher.partition.dual_active import Sharing
+    from evernat.watcher.partition.dual_active import DualActive
     from evernat.watcher.settings import Settings
 
 RIGHTS = "rights"  # the kind of a finding
-
-
-def service_id(settings: Settings) -> str | None:
-    return settings.elastic_ip
 
 
 def is_here(settings: Settings, kernel: Netlink) -> bool:
@@ -40,7 +36,7 @@ def has_interface(mac: str) -> bool:
         return find_link(mac, kernel.links()) is not None
 
 
-def rehearse(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
+def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
     """As for an interface. A host that can't write tags can take over, and one without its own interface can't."""
     from _evernat_core.api import DENIED, ApiError
     from _evernat_core.drift import Finding
@@ -58,16 +54,16 @@ def rehearse(settings: Settings, client: Ec2, instance_id: str, timeout: float) 
     refused = dry_run.refused(client, calls, end - time.monotonic())
     grave = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAGS)]
     if grave:
-        raise ApiError(DENIED if DENIED in grave else "Refused", dry_run.told(refused))
-    return [Finding(RIGHTS, f"{dry_run.NO_TAGS}: {dry_run.told(refused)}")] if refused else []
+        raise ApiError(DENIED if DENIED in grave else "Refused", dry_run.format_refusals(refused))
+    return [Finding(RIGHTS, f"{dry_run.NO_TAGS}: {dry_run.format_refusals(refused)}")] if refused else []
 
 
-def parts(call: Call) -> tuple[Follower, Claims, Sharing | None]:
+def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:
     """The replica's follower, and what two hosts need that may both serve for a moment."""
-    from evernat.replication.follower import OneOfSeveral
+    from evernat.replication.follower import MultiServiceFollower
     from evernat.resources.eip import mirror
     from evernat.watcher.partition.claims import Claims
-    from evernat.watcher.partition.dual_active import Sharing
+    from evernat.watcher.partition.dual_active import DualActive
     from evernat.watcher.partition.eip_witness import Witness
 
     settings = call.settings
@@ -78,11 +74,11 @@ def parts(call: Call) -> tuple[Follower, Claims, Sharing | None]:
     def alone() -> Lock:
         return Lock(settings.service_id, Deadline(0.0))
 
-    follower = OneOfSeveral(settings.service_id, settings.public_ip, alone, link=settings.link)
+    follower = MultiServiceFollower(settings.service_id, settings.public_ip, alone, link=settings.link)
     claims = Claims(Witness(settings), is_starting, call.log)
     # The CIB of an earlier release has no mark for the watcher.
     return (
         follower,
         claims,
-        Sharing(lambda begins: mirror.mirror(settings.mark, begins), call.log) if settings.mark else None,
+        DualActive(lambda begins: mirror.mirror(settings.mark, begins), call.log) if settings.mark else None,
     )

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the watcher does for an interface, which has its link with it. watcher/modes/eip.py has the same for an Elastic IP."""
+"""What the watcher does for an interface, which has its link with it. eip.py has the same for an Elastic IP."""
 
 from __future__ import annotations
 
@@ -20,23 +20,19 @@ if TYPE_CHECKING:
 ANY_INDEX = 1  # of a device: no permission depends on it
 
 
-def service_id(settings: Settings) -> str | None:
-    return settings.interface_id
-
-
 def is_here(settings: Settings, kernel: Netlink) -> bool:
     return netconfig.find_link(settings.mac_address, kernel.links()) is not None
 
 
-def rehearse(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
+def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
     """A takeover as DryRun: ApiError if EC2 would refuse it. Returns what would only make it worse."""
-    from evernat.aws.ec2 import permitted
+    from evernat.aws.ec2 import check_permitted
 
-    permitted(lambda: client.may_attach(str(settings.interface_id), instance_id, ANY_INDEX, timeout))
+    check_permitted(lambda: client.may_attach(str(settings.interface_id), instance_id, ANY_INDEX, timeout))
     return []
 
 
-def parts(call: Call) -> tuple[Follower, None, None]:
+def build_components(call: Call) -> tuple[Follower, None, None]:
     """The replica's follower, and nothing else: an interface is at one host only, and EC2 says at which."""
     from evernat.replication.follower import Follower
 

@@ -3,8 +3,10 @@
 """Who serves, told and asked by way of EC2 while the two hosts cannot hear each other.
 
 Two hosts in two availability zones may both be well, and cut off from each other. The one that serves claims the
-Elastic IP (resources/eip/claim_tags.py). The other one asks for claims before it thinks of taking over. A host that has lost the
-Elastic IP meanwhile learns it here, and stops. How EC2 is asked, and why its old answers do no harm: watcher/partition/eip_witness.py.
+Elastic IP (resources/eip/claim_tags.py). The other one asks for claims before it thinks of taking over. A host that has
+lost the
+Elastic IP meanwhile learns it here, and stops. How EC2 is asked, and why its old answers do no harm:
+watcher/partition/eip_witness.py.
 
 The host that serves is *sure* for a while that nobody else has the Elastic IP: while it hears the other host, and
 while EC2 has its claim. After that it *doubts*, until EC2 has said who has it.
@@ -61,7 +63,7 @@ def claim_for(silent_for: float) -> tuple[float, float]:
 
 
 class Claims:
-    """Asks in the background, only while it matters. `work()` never waits."""
+    """Asks in the background, only while it matters. `tick()` never waits."""
 
     def __init__(
         self,
@@ -93,7 +95,7 @@ class Claims:
         # And while it does not: the seconds for which the other host claims it, None if that is not known yet.
         self._others: float | None = None
 
-    def work(self, here: bool, answers: bool, host_answers: bool, missed: bool = False) -> bool:
+    def tick(self, here: bool, answers: bool, host_answers: bool, missed: bool = False) -> bool:
         """What a round saw; returns whether this host has lost what it still serves.
 
         missed: the slow check found no Elastic IP here, so somebody may have given it to the other host.

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 ALONE_SECONDS = 1.0  # after which the other host, which served as well, has stopped
 
 
-class Sharing:
+class DualActive:
     """share: begins or ends it, and returns what went wrong, or nothing."""
 
     def __init__(self, share: Callable[[bool], str], log: Log, now: Callable[[], float] = time.monotonic) -> None:
@@ -33,7 +33,7 @@ class Sharing:
         self._both_until = 0.0
         self._shares = False
 
-    def work(self, here: bool, answers: bool) -> None:
+    def tick(self, here: bool, answers: bool) -> None:
         """What a round saw. answers: the other host serves. Never waits."""
         now = self._now()
         problem = self._background.take(here)

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 CALL_SECONDS = 3.0
 CLAIM_SECONDS = 0.5  # for each try of a claim at first. EC2 may have it although its answer takes longer
-ANEW_SECONDS = 12.0  # for which EC2's answers may be old
+FRESH_READ_SECONDS = 12.0  # for which EC2's answers may be old
 UNMARKED_SECONDS = 6.0  # the same, where this host's role may not write the mark that would tell
 
 
@@ -56,7 +56,7 @@ class Witness:
         lead here if it leads elsewhere, and changes nothing if it leads here. What somebody has taken off stays off.
         """
         client, instance_id = self._connect()
-        seen = client.insist(client.describe, CALL_SECONDS)
+        seen = client.call_with_retries(client.describe, CALL_SECONDS)
         if not is_sure and not self._leads_to_pair(seen):
             seen = _describe_anew(client, instance_id)
         if not self._leads_to_pair(seen) or (is_sure and seen.private_ip != self._peer_ip):
@@ -83,9 +83,9 @@ class Witness:
 
 def _describe_anew(client: Client, instance_id: str, is_patient: bool = True) -> Association:
     try:
-        return client.describe_anew(instance_id, ANEW_SECONDS, is_patient)
+        return client.describe_consistent(instance_id, FRESH_READ_SECONDS, is_patient)
     except ApiError as error:
         if error.code != DENIED:
             raise
     time.sleep(UNMARKED_SECONDS)
-    return client.insist(client.describe, CALL_SECONDS) if is_patient else client.describe(CALL_SECONDS)
+    return client.call_with_retries(client.describe, CALL_SECONDS) if is_patient else client.describe(CALL_SECONDS)

@@ -32,11 +32,11 @@ CALL_SECONDS = 3.0
 NOBODY = "nobody has the interface"
 OURS = "this host has the interface"
 RUNS = "another instance has the interface, and runs as far as EC2 says"
-AILING = "another instance has the interface, and fails a status check of AWS's"
+IMPAIRED = "another instance has the interface, and fails a status check of AWS's"
 OFF = "an instance that is switched off has the interface"
 
 
-class Sight:
+class Observation:
     """What EC2 said. since: when that instance got the interface (monotonic); None if EC2 did not tell."""
 
     def __init__(self, who: str, since: float | None = None) -> None:
@@ -44,14 +44,14 @@ class Sight:
         self.since = since
 
 
-def look(client: Ec2, interface_id: str, own_id: str) -> Sight:
+def observe(client: Ec2, interface_id: str, own_id: str) -> Observation:
     """Raises ApiError if EC2 does not say who has the interface."""
     held = client.describe(interface_id, CALL_SECONDS).held
     if held is None:
-        return Sight(NOBODY)
+        return Observation(NOBODY)
     seconds = client.attached_for(held.attachment_id)
     since = None if seconds is None else time.monotonic() - seconds
-    return Sight(OURS if held.instance_id == own_id else _state_of(client, held.instance_id), since)
+    return Observation(OURS if held.instance_id == own_id else _state_of(client, held.instance_id), since)
 
 
 def _state_of(client: Ec2, instance_id: str) -> str:
@@ -69,18 +69,18 @@ def read_state(answer: Element) -> str:
     if state in ("stopped", "terminated"):
         return OFF
     checks = (answer.findtext(f".//{{*}}{check}/{{*}}status") for check in ("systemStatus", "instanceStatus"))
-    return AILING if "impaired" in checks else RUNS
+    return IMPAIRED if "impaired" in checks else RUNS
 
 
-def connect(settings: Named, interface_id: str) -> Callable[[], Sight]:
+def connect(settings: Named, interface_id: str) -> Callable[[], Observation]:
     """A question with a connection of its own each time. It raises ApiError."""
 
-    def ask() -> Sight:
+    def ask() -> Observation:
         from evernat.aws import session
         from evernat.aws.imds import Metadata, find_instance_id
 
         metadata = Metadata()
-        client = session.to_ec2(settings.region, settings.endpoint, metadata, private_ip=settings.private_ip)
-        return look(client, interface_id, find_instance_id(metadata, CALL_SECONDS))
+        client = session.ec2_client(settings.region, settings.endpoint, metadata, private_ip=settings.private_ip)
+        return observe(client, interface_id, find_instance_id(metadata, CALL_SECONDS))
 
     return ask

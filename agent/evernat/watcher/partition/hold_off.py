@@ -12,14 +12,14 @@ from __future__ import annotations
 import time
 
 from evernat.util.background import Background
-from evernat.watcher.partition.eni_witness import AILING, NOBODY, OFF, RUNS
+from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, RUNS
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from evernat.util.log import Log
-    from evernat.watcher.partition.eni_witness import Sight
+    from evernat.watcher.partition.eni_witness import Observation
 
 FIRST_SECONDS, LONGEST_SECONDS = 600.0, 3600.0  # until this host tries once more: twice as long after each time
 HEARD_ROUNDS = 10  # in a row that the interface answered: a single answer does not show that there is a way
@@ -30,37 +30,37 @@ JOINED_SECONDS = 3.0  # by then Corosync knows whether it hears the other host
 AWAY_SECONDS = 3.0  # EC2 tells its times in whole seconds
 
 
-class Unheard:
-    """Asks in the background, only while it matters. `work()` never waits."""
+class HoldOff:
+    """Asks in the background, only while it matters. `tick()` never waits."""
 
     def __init__(
         self,
         was_stopped: Callable[[], bool],
-        ask: Callable[[], Sight],
+        ask: Callable[[], Observation],
         has_joined: Callable[[], bool],
         log: Log,
         now: Callable[[], float] = time.monotonic,
-        goes_on: bool = False,
+        resumed: bool = False,
     ) -> None:
         """ask: EC2; may raise anything. has_joined: whether Corosync hears the other host. Both are called in a thread.
 
-        goes_on: the daemon before this one had found that the network is cut.
+        resumed: the daemon before this one had found that the network is cut.
         """
         self._was_stopped = was_stopped
         self._ask_ec2 = ask
         self._has_joined = has_joined
         self._log = log
         self._now = now
-        self._background: Background[Sight | bool] = Background()
-        self._was_here = goes_on
-        self._goes_on = goes_on
+        self._background: Background[Observation | bool] = Background()
+        self._was_here = resumed
+        self._goes_on = resumed
         self._losses = 0  # since the hosts last heard each other
         self._heard = 0
         self._lost_at = self._until = self._due = 0.0
         self._free_since: float | None = None
         self._told = False
 
-    def work(self, here: bool, answers: bool) -> bool:
+    def tick(self, here: bool, answers: bool) -> bool:
         """What a round saw; returns whether this host must leave the interface to one that it does not hear."""
         now = self._now()
         if self._was_here and not here and (self._goes_on or not self._was_stopped()):
@@ -99,7 +99,7 @@ class Unheard:
         may_have_joined = now - self._lost_at >= JOINED_SECONDS
         self._background.begin(False, lambda: self._look(may_have_joined))
 
-    def _look(self, may_have_joined: bool) -> Sight | bool:
+    def _look(self, may_have_joined: bool) -> Observation | bool:
         """True if Corosync hears the other host: then Pacemaker decides. False if nothing is known."""
         try:
             return (may_have_joined and self._has_joined()) or self._ask_ec2()
@@ -107,7 +107,7 @@ class Unheard:
             self._log("debug", action="unheard", reason=f"{type(error).__name__}: {error}")
             return False
 
-    def _take(self, seen: Sight, now: float) -> None:
+    def _take(self, seen: Observation, now: float) -> None:
         self._free_since = (self._free_since or now) if seen.who == NOBODY else None
         if self._free_since is not None:
             self._due = min(self._due, now + ASK_SECONDS)
@@ -116,16 +116,16 @@ class Unheard:
         elif self._may_be_dead(seen):
             self._until = 0.0
             self._log("notice", action="unheard", reason=seen.who)
-        elif seen.who in (RUNS, AILING) and not self._told and now - self._lost_at >= JOINED_SECONDS:
+        elif seen.who in (RUNS, IMPAIRED) and not self._told and now - self._lost_at >= JOINED_SECONDS:
             self._told = True
             self._log("warning", action="unheard", reason="the other host has taken the interface, and is not heard")
 
-    def _may_be_dead(self, seen: Sight) -> bool:
+    def _may_be_dead(self, seen: Observation) -> bool:
         """A host that stood still as the interface was taken does not know whether the other one was silent then.
 
         Where AWS itself has trouble, both hosts may fail its checks. So that counts once.
         """
-        if seen.who == OFF or (seen.who == AILING and self._losses == 1):
+        if seen.who == OFF or (seen.who == IMPAIRED and self._losses == 1):
             return True
         is_old = seen.since is not None and seen.since < self._lost_at - AWAY_SECONDS
         return is_old and seen.who == RUNS and not self._goes_on

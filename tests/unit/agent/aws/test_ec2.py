@@ -18,8 +18,8 @@ import pytest
 
 from _evernat_core.api import ApiError
 from evernat.aws import ec2, resolver, responses
-from evernat.aws.endpoint import aws_endpoint, ec2_endpoint, is_inside
-from evernat.aws.http_client import Answer, HttpServer, _http_date, tls_context
+from evernat.aws.endpoint import aws_endpoint, ec2_endpoint, is_vpc_address
+from evernat.aws.http_client import HttpClient, Response, _http_date, tls_context
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.aws.signature import Credentials, sign
 from evernat.state import api_errors
@@ -93,7 +93,7 @@ class FakeServer:
         self.timeouts: list[float] = []
         self.paths: list[str] = []
 
-    def request(self, method: str, path: str, headers: dict[str, str], body: bytes, timeout: float) -> Answer:
+    def request(self, method: str, path: str, headers: dict[str, str], body: bytes, timeout: float) -> Response:
         self.bodies.append(body.decode())
         self.headers.append(headers)
         self.timeouts.append(timeout)
@@ -102,7 +102,7 @@ class FakeServer:
         if isinstance(answer, Exception):
             raise answer
         status, text = answer
-        return Answer(status, text, self.now)
+        return Response(status, text, self.now)
 
 
 class Fetches:
@@ -151,7 +151,7 @@ def test_describe_names_the_address_too_where_it_is_known() -> None:
 
 def test_an_interface_whose_address_is_a_secondary_one_is_asked_for_by_its_mac() -> None:
     for address in ("", "10.0.1.100"):
-        asked = ec2.one_interface("eni-1", address, "02:00:00:00:00:01")
+        asked = ec2.describe_interface_call("eni-1", address, "02:00:00:00:00:01")
         assert (asked["Filter.2.Name"], asked["Filter.2.Value.1"]) == ("mac-address", "02:00:00:00:00:01")
 
 
@@ -223,7 +223,7 @@ def test_a_write_is_sent_again_only_where_the_clock_was_the_reason(codes: list[s
     ],
 )
 def test_a_missing_route_and_a_slot_in_use_are_no_findings_of_a_rehearsal(message: str) -> None:
-    client_of((400, error_xml("InvalidParameterValue", message)))[0].rehearse({}, 3.0)
+    client_of((400, error_xml("InvalidParameterValue", message)))[0].dry_run({}, 3.0)
 
 
 def test_the_age_of_an_attachment_does_not_depend_on_our_clock() -> None:
@@ -424,9 +424,9 @@ def test_only_what_is_so_at_the_moment_is_no_finding_of_a_rehearsal(code: str, i
     client, _unused, _unused = client_of((400, error_xml(code)))
     if is_finding:
         with pytest.raises(ApiError, match=code):
-            client.rehearse({"Action": "CreateRoute"}, 3.0)
+            client.dry_run({"Action": "CreateRoute"}, 3.0)
     else:
-        client.rehearse({"Action": "CreateRoute"}, 3.0)
+        client.dry_run({"Action": "CreateRoute"}, 3.0)
 
 
 def metadata_of(*answers: tuple[int, bytes]) -> tuple[Metadata, FakeServer]:
@@ -581,8 +581,8 @@ class LoopbackServer:
         self._listener.close()
 
 
-def get(server: LoopbackServer, timeout: float) -> Answer:
-    return HttpServer(server.url, "the test").request("GET", "/", {}, b"", timeout)
+def get(server: LoopbackServer, timeout: float) -> Response:
+    return HttpClient(server.url, "the test").request("GET", "/", {}, b"", timeout)
 
 
 def trickle(peer: socket.socket) -> None:
@@ -633,7 +633,7 @@ def test_nobody_listening_is_a_connection_error() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
     with pytest.raises(ApiError) as caught:
-        HttpServer(f"http://127.0.0.1:{port}", "the test").request("GET", "/", {}, b"", 2.0)
+        HttpClient(f"http://127.0.0.1:{port}", "the test").request("GET", "/", {}, b"", 2.0)
     assert caught.value.code == "ConnectionError"
 
 
@@ -646,7 +646,7 @@ def keep_alive(peer: socket.socket) -> None:
 @pytest.mark.parametrize("early", [False, True])
 def test_one_connection_serves_several_calls(early: bool) -> None:
     server = LoopbackServer(keep_alive)
-    http = HttpServer(server.url, "the test")
+    http = HttpClient(server.url, "the test")
     if early:
         http.open_early(2.0)
     for _unused in range(3):
@@ -659,7 +659,7 @@ def test_one_connection_serves_several_calls(early: bool) -> None:
 
 def test_the_connection_is_there_before_the_first_call() -> None:
     server = LoopbackServer(keep_alive)
-    http = HttpServer(server.url, "the test")
+    http = HttpClient(server.url, "the test")
     http.open_early(2.0)
     deadline = time.monotonic() + 5
     while not server.connections and time.monotonic() < deadline:
@@ -672,7 +672,7 @@ def test_the_connection_is_there_before_the_first_call() -> None:
 def test_a_connection_that_cannot_be_opened_early_is_the_first_calls_error() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
-    http = HttpServer(f"http://127.0.0.1:{port}", "the test")
+    http = HttpClient(f"http://127.0.0.1:{port}", "the test")
     http.open_early(2.0)
     with pytest.raises(ApiError) as caught:
         http.request("GET", "/", {}, b"", 2.0)
@@ -721,8 +721,8 @@ def secure_server(authority: Any) -> LoopbackServer:
     return LoopbackServer(serve)
 
 
-def get_by_name(server: LoopbackServer, name: str) -> Answer:
-    http = HttpServer(server.url.replace("http://127.0.0.1", f"https://{name}"), "the test")
+def get_by_name(server: LoopbackServer, name: str) -> Response:
+    http = HttpClient(server.url.replace("http://127.0.0.1", f"https://{name}"), "the test")
     try:
         return http.request("GET", "/", {}, b"", 5.0)
     finally:
@@ -760,7 +760,7 @@ def test_a_server_is_found_while_nobody_resolves_its_name(authority: Any, monkey
     assert get_by_name(server, "localhost").status == 200
     with pytest.raises(ApiError, match="Temporary failure in name resolution"):
         get_by_name(server, "ec2.example")
-    resolver.remember("ec2.example", "127.0.0.1")
+    resolver.cache_address("ec2.example", "127.0.0.1")
     with pytest.raises(ApiError, match="certificate verify failed"):
         get_by_name(server, "ec2.example")
     server.close()
@@ -776,7 +776,7 @@ def test_a_name_service_that_hangs_costs_no_more_than_the_time_given(monkeypatch
     monkeypatch.setattr(socket, "getaddrinfo", lambda *args, **more: time.sleep(30) or [])
     began = time.monotonic()
     with pytest.raises(ApiError, match="Timeout"):
-        HttpServer("https://ec2.example", "the test").request("GET", "/", {}, b"", 0.2)
+        HttpClient("https://ec2.example", "the test").request("GET", "/", {}, b"", 0.2)
     assert time.monotonic() - began < 10
 
 
@@ -805,4 +805,4 @@ def test_a_signature_does_not_depend_on_the_hosts_time_zone() -> None:
 @pytest.mark.parametrize("cidr", ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"])
 def test_an_endpoint_with_a_private_address_is_in_the_vpc(cidr: str) -> None:
     first, last = (ipaddress.ip_network(cidr)[at] for at in (0, -1))
-    assert [is_inside(str(each)) for each in (first - 1, first, last, last + 1)] == [False, True, True, False]
+    assert [is_vpc_address(str(each)) for each in (first - 1, first, last, last + 1)] == [False, True, True, False]

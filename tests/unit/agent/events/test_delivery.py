@@ -18,7 +18,7 @@ from recorded import ZONES_CIB
 
 from _evernat_core.api import ApiError
 from evernat.aws import ec2, session
-from evernat.aws.http_client import Answer, HttpServer
+from evernat.aws.http_client import HttpClient, Response
 from evernat.events import alert as events_alert
 from evernat.events import delivery
 from evernat.events import spool as events_spool
@@ -96,7 +96,7 @@ def test_an_event_is_a_line_of_the_journal_with_fields(
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(spool.parent / "journal"))
         journal.settimeout(5)
-        assert events_alert.tell(environ) == 0
+        assert events_alert.handle_alert(environ) == 0
         lines = journal.recv(4096).decode().splitlines()
     assert lines[:3] == [f"MESSAGE={text}", f"PRIORITY={priority}", "SYSLOG_IDENTIFIER=evernat"]
     assert lines[3:] == [f"EVERNAT_EVENT={name}", "EVERNAT_HOST=nat-b"]
@@ -104,12 +104,12 @@ def test_an_event_is_a_line_of_the_journal_with_fields(
 
 
 def test_without_a_journal_nothing_fails(spool: Path) -> None:
-    assert events_alert.tell(operation("start")) == 0
+    assert events_alert.handle_alert(operation("start")) == 0
 
 
 def test_each_target_has_a_spool_of_its_own(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
-    events_alert.tell(operation("start", timestamp_epoch="1797550000"))
+    events_alert.handle_alert(operation("start", timestamp_epoch="1797550000"))
     assert events_spool.waiting(events_spool.TOPIC) == []
     (file,) = events_spool.waiting(events_spool.WEBHOOK)
     told = {"pair": "nat", "at": 1797550000, "event": "serves", "host": "nat-b", "text": "nat-b serves the interface"}
@@ -132,7 +132,7 @@ def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: 
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(spool.parent / "journal"))
         journal.settimeout(5)
-        assert events_alert.tell(environ) == 0
+        assert events_alert.handle_alert(environ) == 0
         assert "EVERNAT_SERVICE=nat-a" in journal.recv(4096).decode().splitlines()
     (file,) = events_spool.waiting(events_spool.WEBHOOK)
     event = json.loads(Path(file).read_text())
@@ -144,20 +144,20 @@ def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: 
 @pytest.mark.parametrize("now", ["member", "lost"])
 def test_of_a_host_that_comes_or_goes_the_other_one_tells(spool: Path, now: str) -> None:
     settings(spool, webhook="http://localhost/")
-    events_alert.tell(alert(kind="node", node="nat-b", desc=now))
+    events_alert.handle_alert(alert(kind="node", node="nat-b", desc=now))
     assert events_spool.waiting(events_spool.WEBHOOK) == []
-    events_alert.tell(alert(kind="node", node="nat-a", desc=now))
+    events_alert.handle_alert(alert(kind="node", node="nat-a", desc=now))
     assert len(events_spool.waiting(events_spool.WEBHOOK)) == 1
 
 
 def test_a_full_spool_loses_its_oldest(spool: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(events_spool, "MOST", 3)
     for number in range(5):
-        events_spool.keep({"number": number}, events_spool.WEBHOOK)
+        events_spool.enqueue({"number": number}, events_spool.WEBHOOK)
     numbers = [json.loads(Path(file).read_text())["number"] for file in events_spool.waiting(events_spool.WEBHOOK)]
     assert numbers == [2, 3, 4]
     monkeypatch.setattr(events_spool, "MOST", 2)
-    events_spool.keep({"number": 5}, events_spool.WEBHOOK)
+    events_spool.enqueue({"number": 5}, events_spool.WEBHOOK)
     (spool / events_spool.WEBHOOK / "notes.txt").touch()  # is no event
     assert len(events_spool.waiting(events_spool.WEBHOOK)) == 2
 
@@ -165,7 +165,7 @@ def test_a_full_spool_loses_its_oldest(spool: Path, monkeypatch: pytest.MonkeyPa
 def test_a_spool_without_room_fails_no_alert(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
     (spool / events_spool.WEBHOOK).rmdir()
-    assert events_alert.tell(operation("start")) == 0
+    assert events_alert.handle_alert(operation("start")) == 0
 
 
 @pytest.mark.parametrize("text", ['{"webhook', "[]"])
@@ -211,7 +211,7 @@ def test_the_reason_is_that_of_the_events_service(monkeypatch: pytest.MonkeyPatc
 
 def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, log: Recorder) -> None:
     for number in range(3):
-        events_spool.keep({"number": number, "text": f"event {number}"}, events_spool.WEBHOOK)
+        events_spool.enqueue({"number": number, "text": f"event {number}"}, events_spool.WEBHOOK)
     got = []
 
     def send(event: Any, settings: Any) -> None:
@@ -234,8 +234,8 @@ def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, l
 )
 def test_what_a_webhooks_answer_means(monkeypatch: pytest.MonkeyPatch, status: int, fate: Any) -> None:
     """As Prometheus' Alertmanager has it: what is refused is not sent again, what is not taken now is."""
-    answer = Answer(status, b"", None)
-    monkeypatch.setattr(HttpServer, "request", lambda *arguments: answer)
+    answer = Response(status, b"", None)
+    monkeypatch.setattr(HttpClient, "request", lambda *arguments: answer)
     if fate is None:
         delivery._post({}, {"webhook": "http://localhost/"})
     else:
@@ -323,8 +323,8 @@ class Receiver:
 
 def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, log: Recorder) -> None:
     for number in range(5):
-        events_spool.keep({"number": number}, events_spool.WEBHOOK)
-        events_spool.keep({"number": number}, events_spool.TOPIC)
+        events_spool.enqueue({"number": number}, events_spool.WEBHOOK)
+        events_spool.enqueue({"number": number}, events_spool.TOPIC)
     (spool / "webhook" / "0.json").write_text('{"half')  # of a host that lost its power
     away, there = Receiver(back_at=600), Receiver()
     targets = [
@@ -349,7 +349,7 @@ def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, lo
     + [("Throttling", ApiError)],
 )
 def test_only_what_sns_will_never_take_is_dropped(monkeypatch: pytest.MonkeyPatch, code: str, raised: Any) -> None:
-    monkeypatch.setattr(session, "to_service", lambda name, region: Mock(**{"ask.side_effect": ApiError(code)}))
+    monkeypatch.setattr(session, "service_client", lambda name, region: Mock(**{"ask.side_effect": ApiError(code)}))
     with pytest.raises(raised, match=code):
         delivery._publish({"pair": "nat", "event": "serves"}, {"topic": "arn:aws:sns:eu-west-1:123456789012:ops"})
 
@@ -360,13 +360,13 @@ def test_a_journal_that_is_stuck_holds_no_alert_up(spool: Path) -> None:
         journal.bind(str(spool.parent / "journal"))
         for _unused in range(600):  # more than the kernel queues
             events_alert.to_journal({"MESSAGE": "nobody reads it"})
-        assert events_alert.tell(operation("start")) == 0
+        assert events_alert.handle_alert(operation("start")) == 0
     assert len(events_spool.waiting(events_spool.WEBHOOK)) == 1
 
 
 def test_everyday_business_is_told_to_nobody(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
-    assert (events_alert.tell(operation("monitor")), events_spool.waiting(events_spool.WEBHOOK)) == (0, [])
+    assert (events_alert.handle_alert(operation("monitor")), events_spool.waiting(events_spool.WEBHOOK)) == (0, [])
 
 
 @pytest.mark.parametrize("unit", ["spool", "missing"])
@@ -379,13 +379,13 @@ def test_a_new_host_is_promised_only_where_aws_replaces_them(
 
 
 def test_each_target_gets_the_whole_event_in_its_own_way(spool: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    request, sns, topic = Mock(return_value=Answer(200, b"", None)), Mock(), "arn:aws:sns:eu-west-1:1:nat"
+    request, sns, topic = Mock(return_value=Response(200, b"", None)), Mock(), "arn:aws:sns:eu-west-1:1:nat"
     monkeypatch.setenv("HA_LOGFACILITY", "none")
-    monkeypatch.setattr(HttpServer, "request", request)
-    monkeypatch.setattr(session, "to_service", lambda name, region: sns)
+    monkeypatch.setattr(HttpClient, "request", request)
+    monkeypatch.setattr(session, "service_client", lambda name, region: sns)
     monkeypatch.setattr(delivery, "ask_for_reason", lambda *about: " ".join(about))
     settings(spool, webhook="http://localhost/", topic=topic)
-    events_alert.tell(operation("start", "1", "eip-nat-a"))
+    events_alert.handle_alert(operation("start", "1", "eip-nat-a"))
     assert delivery.deliver(sleep=pytest.fail) == 0
     headers, body = request.call_args.args[2:4]
     assert "Authorization" not in headers
@@ -405,7 +405,7 @@ def test_sns_gets_no_subject_that_is_too_long_and_no_id_twice() -> None:
 def test_only_an_error_that_may_quote_the_webhooks_url_is_hidden(
     monkeypatch: pytest.MonkeyPatch, code: str, is_told: bool
 ) -> None:
-    monkeypatch.setattr(HttpServer, "request", Mock(side_effect=ApiError(code, "the details")))
+    monkeypatch.setattr(HttpClient, "request", Mock(side_effect=ApiError(code, "the details")))
     with pytest.raises(ApiError, match=code) as raised:
         delivery._post({}, {"webhook": "http://localhost/"})
     assert ("the details" in str(raised.value)) == is_told
@@ -416,7 +416,7 @@ def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path
     target = delivery.Target(events_spool.WEBHOOK, receiver.send, log)
     for away in (1, 700, 1):
         receiver.back_at = receiver.now + away
-        events_spool.keep({"number": away}, events_spool.WEBHOOK)
+        events_spool.enqueue({"number": away}, events_spool.WEBHOOK)
         delivery.deliver([target], lambda: receiver.now, receiver.sleep)
         waited.append(receiver.now - receiver.back_at)
     assert waited[1] <= 60
@@ -426,13 +426,13 @@ def test_a_target_that_was_back_is_asked_soon_after_its_next_failure(spool: Path
 
 def test_an_event_is_sent_again_after_an_error_of_this_host(spool: Path, log: Recorder) -> None:
     clock, send = Receiver(), Mock(side_effect=[OSError("Too many open files"), None])
-    events_spool.keep({"number": 1}, events_spool.WEBHOOK)
+    events_spool.enqueue({"number": 1}, events_spool.WEBHOOK)
     assert delivery.deliver([delivery.Target(events_spool.WEBHOOK, send, log)], lambda: clock.now, clock.sleep) == 0
     assert (send.call_count, log.last()["reason"]) == (2, "Too many open files")
 
 
 def test_an_event_that_a_full_spool_drops_while_it_is_sent_is_no_trouble(spool: Path, log: Recorder) -> None:
-    events_spool.keep({"number": 1}, events_spool.WEBHOOK)
+    events_spool.enqueue({"number": 1}, events_spool.WEBHOOK)
     (file,) = events_spool.waiting(events_spool.WEBHOOK)
     assert (
         delivery.deliver([delivery.Target(events_spool.WEBHOOK, lambda event, settings: Path(file).unlink(), log)]) == 0
@@ -443,6 +443,6 @@ def test_a_target_that_is_away_delays_no_event_of_another(spool: Path, log: Reco
     clock, sent = Receiver(back_at=600), []
     there = delivery.Target(events_spool.TOPIC, lambda event, settings: sent.append(clock.now), log)
     for target in (events_spool.WEBHOOK, events_spool.TOPIC, events_spool.TOPIC):
-        events_spool.keep({"number": 1}, target)
+        events_spool.enqueue({"number": 1}, target)
     delivery.deliver([delivery.Target(events_spool.WEBHOOK, clock.send, log), there], lambda: clock.now, clock.sleep)
     assert sent == [0, 0]

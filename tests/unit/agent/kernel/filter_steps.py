@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Puts rules into the real kernel, and prints what the library reads of them and of a client's connection, as JSON.
 
-test_real_kernel.py runs it in a network namespace of its own. A second one is the VPC and the server.
+test_netconfig_real_kernel.py runs it in a network namespace of its own. A second one is the VPC and the server.
 filter_steps.py LIBRARY
 """
 
@@ -61,7 +61,7 @@ def tracked() -> dict[str, object]:
     rows = [each for piece in conntrack.dump() for each in conntrack.read(piece)]
     return {
         "ends": sorted({f"{socket.inet_ntoa(each[2])} {socket.inet_ntoa(each[3])}" for each in rows}),
-        "clients": conntrack_sample.some(["10.0.1.0/24"], 5),
+        "clients": conntrack_sample.client_addresses(["10.0.1.0/24"], 5),
     }
 
 
@@ -72,11 +72,11 @@ def steps() -> dict[str, object]:
     told = {"counted": netlink.counters("evernat"), **tracked()}
     told["snat"] = [netlink.has_snat_to(each) for each in (OWN, SERVER)]
     told["links"] = [foreign_rules.outgoing_link(SERVER, CLIENT, "ens6", None)]
-    droppers = [foreign_rules.droppers(range(5))]
+    droppers = [foreign_rules.blocking_chains(range(5))]
     for rules in (ANSWERS_DROPPED, ALL_DROPPED):
         run("nft", "-f", "-", given=rules)
         stages.append(connect(SERVER))
-        droppers.append(foreign_rules.droppers(range(5)))
+        droppers.append(foreign_rules.blocking_chains(range(5)))
     run("ip", "-batch", "-", given="rule add priority 7 from 10.0.2.0/24 blackhole\nrule add priority 90 lookup 100")
     told["links"].append(foreign_rules.outgoing_link(SERVER, CLIENT, "ens6", None))
     return {**told, "stages": stages, "droppers": droppers, "rules": foreign_rules.rules_before(90)}

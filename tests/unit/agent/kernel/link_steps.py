@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Starts and stops a service's link on the real kernel, and prints what `ip` shows after each step, as JSON.
 
-test_real_kernel.py runs it in a network namespace of its own. link_steps.py LIBRARY shared|own
+test_netconfig_real_kernel.py runs it in a network namespace of its own. link_steps.py LIBRARY shared|own
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ def ip(*arguments: str, given: str | None = None) -> str:
 
 def shown(config: netconfig.LinkConfig) -> dict[str, object]:
     (link,) = json.loads(ip("-json", "address", "show", "ens6"))
-    view = netconfig.look(config)
+    view = netconfig.read_view(config)
     return {
         "link": ["UP" in link["flags"], link["mtu"], link["group"]],
         "addresses": [f"{each['local']}/{each['prefixlen']}" for each in link["addr_info"] if each["family"] == "inet"],

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Questions to the data path's command. Its check and its repair are in service/test_repair.py."""
+"""Questions to the data path's command. Its check and its repair are in resources/test_repair.py."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from evernat.kernel import data_path, netlink
-from evernat.kernel.data_path import DataPath, Memory
+from evernat.kernel.data_path import CheckState, DataPath
 from evernat.util import process
 from evernat.util.deadline import Deadline
 
@@ -20,8 +20,8 @@ def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -
     command = tmp_path / "router"
     command.write_text('#!/bin/sh\necho one; echo "$1"; [ "$1" = clients ]\n')
     command.chmod(0o755)
-    assert [DataPath(str(command), "eni-1").tell(verb) for verb in ("clients", "new")] == [["one", "clients"], []]
-    assert DataPath(None, "eni-1").tell("clients") == []
+    assert [DataPath(str(command), "eni-1").query(verb) for verb in ("clients", "new")] == [["one", "clients"], []]
+    assert DataPath(None, "eni-1").query("clients") == []
 
 
 @pytest.mark.parametrize(("left", "seconds"), [(60.0, data_path.APPLY_SECONDS), (2.0, 2.0)])
@@ -35,10 +35,10 @@ def test_a_repair_ends_by_the_deadline(monkeypatch: pytest.MonkeyPatch, left: fl
 def test_repairs_count_for_a_quarter_of_an_hour_or_until_they_were_seen(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(data_path, "time", Mock(monotonic=lambda: 1000.0))
     path = DataPath("router", "eni-1")
-    path.remember(Memory("", [99, 100, 500, 1000]))
-    assert (path.recall().repairs, len(path.complaints())) == ([100, 500, 1000], 1)
+    path.save_state(CheckState("", [99, 100, 500, 1000]))
+    assert (path.load_state().repairs, len(path.repair_warnings())) == ([100, 500, 1000], 1)
     path.forget_repairs()
-    assert path.complaints() == []
+    assert path.repair_warnings() == []
 
 
 @pytest.mark.parametrize("name", ["forwarding", "rp_filter", "send_redirects"])

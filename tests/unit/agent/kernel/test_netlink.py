@@ -12,9 +12,9 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from broken import outcome
 from hypothesis import given
 from hypothesis import strategies as st
+from malformed import outcome
 
 from evernat.kernel import netlink
 from evernat.kernel.netlink import Netlink

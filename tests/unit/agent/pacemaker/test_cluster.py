@@ -156,7 +156,7 @@ def test_a_host_serves_since_its_own_last_start() -> None:
 @pytest.mark.parametrize("resource", ["eni", "watch"])
 def test_a_complaint_is_told_also_without_a_reason(resource: str) -> None:
     cib = state("nat-a", (resource, "monitor", 100)).replace("op-status", 'rc-code="190" op-status')
-    assert parsed("", cib).hosts["nat-a"].complaint == "no reason was given"
+    assert parsed("", cib).hosts["nat-a"].monitor_message == "no reason was given"
 
 
 @pytest.mark.parametrize(("crmd", "joined"), [("90", 90), ("online", 100), ("0", 100)])

@@ -9,9 +9,9 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
-from broken import broken
 from hypothesis import given
 from hypothesis import strategies as st
+from malformed import broken
 
 from evernat.pacemaker import commands
 from evernat.util import process
@@ -36,7 +36,7 @@ def test_whatever_is_printed_is_an_answer(code: int, output: bytes) -> None:
 
 def test_a_command_that_hangs_is_ended_at_the_deadline() -> None:
     child = commands.begin(["sleep", "600"])
-    assert commands.end(child, Deadline(0.0))[0] == commands.TOO_LATE
+    assert commands.end(child, Deadline(0.0))[0] == commands.TIMED_OUT
     assert child is not None
     assert child.returncode == -9
 
@@ -46,7 +46,7 @@ def test_a_command_that_is_not_installed_is_told_so() -> None:
 
 
 AWAY = 102, ""  # Pacemaker does not run
-LATE = process.TOO_LATE, ""
+LATE = process.TIMED_OUT, ""
 
 
 def answer(monkeypatch: pytest.MonkeyPatch, said: dict[str, tuple[int, str]]) -> list[float]:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a host's two conntrackds are asked. What they answer is read in test_replica.py."""
+"""How a host's two conntrackds are asked. What they answer is read in test_follower_and_commit.py."""
 
 from __future__ import annotations
 

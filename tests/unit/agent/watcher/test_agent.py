@@ -28,11 +28,11 @@ from evernat.util.deadline import Deadline
 from evernat.watcher import agent, heartbeat, loop
 from evernat.watcher import daemon as watcher_daemon
 from evernat.watcher.checks import drift_scan
-from evernat.watcher.decision import BARRED, FREE, TAKEN_SECONDS, Loss, Patience, judge
+from evernat.watcher.decision import BARRED, FREE, TAKEN_SECONDS, Loss, ProbeThresholds, decide
 from evernat.watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
 from evernat.watcher.settings import Settings
 
-PATIENCE = Patience(3, 12)
+PATIENCE = ProbeThresholds(3, 12)
 
 
 @pytest.mark.parametrize(
@@ -54,12 +54,12 @@ PATIENCE = Patience(3, 12)
     ],
 )
 def test_the_judgement(here: bool, silent: int, host_answers: bool, reaches_ec2: bool, value: int | None) -> None:
-    verdict = judge(here, silent, host_answers, PATIENCE, lambda: reaches_ec2)
+    verdict = decide(here, silent, host_answers, PATIENCE, lambda: reaches_ec2)
     assert (None if verdict is None else verdict.value) == value
 
 
 def test_the_reason_says_who_is_silent() -> None:
-    reasons = [judge(False, 12, host_answers, PATIENCE, lambda: True).why for host_answers in (True, False)]
+    reasons = [decide(False, 12, host_answers, PATIENCE, lambda: True).why for host_answers in (True, False)]
     assert [each.partition(",")[0] for each in reasons] == ["it is silent", "it and the other host are silent"]
 
 
@@ -68,7 +68,7 @@ def test_the_way_is_asked_for_only_where_it_matters() -> None:
         raise AssertionError("no connection is needed to tell this")
 
     for here, silent, host_answers in ((True, 99, True), (False, 0, True), (False, 2, True), (False, 11, False)):
-        judge(here, silent, host_answers, PATIENCE, never)
+        decide(here, silent, host_answers, PATIENCE, never)
 
 
 def test_echo_packets() -> None:
@@ -100,7 +100,7 @@ class Scripted:
 
 def verdicts_of(script: list[Seen], replica: Any = None, stopped: bool = True, **parts: Any) -> list[int]:
     verdicts: list[int] = []
-    keep = {"set": lambda self, verdict: verdicts.append(verdict.value), "work": lambda self: None}
+    keep = {"set": lambda self, verdict: verdicts.append(verdict.value), "tick": lambda self: None}
     way: Any = type("Open", (), {"refresh": lambda self: None, "is_reachable": lambda self: True})()
     probes: Any = Scripted(script)
     loss = Loss(lambda: stopped, PATIENCE)
@@ -138,25 +138,25 @@ def test_an_interface_that_is_taken_is_left_to_the_other_host() -> None:
 def test_a_service_does_not_go_home_to_a_host_that_ec2_would_refuse() -> None:
     """A planned move that fails has Pacemaker stop both hosts."""
     ready: list[bool] = []
-    home = type("Home", (), {"work": lambda self, here, served, is_ready: ready.append(is_ready)})()
+    failback = type("Home", (), {"tick": lambda self, here, served, is_ready: ready.append(is_ready)})()
     for trouble in (False, True):
-        check = {"work": lambda self, here: None, "has_trouble": lambda self, is_so=trouble: is_so}
-        verdicts_of([(False, True, True)], home=home, check=type("Check", (), check)())
+        check = {"tick": lambda self, here: None, "has_trouble": lambda self, is_so=trouble: is_so}
+        verdicts_of([(False, True, True)], failback=failback, check=type("Check", (), check)())
     assert ready == [True, False]
 
 
 def test_an_interface_that_went_away_is_free_again_after_a_while() -> None:
     now = [100.0]
     loss = Loss(lambda: False, PATIENCE, lambda: now[0])
-    assert [loss.work(here, False, True) for here in (False, True, False)] == [False, False, True]
+    assert [loss.tick(here, False, True) for here in (False, True, False)] == [False, False, True]
     now[0] += TAKEN_SECONDS
-    assert not loss.work(False, False, True)
+    assert not loss.tick(False, False, True)
 
 
 def test_a_dead_host_takes_nothing() -> None:
     loss = Loss(lambda: False, PATIENCE)
-    loss.work(True, False, True)
-    assert [loss.work(False, False, False) for _unused in range(3)] == [True, True, False]
+    loss.tick(True, False, True)
+    assert [loss.tick(False, False, False) for _unused in range(3)] == [True, True, False]
 
 
 def test_a_host_that_stands_still_for_a_moment_keeps_the_interface() -> None:
@@ -192,16 +192,16 @@ def test_a_host_that_returns_without_the_interface_has_lost_it() -> None:
 
 def test_who_serves_is_not_forgotten_for_one_probe_that_was_lost() -> None:
     told: list[bool] = []
-    replica = type("Told", (), {"work": lambda self, here, answers: told.append(answers)})()
+    replica = type("Told", (), {"tick": lambda self, here, answers: told.append(answers)})()
     rounds = [(True, False), (False, False), (False, True), (False, False), (False, True), *[(False, False)] * 3]
     verdicts_of([(here, answered, True) for here, answered in rounds], replica)
     assert told == [False, False, True, True, True, True, True, False]
 
 
 def test_the_hosts_addresses() -> None:
-    assert parsers.several(parsers.ipv4)("10.0.1.11, 10.0.1.12") == ["10.0.1.11", "10.0.1.12"]
+    assert parsers.list_of(parsers.ipv4)("10.0.1.11, 10.0.1.12") == ["10.0.1.11", "10.0.1.12"]
     with pytest.raises(ValueError, match="not an IPv4 address"):
-        parsers.several(parsers.ipv4)("10.0.1.11,")
+        parsers.list_of(parsers.ipv4)("10.0.1.11,")
 
 
 # the OCF actions
@@ -463,7 +463,7 @@ def test_what_the_cib_says_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
       <nvpair id="status-1-barred-nat-b" name="barred-nat-b" value="1"/>
       <nvpair id="status-1-.feature-set" name="#feature-set" value="3.20.0"/>
     </transient_attributes>"""
-    said: list[tuple[int, str]] = [(0, answer), (commands.NONE_THERE, ""), (commands.TOO_LATE, "late")]
+    said: list[tuple[int, str]] = [(0, answer), (commands.NONE_THERE, ""), (commands.TIMED_OUT, "late")]
     monkeypatch.setattr(commands, "begin", lambda argv: None)
     monkeypatch.setattr(commands, "end", lambda child, deadline: said.pop(0))
     seen = [commands.attributes_in_cib("nat-a", Deadline(1)) for _unused in range(3)]
@@ -577,9 +577,9 @@ def test_the_data_path_of_the_host_without_the_interface_is_looked_after(
     looked: list[str] = []
     mac = "02:00:00:00:00:01" if is_here else "02:00:00:00:00:02"
     monkeypatch.setattr(netlink.Netlink, "links", lambda self: [netlink.Link(3, "ens6", mac, True, True)])
-    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", lambda self: as_it_was)
-    monkeypatch.setattr(data_path.DataPath, "complaints", lambda self: [])
-    monkeypatch.setattr(repair, "in_reserve", lambda call, path: looked.append(path.command) or ocf.OCF_DEGRADED)
+    monkeypatch.setattr(data_path.DataPath, "is_unchanged", lambda self: as_it_was)
+    monkeypatch.setattr(data_path.DataPath, "repair_warnings", lambda self: [])
+    monkeypatch.setattr(repair, "monitor_standby", lambda call, path: looked.append(path.command) or ocf.OCF_DEGRADED)
     known = {"interface_id": "eni-0123456789abcdef0", "data_path": "/usr/local/sbin/data-path"}
     code = agent.monitor(call("monitor", **{**known, **changes}))
     assert code == (ocf.OCF_DEGRADED if looked_after else ocf.OCF_SUCCESS)
@@ -671,23 +671,23 @@ def test_a_monitor_replaces_the_daemon_of_another_release(
 def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    asked = Mock(**{"rehearse.return_value": "", "look_from_standby.return_value": drift_scan.Outcome([])})
+    asked = Mock(**{"dry_run.return_value": "", "scan_from_standby.return_value": drift_scan.Outcome([])})
     asked.find.return_value = [Finding("routes", "still so")]
-    monkeypatch.setattr(drift_scan, "of", lambda settings: {"eni-1": asked}[settings.service_id])
+    monkeypatch.setattr(drift_scan, "build_scanner", lambda settings: {"eni-1": asked}[settings.service_id])
     monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
     agent.validate_all(Mock(check_level=10, settings=Mock(service_id="eni-1")))
     assert not asked.find.called, "a standby would find that the interface is not its own"
-    assert not asked.look_from_standby.called
+    assert not asked.scan_from_standby.called
     findings.write("eni-1", ["over by now", "still so"])
     findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
     validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))
     assert agent.validate_all(validation) == ocf.OCF_SUCCESS
     assert (findings.read("eni-1"), findings.read("eni-1", findings.TROUBLE)) == (["still so"], [])
     findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
-    asked.look_from_standby.return_value = drift_scan.Outcome([], "it still would")
+    asked.scan_from_standby.return_value = drift_scan.Outcome([], "it still would")
     agent.validate_all(validation)
     assert findings.read("eni-1", findings.TROUBLE) == ["it still would"]
-    asked.rehearse.return_value = "the clock is wrong"
+    asked.dry_run.return_value = "the clock is wrong"
     with pytest.raises(ocf.Failure, match="the clock is wrong"):
         agent.validate_all(validation)
 
@@ -732,7 +732,7 @@ def test_a_replaced_daemon_counts_as_a_repair_until_a_probe(
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon())
     agent.monitor(call("monitor"))
     agent.monitor(call("monitor", **PROBE))
-    assert [name for name, *_arguments in path.method_calls] == ["note_repair", "forget_repairs"]
+    assert [name for name, *_arguments in path.method_calls] == ["record_repair", "forget_repairs"]
 
 
 def test_a_monitor_leaves_a_planned_move_alone_while_its_start_runs(
@@ -763,23 +763,23 @@ def test_a_data_path_that_was_repaired_too_often_is_told_though_it_is_whole(
     call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(agent, "_is_here", lambda settings: False)
-    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", lambda self: True)
-    monkeypatch.setattr(data_path.DataPath, "complaints", lambda self: ["repaired 3 times"])
-    monkeypatch.setattr(repair, "in_reserve", lambda call, path: ocf.OCF_DEGRADED)
+    monkeypatch.setattr(data_path.DataPath, "is_unchanged", lambda self: True)
+    monkeypatch.setattr(data_path.DataPath, "repair_warnings", lambda self: ["repaired 3 times"])
+    monkeypatch.setattr(repair, "monitor_standby", lambda call, path: ocf.OCF_DEGRADED)
     known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
     assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
 
 
 def test_an_interface_that_comes_back_is_not_on_its_way_to_the_other_host() -> None:
     loss = Loss(lambda: False, PATIENCE)
-    assert [loss.work(here, False, True) for here in (True, False, True)] == [False, True, False]
+    assert [loss.tick(here, False, True) for here in (True, False, True)] == [False, True, False]
 
 
 def test_a_host_that_was_silent_before_the_interface_left_is_given_its_time() -> None:
     """The host that serves does not probe the other one."""
     loss = Loss(lambda: False, PATIENCE)
-    assert not any(loss.work(True, False, False) for _unused in range(20))
-    assert loss.work(False, False, False)
+    assert not any(loss.tick(True, False, False) for _unused in range(20))
+    assert loss.tick(False, False, False)
 
 
 @pytest.mark.parametrize("error", [OSError, data_path.PathError])
@@ -787,8 +787,8 @@ def test_a_data_path_that_cannot_be_looked_at_is_not_taken_for_whole(
     call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch, error: type[Exception]
 ) -> None:
     monkeypatch.setattr(agent, "_is_here", lambda settings: False)
-    monkeypatch.setattr(data_path.DataPath, "is_as_it_was", Mock(side_effect=error("no answer")))
-    monkeypatch.setattr(repair, "in_reserve", lambda call, path: ocf.OCF_DEGRADED)
+    monkeypatch.setattr(data_path.DataPath, "is_unchanged", Mock(side_effect=error("no answer")))
+    monkeypatch.setattr(repair, "monitor_standby", lambda call, path: ocf.OCF_DEGRADED)
     known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
     assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
 

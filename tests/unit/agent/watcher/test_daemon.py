@@ -26,7 +26,7 @@ from evernat.util.lock import Lock
 from evernat.watcher import daemon, heartbeat, last_holder
 from evernat.watcher.agent import AGENT
 from evernat.watcher.checks import drift_scan, fast_path, forwarding
-from evernat.watcher.decision import UNHEARD
+from evernat.watcher.decision import PARTITIONED
 from evernat.watcher.loop import Watcher
 from evernat.watcher.partition import eni_witness
 
@@ -66,16 +66,17 @@ def begin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> Beg
         ({"path_targets": "192.0.2.1:443"}, "path"),
         ({"CRM_meta_on_node": "nat-a"}, "holder"),
         ({"check_interval": "300", "data_path": "/bin/true"}, ""),
-        ({"interface_id": ENI}, "unheard"),
-        ({"interface_id": ENI, "check_interval": "300"}, "check unheard"),
-        ({"interface_id": ENI, "data_path": "/bin/true"}, "forwarding fast_path unheard"),
+        ({"interface_id": ENI}, "hold_off"),
+        ({"interface_id": ENI, "check_interval": "300"}, "check hold_off"),
+        ({"interface_id": ENI, "data_path": "/bin/true"}, "forwarding fast_path hold_off"),
         (OF_ZONES, "claims"),
-        ({**OF_ZONES, "mark": "2", "home_after": "300"}, "claims home sharing"),
+        ({**OF_ZONES, "mark": "2", "home_after": "300"}, "claims failback dual_active"),
     ],
 )
 def test_each_parameter_brings_its_parts(begin: Begin, parameters: dict[str, str], parts: str) -> None:
     watcher = begin(**parameters)
-    assert {name for name in Watcher.__annotations__ if getattr(watcher, name)} == {"throttling", *parts.split()}
+    components = Watcher.__init__.__kwdefaults__
+    assert {name for name in components if getattr(watcher, name)} == {"throttling", *parts.split()}
 
 
 @pytest.mark.parametrize(
@@ -88,13 +89,13 @@ def test_each_parameter_brings_its_parts(begin: Begin, parameters: dict[str, str
 )
 def test_a_silent_host_gets_the_whole_patience(begin: Begin, parameters: dict[str, str], expected: Any) -> None:
     watcher = begin(**parameters)
-    assert (watcher.interval, watcher.patience.given_up, watcher.patience.stands_still) == expected
+    assert (watcher.interval, watcher.thresholds.peer_up, watcher.thresholds.peer_silent) == expected
 
 
 def test_the_attributes_of_a_service_end_with_its_name(begin: Begin) -> None:
     more = {"replication": "true", "home_after": "300", "path_targets": "192.0.2.1:443"}
     watcher = begin(**OF_ZONES, **more, attribute="barred-nat-b")
-    names = [part.attribute.name for part in (watcher, watcher.replica, watcher.path, watcher.home)]
+    names = [part.attribute.name for part in (watcher, watcher.replica, watcher.path, watcher.failback)]
     assert names == ["barred-nat-b", "replica-nat-b", "path-nat-b", "wanted-nat-b"]
 
 
@@ -104,18 +105,18 @@ def test_an_attribute_of_another_name_leaves_the_others_as_they_are(begin: Begin
 
 def test_the_heartbeat_has_the_attributes_and_the_reason(begin: Begin, tmp_path: Path) -> None:
     watcher = begin()
-    watcher.attribute.why = UNHEARD
+    watcher.attribute.why = PARTITIONED
     watcher.beat(1, 0, None)
     beat = heartbeat.read_beat(str(tmp_path / "watch"))
-    assert (beat.value, beat.replica, beat.path, beat.why, watcher.stopping) == (1, 0, None, UNHEARD, False)
+    assert (beat.value, beat.replica, beat.path, beat.why, watcher.stopping) == (1, 0, None, PARTITIONED, False)
 
 
-@pytest.mark.parametrize("why", [UNHEARD, "it answers elsewhere"])
+@pytest.mark.parametrize("why", [PARTITIONED, "it answers elsewhere"])
 def test_a_new_daemon_knows_that_the_other_host_was_not_heard(begin: Begin, why: str) -> None:
     before = begin()
     before.attribute.why = why
     before.beat(1, None, None)
-    assert begin(interface_id=ENI).unheard._goes_on is (why == UNHEARD)
+    assert begin(interface_id=ENI).hold_off._goes_on is (why == PARTITIONED)
 
 
 def test_it_ends_with_sigterm_and_with_its_library(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -212,7 +213,7 @@ def test_the_given_hosts_targets_and_endpoint_are_probed(begin: Begin) -> None:
 
 def test_each_part_has_its_own_time(begin: Begin) -> None:
     watcher = begin(**OF_ZONES, path_targets="192.0.2.1:443", path_holddown="70", home_after="80", check_interval="90")
-    assert (watcher.path._health._holddown, watcher.home._seconds, watcher.check._interval) == (70, 80, 90)
+    assert (watcher.path._health._holddown, watcher.failback._seconds, watcher.check._interval) == (70, 80, 90)
 
 
 def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -241,20 +242,20 @@ def test_the_slow_check_looks_here_rehearses_elsewhere_and_can_be_hurried(
     begin: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ec2 = Mock()
-    monkeypatch.setattr(drift_scan, "of", lambda settings: ec2)
+    monkeypatch.setattr(drift_scan, "build_scanner", lambda settings: ec2)
     watcher = begin(interface_id=ENI, check_interval="300", data_path="/bin/true")
-    assert (watcher.check._look, watcher.check._look_from_standby) == (ec2.look, ec2.look_from_standby)
-    assert watcher.forwarding._ask_ec2 == watcher.check.hurry
+    assert (watcher.check._look, watcher.check._look_from_standby) == (ec2.scan, ec2.scan_from_standby)
+    assert watcher.forwarding._ask_ec2 == watcher.check.run_now
 
 
 def test_the_parts_know_what_the_agent_of_the_service_does(begin: Begin) -> None:
     watcher = begin(interface_id=ENI)
-    questions = watcher.is_starting, watcher.loss._was_stopped, watcher.unheard._was_stopped
+    questions = watcher.is_starting, watcher.loss._was_stopped, watcher.hold_off._was_stopped
     assert [ask() for ask in questions] == [False] * 3
     for deed in ("start", "stop"):
         with Lock(ENI, Deadline(1.0), deed):
             assert [ask() for ask in questions] == [deed == "start", True, True]
-    assert watcher.unheard._has_joined is commands.sees_others
+    assert watcher.hold_off._has_joined is commands.sees_others
 
 
 def test_in_two_zones_they_know_it_by_the_elastic_ip(begin: Begin) -> None:
@@ -268,4 +269,4 @@ def test_the_data_path_is_asked_for_its_counters_and_ec2_for_the_interface(
 ) -> None:
     monkeypatch.setattr(eni_witness, "connect", lambda settings, interface_id: (settings.region, interface_id))
     watcher = begin(interface_id=ENI, data_path="/bin/echo")
-    assert (watcher.forwarding._count().strip(), watcher.unheard._ask_ec2) == ("counters", ("eu-west-1", ENI))
+    assert (watcher.forwarding._count().strip(), watcher.hold_off._ask_ec2) == ("counters", ("eu-west-1", ENI))

@@ -12,21 +12,21 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.drift import ELASTIC_IP
-from evernat.watcher.decision import BARRED, CLAIMED, FREE, Patience
+from evernat.watcher.decision import BARRED, CLAIMED, FREE, ProbeThresholds
 from evernat.watcher.loop import Watcher
 
 LOOKS = ("check", "forwarding", "throttling", "fast_path")
 
 
 def watcher(beat: Any = None, **parts: Any) -> Watcher:
-    loss = Mock(**{"work.return_value": False})
-    return Watcher(Mock(), 0.1, Patience(3, 12), Mock(), loss, Mock(settled=1), beat, **parts)
+    loss = Mock(**{"tick.return_value": False})
+    return Watcher(Mock(), 0.1, ProbeThresholds(3, 12), Mock(), loss, Mock(settled=1), beat, **parts)
 
 
 def test_rounds_keep_their_beat_and_none_is_made_up_for(monkeypatch: pytest.MonkeyPatch) -> None:
     clock, ends, beats = VirtualClock(), [], []
     monkeypatch.setattr(time, "monotonic", clock.now)
-    began, parts = clock.now(), {name: Mock() for name in ("replica", "path", "home", "check", "forwarding")}
+    began, parts = clock.now(), {name: Mock() for name in ("replica", "path", "failback", "check", "forwarding")}
     parts["replica"].attribute.settled, parts["path"].attribute.settled = 0, 2
     loop = watcher(lambda *values: beats.append(values), **parts)
 
@@ -39,17 +39,17 @@ def test_rounds_keep_their_beat_and_none_is_made_up_for(monkeypatch: pytest.Monk
     loop.run()
     assert ends == [0.1, 0.2, 5.1, 5.2]
     assert beats == [(1, 0, 2)] * 4
-    closed = [each.attribute for each in (loop, loop.replica, loop.path, loop.home)] + [loop.check, loop.forwarding]
+    closed = [each.attribute for each in (loop, loop.replica, loop.path, loop.failback)] + [loop.check, loop.forwarding]
     assert [each.close.call_count for each in closed] == [1] * 6
 
 
 @pytest.mark.parametrize(("here", "answers"), [(True, False), (False, True)])
 def test_each_part_is_told_what_a_round_saw(here: bool, answers: bool) -> None:
-    parts = {name: Mock() for name in ("holder", "sharing", "replica", "path", "unheard", *LOOKS)}
+    parts = {name: Mock() for name in ("holder", "dual_active", "replica", "path", "hold_off", *LOOKS)}
     loop = watcher(**parts)
     loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
     loop.round(time.monotonic())
-    told = {name: part.work.call_args.args for name, part in parts.items()}
+    told = {name: part.tick.call_args.args for name, part in parts.items()}
     assert told == {name: (here,) if name in ("path", *LOOKS) else (here, answers) for name in parts}
 
 
@@ -60,25 +60,25 @@ def test_a_service_goes_home_only_to_a_host_that_could_serve_it(
     written: int, has_trouble: bool, is_ready: bool
 ) -> None:
     check = Mock(**{"has_trouble.return_value": has_trouble})
-    loop = watcher(home=Mock(), replica=Mock(**{"attribute.written": written}), check=check)
+    loop = watcher(failback=Mock(), replica=Mock(**{"attribute.written": written}), check=check)
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
     loop.round(time.monotonic())
-    assert loop.home.work.call_args.args == (False, True, is_ready)
+    assert loop.failback.tick.call_args.args == (False, True, is_ready)
 
 
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_the_host_that_serves_is_barred_once_ec2_names_the_other_one(is_lost: bool) -> None:
     check = Mock(finds=lambda kind: kind == ELASTIC_IP)
-    loop = watcher(claims=Mock(**{"work.return_value": is_lost}), check=check)
+    loop = watcher(claims=Mock(**{"tick.return_value": is_lost}), check=check)
     loop.probes.configure_mock(**{"is_here.return_value": True, "ask.return_value": (False, True)})
     loop.round(time.monotonic())
-    assert loop.claims.work.call_args.args == (True, False, True, True)
+    assert loop.claims.tick.call_args.args == (True, False, True, True)
     assert loop.attribute.set.call_args.args[0].value == (BARRED if is_lost else FREE)
 
 
 @pytest.mark.parametrize(("claim", "value"), [("", FREE), (CLAIMED, BARRED)])
 def test_a_silent_host_keeps_what_it_claims(claim: str, value: int) -> None:
-    loop = watcher(claims=Mock(**{"work.return_value": False, "is_claimed.return_value": claim}))
+    loop = watcher(claims=Mock(**{"tick.return_value": False, "is_claimed.return_value": claim}))
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, False)})
     for _unused in range(12):
         loop.round(time.monotonic())
@@ -92,13 +92,13 @@ def test_a_round_without_probes_takes_its_time_and_writes(monkeypatch: pytest.Mo
     loop = watcher()
     loop.probes.is_here.return_value = here
     loop.round(7.0)
-    assert (pauses, loop.attribute.work.call_count, loop.ec2.refresh.call_count) == ([7.0], 1, 1)
+    assert (pauses, loop.attribute.tick.call_count, loop.ec2.refresh.call_count) == ([7.0], 1, 1)
 
 
-@pytest.mark.parametrize("part", ["path", "unheard"])
+@pytest.mark.parametrize("part", ["path", "hold_off"])
 @pytest.mark.parametrize(("says", "value"), [(False, FREE), (True, BARRED)])
 def test_a_part_may_bar_a_host_from_what_is_silent(part: str, says: bool, value: int) -> None:
-    loop = watcher(**{part: Mock(**{"work.return_value": says})})
+    loop = watcher(**{part: Mock(**{"tick.return_value": says})})
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, True)})
     for _unused in range(3):
         loop.round(time.monotonic())
@@ -106,14 +106,14 @@ def test_a_part_may_bar_a_host_from_what_is_silent(part: str, says: bool, value:
 
 
 def test_who_has_taken_over_and_lost_it_is_barred_though_its_start_still_runs() -> None:
-    loop = watcher(claims=Mock(**{"work.side_effect": [False] * 3 + [True]}), check=Mock(finds=lambda kind: False))
+    loop = watcher(claims=Mock(**{"tick.side_effect": [False] * 3 + [True]}), check=Mock(finds=lambda kind: False))
     loop.is_starting = lambda: True
     loop.probes.is_here.side_effect = [False] * 3 + [True]
     loop.probes.ask.side_effect = [(False, True)] * 3 + [(True, True)]
     for _unused in range(4):
         loop.round(time.monotonic())
     assert [each.args[0].value for each in loop.attribute.set.call_args_list] == [FREE, BARRED]
-    assert loop.claims.work.call_args.args == (True, True, True, False)
+    assert loop.claims.tick.call_args.args == (True, True, True, False)
 
 
 def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -130,11 +130,11 @@ def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pyt
 
 
 def test_a_host_without_a_slow_check_is_a_home_once_it_has_heard_who_serves() -> None:
-    loop = watcher(home=Mock())
+    loop = watcher(failback=Mock())
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.side_effect": [(False, True), (True, True)]})
     loop.round(0.0)
     loop.round(0.0)
-    assert [each.args for each in loop.home.work.call_args_list] == [(False, False, True), (False, True, True)]
+    assert [each.args for each in loop.failback.tick.call_args_list] == [(False, False, True), (False, True, True)]
 
 
 def test_nobody_is_told_anything_where_the_kernel_did_not_tell() -> None:
@@ -148,11 +148,11 @@ def test_a_standby_is_no_holder_for_its_claims_though_the_other_host_answers() -
     loop = watcher(claims=Mock())
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, True)})
     loop.round(0.0)
-    assert loop.claims.work.call_args.args == (False, False, True, False)
+    assert loop.claims.tick.call_args.args == (False, False, True, False)
 
 
 def test_a_host_that_gives_it_up_is_barred_while_it_still_serves() -> None:
-    loop = watcher(path=Mock(**{"work.return_value": True}))
+    loop = watcher(path=Mock(**{"tick.return_value": True}))
     loop.probes.is_here.return_value = True
     loop.round(0.0)
     assert loop.attribute.set.call_args.args[0].value == BARRED

@@ -56,7 +56,7 @@ def probes(monkeypatch: pytest.MonkeyPatch) -> Probes:
     monkeypatch.setattr(FakeEcho, "unreachable", set())
     monkeypatch.setattr(FakeEcho, "made", [])
     settings: Any = SimpleNamespace(
-        kind=eni, mac_address="02:00:00:00:00:01", private_ip="10.0.1.100", ip_elsewhere="10.0.1.100"
+        peer_ip=None, mac_address="02:00:00:00:00:01", private_ip="10.0.1.100", ip_elsewhere="10.0.1.100"
     )
     return Probes(settings, ["10.0.1.11", "10.0.1.12"])
 
@@ -104,7 +104,8 @@ def test_a_host_without_a_primary_link_hears_nobody(probes: Probes, monkeypatch:
 
 def test_after_an_error_the_kernel_is_asked_by_a_new_socket(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watcher_probes, "Netlink", Mock())
-    probes = Probes(Mock(**{"kind.is_here.side_effect": [False, OSError(), True]}))
+    monkeypatch.setattr(eni, "is_here", Mock(side_effect=[False, OSError(), True]))
+    probes = Probes(Mock(peer_ip=None))
     assert [probes.is_here() for _unused in range(3)] == [False, None, True]
     assert watcher_probes.Netlink.call_count == 2
 

@@ -1,0 +1,260 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What CloudWatch is told: each byte once, whatever ends, moves or begins anew meanwhile."""
+
+from __future__ import annotations
+
+import itertools
+import time
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from evernat.aws import session
+from evernat.cli import cloudwatch
+from evernat.cli.cloudwatch import ACTIVE, Meter, rows
+from evernat.kernel import conntrack_stats, procfs
+from evernat.kernel.data_path import DataPath
+from evernat.state import throttling
+
+from .test_top import CLIENT, NETWORKS, OTHER, attribute, message, table
+
+UP, DOWN, PACKETS = "BytesInFromSource", "BytesOutToSource", "PacketsInFromSource"
+
+
+def meter(*networks: tuple[int, int, str]) -> Meter:
+    made = Meter()
+    made.serve(list(networks or NETWORKS))
+    return made
+
+
+def test_open_and_ended_connections_are_summed_for_each_service() -> None:
+    made = meter()
+    made.end(table(("10.9.9.9", 2, (9, 9, 9, 9)), (CLIENT, 5, None), (CLIENT, 1, (1, 10, 2, 100))))
+    rest = (CLIENT, 3, (3, 30, 4, 400)), (OTHER, 4, (5, 50, 6, 600)), (OTHER, 5, None)
+    totals = made.total(table(("10.9.9.9", 6, (9, 9, 9, 9)), *rest))
+    assert {name: [had[each] for each in (UP, DOWN, PACKETS)] for name, had in totals.items()} == {
+        "nat-a": [40, 500, 4],
+        "nat-b": [50, 600, 5],
+    }
+    assert totals["nat-a"][ACTIVE] == 0  # these are UDP
+
+
+def test_what_ends_counts_once_and_stays_counted() -> None:
+    made = meter()
+    old = (CLIENT, 1, (1, 10, 2, 100))
+    assert made.total(table(old))["nat-a"][UP] == 10
+    made.end(table(old))
+    assert made.total(table(old))["nat-a"][UP] == 10  # it was read before it ended
+    assert made.total([])["nat-a"][UP] == 10
+    assert made.total(table(old))["nat-a"][UP] == 20  # a new one, to which the kernel gave the same number
+
+
+def test_a_service_that_comes_back_begins_anew() -> None:
+    made = meter()
+    made.end(table((CLIENT, 1, (1, 10, 2, 100))))
+    made.serve(NETWORKS[1:])
+    made.end(table((CLIENT, 2, (1, 10, 2, 100))))
+    assert list(made.total([])) == ["nat-b"]
+    made.serve(NETWORKS)
+    assert made.total([])["nat-a"][UP] == 0
+
+
+def test_counters_are_told_by_what_they_grew() -> None:
+    told = rows(
+        "nat", {UP: 100, "PacketsDropCount": 9}, {ACTIVE: 7, UP: 150, "PacketsDropCount": 2}, {"Peak": 1.5}, 9.0
+    )
+    assert told == [
+        ("nat", ACTIVE, 7, "Count", 9.0),
+        ("nat", UP, 50, "Bytes", 9.0),
+        ("nat", "PacketsDropCount", 0, "Count", 9.0),
+        ("nat", "Peak", 1.5, "None", 9.0),
+    ]
+    asked = cloudwatch.parameters_of("NAT", told)
+    assert asked["Action"] == "PutMetricData"
+    assert asked["MetricData.member.2.Value"] == "50"
+    names = ("MetricName", "Unit", "Dimensions.member.1.Name", "Dimensions.member.1.Value")
+    assert [asked[f"MetricData.member.2.{name}"] for name in names] == [UP, "Bytes", "NatGatewayId", "nat"]
+    assert asked["MetricData.member.2.Timestamp"] == "1970-01-01T00:00:09Z"
+
+
+@pytest.mark.parametrize("never", ["InvalidParameterValue", "ValidationError", "InvalidFormat", "MissingParameter"])
+def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatch, never: str) -> None:
+    from _evernat_core.api import ApiError
+
+    answers: list[str] = ["Timeout", "Timeout", "", never, ""]
+    sent: list[int] = []
+
+    def ask(parameters: dict[str, str], region: str) -> None:
+        sent.append(sum(name.endswith(".Value") and "Dimensions" not in name for name in parameters))
+        answer = answers.pop(0)
+        if answer:
+            raise ApiError(answer, "no")
+
+    logged: list[Any] = []
+    monkeypatch.setattr(cloudwatch, "_ask", ask)
+    sender = cloudwatch.Sender(
+        {"namespace": "NAT", "region": "eu-west-1"}, lambda level, **fields: logged.append(fields)
+    )
+    for _unused in range(5):
+        sender.send([("nat", UP, 1, "Bytes", 0.0)])
+    assert sent == [1, 2, 3, 1, 1]
+    sender.send([])  # a standby has nothing to tell, and makes no call
+    assert [fields["reason"] for fields in logged] == ["Timeout: no", f"{never}: no"]
+    answers.append("Timeout")
+    rows = [("nat", UP, 1, "Bytes", float(at)) for at in range(2000)]
+    sender.send(rows)
+    assert sender.waiting == rows[-cloudwatch.KEPT :]
+    assert len(sender.waiting) <= 1000  # CloudWatch takes no more at once
+
+
+class Kernel:
+    """A host that serves, or not; a minute takes no time."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.pieces: list[bytes] = []
+        self.served = [(SimpleNamespace(name=""), SimpleNamespace())]
+        self.carried, self.asked = 0, 100
+        self.heard = 0.0  # seconds
+        monkeypatch.setattr(cloudwatch.snapshot, "settings_here", lambda: iter(self.served))
+        monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: [(*NETWORKS[0][:2], "")] if served else [])
+        monkeypatch.setattr(cloudwatch, "Host", lambda settings: self)
+        monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: [message(CLIENT, 1, (1, self.carried, 0, 0))])
+
+    def receive(self, seconds: float = 0.0) -> int:
+        self.carried += 100 * (seconds > 0)
+        self.heard += seconds
+        return 0
+
+    def counters(self) -> dict[str, int]:
+        return {"ConnectionAttemptCount": self.asked}
+
+    def link(self, name: str) -> int:
+        return self.carried
+
+
+def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = Kernel(monkeypatch)
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    settings = {"pair": "nat", "gateways": {"nat": "nat-0123456789abcdef0"}}
+    minutes = cloudwatch.Minutes(settings, kernel)  # type: ignore[arg-type]
+    kernel.carried = 5000  # before the program began
+    told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
+    assert told[UP] == ("nat-0123456789abcdef0", 600)
+    assert told["ConnectionAttemptCount"][1] == 0
+    assert kernel.heard == 60
+    assert told["PeakBytesPerSecond"][1] > 0
+    assert told["PeakPacketsPerSecond"][1] > 0
+    kernel.asked = 130
+    told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
+    assert (told[UP][1], told["ConnectionAttemptCount"][1]) == (600, 30)
+    assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}["ConnectionAttemptCount"] == 0
+    served, kernel.served = kernel.served, []
+    before = kernel.carried
+    assert minutes.next() == []
+    assert kernel.carried > before  # a standby lets the minute pass, too
+    kernel.served, kernel.carried = served, 0  # a takeover: the kernel counts from here on
+    kernel.asked = 170  # what the host counts has gone on meanwhile
+    told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
+    assert (told[UP][1], told["ConnectionAttemptCount"][1]) == (600, 0)
+
+
+def test_a_minute_is_the_clocks(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(time, "time", lambda: 600.0 + 58.5)
+    assert cloudwatch._rest() == 1.5
+
+
+def test_without_settings_it_ends(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+    monkeypatch.setattr(cloudwatch, "SETTINGS", "/nonexistent/cloudwatch.json")
+    assert cloudwatch.main([]) == 3
+    assert "monitoring_cloudwatch_namespace is not set" in capsys.readouterr().err
+    monkeypatch.setattr(cloudwatch, "SETTINGS", "/dev/null")  # as a full disk leaves them
+    assert cloudwatch.main([]) == 3
+
+
+def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    (tmp_path / "statistics").write_text(
+        "entries insert_failed drop\n00000009 0000000a 00000001\n00000009 00000002 00000001\n"
+    )
+    monkeypatch.setattr(conntrack_stats, "STATISTICS", str(tmp_path / "statistics"))
+    told = {("router", "counters"): ["tcp asked=70 answered=50"]}
+    monkeypatch.setattr(DataPath, "query", lambda self, verb: told[self.command, verb])
+    monkeypatch.setattr(cloudwatch, "Netlink", MagicMock())
+    settings = Mock(data_path="router", mac_address="its mac")
+    monkeypatch.setattr(throttling, "load", lambda: Mock(totals={"pps": 100, "conntrack": 200}))
+    monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: {"its mac": SimpleNamespace(name="ens6")}[mac])
+    monkeypatch.setattr(procfs, "link_counter", lambda link, name: {"rx_dropped": 1, "tx_dropped": 2}[name])
+    assert cloudwatch.Host(settings).counters() == {
+        "ConnectionAttemptCount": 70,
+        "ConnectionEstablishedCount": 50,
+        "ErrorPortAllocation": 12,
+        "PacketsDropCount": 303,
+    }
+    monkeypatch.setattr(throttling, "load", lambda: None)  # nobody counts them
+    monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: None)  # it has just left
+    assert cloudwatch.Host(settings).counters()["PacketsDropCount"] == 0
+
+
+def test_it_sends_each_minute_until_another_release_is_installed(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    settings, current, connect, sleep = tmp_path / "settings", tmp_path / "current", Mock(), Mock()
+    settings.write_text('{"namespace": "NAT", "region": "eu-west-1"}')
+    current.symlink_to("this release")
+    connect.return_value.ask.side_effect = lambda parameters, seconds: current.unlink()
+    minutes = Mock(**{"next.side_effect": [OSError("no table"), [("nat", UP, 1, "Bytes", 0.0)]]})
+    monkeypatch.setattr(cloudwatch, "SETTINGS", str(settings))
+    monkeypatch.setattr(cloudwatch, "CURRENT", str(current))
+    monkeypatch.setattr(cloudwatch, "Log", Mock())
+    monkeypatch.setattr(cloudwatch, "Sender", Mock(wraps=cloudwatch.Sender))
+    monkeypatch.setattr(cloudwatch, "Minutes", Mock(return_value=minutes))
+    monkeypatch.setattr(cloudwatch.conntrack, "DestroyEvents", MagicMock)
+    monkeypatch.setattr(session, "service_client", connect)
+    monkeypatch.setattr(time, "sleep", sleep)
+    assert cloudwatch.main([]) == 0
+    connect.assert_called_once_with("monitoring", "eu-west-1")
+    assert cloudwatch.Sender.call_args.args[1] is cloudwatch.Log.return_value  # for what CloudWatch refuses
+    assert cloudwatch.Minutes.call_args.args[0] == {"namespace": "NAT", "region": "eu-west-1"}
+    assert connect.return_value.ask.call_args.args[0]["Namespace"] == "NAT"
+    assert (connect.return_value.server.close.call_count, sleep.call_args.args) == (1, (60,))
+
+
+def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = Kernel(monkeypatch)
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    monkeypatch.setattr(cloudwatch, "time", Mock(time=lambda: 6000.4, monotonic=itertools.count(100.0, 10.0).__next__))
+    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    minutes.next()
+    kernel.pieces += [message(CLIENT, 2, (1, 3, 0, 0)), message(CLIENT, 3, (1, 4, 0, 0))]
+    for sent in (607, 600):
+        told = {name: (value, at) for _gateway, name, value, _unit, at in minutes.next()}
+        assert (told[UP], told["PeakBytesPerSecond"][0]) == ((sent, 5970), 10)
+
+
+def test_a_tcp_connection_is_told_by_each_name_of_a_nat_gateway() -> None:
+    tcp = message(CLIENT, 1, (1, 20, 3, 400)).replace(attribute(1, b"\x11"), attribute(1, b"\x06"))
+    assert meter().total(cloudwatch.conntrack.read(tcp))["nat-a"] == {
+        ACTIVE: 1, UP: 20, "BytesOutToDestination": 20, DOWN: 400, "BytesInFromDestination": 400,
+        PACKETS: 1, "PacketsOutToDestination": 1, "PacketsOutToSource": 3, "PacketsInFromDestination": 3,
+    }  # fmt: skip
+
+
+def test_each_service_is_a_gateway_of_its_own(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = Kernel(monkeypatch)
+    kernel.served = [(SimpleNamespace(name=name), SimpleNamespace()) for name in ("nat-a", "nat-b")]
+    monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: NETWORKS)
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {"nat-a": "nat-01"}}, kernel)  # type: ignore[arg-type]
+    told = {gateway: value for gateway, name, value, _unit, _at in minutes.next() if name == UP}
+    assert told == {"nat-01": 600, "nat-b": 0}
+
+
+def test_a_connection_that_ends_while_the_table_is_read_is_not_missed(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel, readings = Kernel(monkeypatch), [[], [message(CLIENT, 2, (1, 7, 0, 0))]]
+    monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: kernel.pieces.extend(readings.pop(0)) or [])
+    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 7

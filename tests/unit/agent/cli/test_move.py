@@ -1,0 +1,468 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`evernat move`: what it chooses, what it refuses, and that nobody wants a move any more once it has ended."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+from recorded import CIB, MONITOR, seen, seen_in_zones
+
+from evernat.cli import move
+from evernat.cli.move import Refused
+from evernat.health import snapshot
+from evernat.health.snapshot import Snapshot
+from evernat.pacemaker import cluster, commands
+from evernat.state import moves
+from evernat.util.deadline import Deadline
+
+BANNED = '<ban id="cli-ban-eni-on-nat-b" resource="eni" node="nat-b" weight="-1000000" promoted-only="false"/>'
+
+
+SERVES = '<resource id="eni" role="Started" managed="true"><node name="{}"/></resource>'
+
+
+def served_by(name: str, service: str = "eni", barred: str = "0", failure: str = "") -> str:
+    """What crm_mon says once the other host has it."""
+    hosts = "".join(f'<node name="{each}" online="true"/>' for each in ("nat-a", "nat-b"))
+    attribute = f'<attribute name="barred" value="{barred}"/>'
+    has = SERVES.format(name).replace('"eni"', f'"{service}"') if name else ""
+    return (
+        f"<r><nodes>{hosts}</nodes><resources>{has}</resources><failures>{failure}</failures>"
+        f'<node_attributes><node name="nat-b">{attribute}</node></node_attributes></r>'
+    )
+
+
+def planned(surveys: list[Snapshot], *arguments: str) -> list[tuple[str, str, str]]:
+    options = move._options(arguments)
+    assert options
+    return [(each.seen.service.name, each.old, each.new) for each in move.plan(surveys, options)]
+
+
+@pytest.mark.parametrize(
+    "arguments", [(), ("nat-b",), ("--from", "nat-a"), ("--from=nat-a", "--service="), ("--from=",)]
+)
+@pytest.mark.parametrize("here", ["nat-a", "nat-b"])
+def test_the_interface_goes_to_the_other_host(here: str, arguments: tuple[str, ...]) -> None:
+    assert planned([seen(here)], *arguments) == [("", "nat-a", "nat-b")]
+
+
+@pytest.mark.parametrize("arguments", [("nat-a",), ("--from", "nat-b")])
+def test_what_is_already_so_is_no_move(arguments: tuple[str, ...]) -> None:
+    """So a command that is typed twice does not bring it back."""
+    assert planned([seen()], *arguments) == []
+    assert planned(seen_in_zones()) == []
+
+
+def test_a_service_goes_home_or_where_it_is_told_to() -> None:
+    assert planned(seen_in_zones(), "--from", "nat-a") == [("nat-a", "nat-a", "nat-b")]
+    assert planned(seen_in_zones(), "nat-b") == [("nat-a", "nat-a", "nat-b")]
+    assert planned(seen_in_zones(), "--service", "nat-b") == [("nat-b", "nat-b", "nat-a")]
+    away = seen_in_zones()
+    assert away[1].cluster
+    away[1].cluster.holder = "nat-a"
+    assert planned(away) == [("nat-b", "nat-a", "nat-b")]
+    assert len(planned(away, "nat-b")) == len(planned(away, "--from", "nat-a")) == 2
+
+
+@pytest.mark.parametrize(
+    ("arguments", "told"),
+    [
+        (["nat-c"], "nat-c is none of the hosts nat-a and nat-b."),
+        (["--from", "nat-c"], "nat-c is none of the hosts nat-a and nat-b."),
+        (["--service", "nat-a"], "there is no service nat-a: the hosts serve the interface."),
+    ],
+)
+def test_what_is_not_known_is_named(arguments: list[str], told: str) -> None:
+    with pytest.raises(Refused, match=told):
+        planned([seen()], *arguments)
+
+
+def test_of_three_hosts_one_gets_only_what_it_stands_in_for() -> None:
+    surveys = seen_in_zones()
+    surveys[1].cluster.hosts["nat-c"] = surveys[1].cluster.hosts.pop("nat-a")
+    for arguments in (["nat-c"], ["nat-c", "--service", "nat-b"]):
+        assert planned(surveys, *arguments) == [("nat-b", "nat-b", "nat-c")]
+    with pytest.raises(Refused, match="nat-c does not stand in for nat-a"):
+        planned(surveys, "nat-c", "--service", "nat-a")
+
+
+@pytest.mark.parametrize(
+    "typed", ["a b", "a --from b", "--from", "--service", "--timeout", "--now", "--now 5", "--timeout x", "--timeout=0"]
+)
+def test_wrong_arguments_change_nothing(typed: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert move._options(typed.split()) is None
+    assert move.main(typed.split()) == 3
+    assert capsys.readouterr().err.endswith(move.USAGE)
+    assert move.main(["--help"]) == 0
+
+
+def test_what_nobody_serves_is_not_moved() -> None:
+    stopped = seen(monitor=MONITOR.replace('role="Started"', 'role="Stopped"'))
+    with pytest.raises(
+        Refused, match=r"nobody serves the interface, because no watcher runs on nat-a\. To end that: run"
+    ):
+        planned([stopped])
+
+
+def against(found: Snapshot, to: str = "nat-b") -> list[str]:
+    return move.against(move.Move(found, "nat-a", to))
+
+
+def test_what_stands_against_a_move_is_told_with_its_remedy() -> None:
+    assert against(seen()) == []
+    banned = seen(monitor=MONITOR.replace("</bans>", f"{BANNED}</bans>"))
+    (text,) = against(banned)
+    assert "nat-b is banned from the interface, by crm_resource. To end that: run crm_resource" in text
+    lost = seen()
+    assert lost.cluster
+    lost.cluster.takers["nat-b"] = False
+    assert "nat-b could not take over" in against(lost)[0]
+    lost.cluster.takers["nat-b"], lost.cluster.holder, lost.barred_why = False, "", "it answers elsewhere"
+    assert against(lost) == ["nat-b could not take over the interface: see evernat status there"]
+
+
+def test_a_start_that_has_failed_costs_the_clients_of_an_interface_alone() -> None:
+    interface, service = seen(), seen_in_zones()[0]
+    for found in (interface, service):
+        assert found.cluster
+        found.cluster.hosts["nat-b"].failed = "start: no link came"
+    assert "an operation failed on nat-b: start: no link came" in against(interface)[0]
+    assert against(service) == []
+
+
+def test_a_pair_whose_site_run_ended_early_is_told_to_go_on() -> None:
+    """Its hosts have the command, and Pacemaker not yet the rule: it would wait in vain."""
+    (text,) = against(seen(cib=CIB.replace("eni-where-wanted", "eni-where")))
+    assert "run ansible-playbook evernat.aws.site" in text
+
+
+def test_a_trouble_of_the_old_host_is_a_reason_to_move() -> None:
+    ill = seen()
+    ill.faults, ill.drift = ["a rule is missing"], ["the source/dest check is on"]
+    ill.cluster.hosts["nat-a"].failed = "monitor: a rule is missing"
+    assert against(ill) == []
+
+
+def test_a_preferred_old_host_would_get_it_back_and_maintenance_keeps_it_there() -> None:
+    preferred, maintained = seen(), seen()
+    preferred.cluster.preferred = ["nat-a"]
+    maintained.cluster.is_maintained, maintained.cluster.takers = True, {"nat-b": False}
+    assert against(preferred)[0].startswith("nat-a is preferred")
+    assert against(maintained)[0].startswith("Pacemaker is in maintenance mode")
+    preferred.cluster.preferred = ["nat-c"]  # of three hosts
+    assert against(preferred) == []
+
+
+def failed(reason: str, call: int) -> str:
+    return f'<failure op_key="eni_start_0" node="nat-b" exitreason="{reason}" exitcode="1" call="{call}"/>'
+
+
+@pytest.fixture
+def pacemaker(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Its commands: crm_mon tells the files 0 to 9, each once and the last one for ever. `asked`: the others' calls."""
+    (tmp_path / "crm_mon").write_text(f"#!/bin/sh\ncd {tmp_path}; set -- [0-9]; cat $1; [ $# = 1 ] || rm $1\n")
+    for name in ("attrd_updater", "crm_resource"):
+        (tmp_path / name).write_text(f'#!/bin/sh\necho {name} "$@" >>{tmp_path}/asked\n')
+    for name in ("crm_mon", "attrd_updater", "crm_resource"):
+        (tmp_path / name).chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    monkeypatch.setattr(move, "POLL_INTERVAL", 0.01)
+    monkeypatch.setattr(move.Clients, "_is_here", lambda self: True)
+    return tmp_path
+
+
+def answers(folder: Path, *told: str) -> None:
+    for place, each in enumerate(told):
+        (folder / str(place)).write_text(each)
+
+
+WISH = [
+    "attrd_updater --name wanted --node nat-b --update 1",
+    "attrd_updater --name wanted --node nat-b --delete",
+]
+
+
+@pytest.mark.parametrize(("state", "waits"), [("S_IDLE", False), ("S_TRANSITION_ENGINE", True)])
+def test_an_idle_pacemaker_is_not_waited_for(pacemaker: Path, state: str, waits: bool) -> None:
+    """The host that decides is asked. The command that waits takes two seconds at least."""
+    told = f'[ "$1" = -D ] && echo "Designated Controller is: nat-b" || echo "Controller on $2 in state {state}: ok"'
+    (pacemaker / "crmadmin").write_text(f"#!/bin/sh\n{told}\n")
+    (pacemaker / "crmadmin").chmod(0o755)
+    assert move._rests()
+    assert (pacemaker / "asked").exists() == waits
+    assert not waits or (pacemaker / "asked").read_text() == "crm_resource --wait --timeout 30s\n"
+
+
+def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> None:
+    """Without the request, a host that its watcher still bars would lose it again."""
+    answers(pacemaker, served_by("nat-a"), served_by(""), served_by("nat-b", barred="1"), served_by("nat-b"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    move._carry_out(made, Deadline(10.0))
+    assert (made.holder, made.failed) == ("nat-b", "")
+    assert (pacemaker / "asked").read_text().splitlines() == WISH
+    assert [each.name for each in pacemaker.iterdir() if each.name.isdigit()] == ["3"]
+    assert move.exit_code([made], checks=False) == 0
+
+
+def test_a_start_that_fails_ends_the_request_and_is_told(pacemaker: Path) -> None:
+    """A failure of before does not count."""
+    old, new = failed("of yesterday", 7), failed("no link came", 9)
+    answers(pacemaker, served_by("", failure=old), *[served_by("", failure=old + new)] * 2, served_by("nat-a"))
+    found = seen()
+    assert found.cluster
+    found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "of yesterday"}
+    made = move.Move(found, "nat-a", "nat-b")
+    move._carry_out(made, Deadline(10.0))
+    assert (made.holder, made.failed) == ("nat-a", "no link came")
+    assert (pacemaker / "asked").read_text().splitlines() == WISH
+    assert move.exit_code([made], checks=False) == 1
+    assert "nat-b did not take over the interface: no link came. nat-a serves the interface now." in move._did(made)
+
+
+def test_it_is_over_when_the_new_host_is_lost(pacemaker: Path) -> None:
+    """It waited for a dead host until its time was over: four minutes."""
+    alone = served_by("").replace('"nat-b" online="true"', '"nat-b" online="false"')
+    answers(pacemaker, served_by("nat-a"), alone, alone.replace("<resources>", f"<resources>{SERVES.format('nat-a')}"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    began = time.monotonic()
+    move._carry_out(made, Deadline(60.0))
+    assert time.monotonic() - began < 30
+    assert (made.holder, made.failed) == ("nat-a", "nat-b was lost")
+    told = "nat-b was lost, and did not take over the interface. nat-a serves the interface now."
+    assert move._did(made).startswith(told)
+
+
+def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Then it is told what the clients have noticed, and how long each step of this move took."""
+    joining, shared, barred, there = told = [seen_in_zones()[0].cluster for _unused in range(4)]
+    joining.hosts["nat-b"].online, joining.hosts["nat-b"].joins = False, True
+    for pair in (shared, barred, there):
+        pair.holder, pair.is_shared = "nat-b", pair is shared
+        pair.hosts["nat-b"].attributes["barred"] = str(int(pair is barred))
+    made, steps = move.Move(seen_in_zones()[0], "nat-a", "nat-b"), Mock()
+    steps.parse.side_effect, steps.Request.return_value.problem = told, ""
+    steps.Clients.return_value.without_nat = 1.26
+    for owner, name in ((cluster, "parse"), (move, "Request"), (move, "Clients"), (commands, "begin"), (time, "sleep")):
+        monkeypatch.setattr(owner, name, getattr(steps, name))
+    monkeypatch.setattr(commands, "end", lambda child, deadline: (0, ""))
+    moves.record({"at": time.time() + 600, "phases": {"routes": 0.5}})
+    moves.record({"at": 1.0, "phases": {"routes": 9.0}})
+    move._carry_out(made, Deadline(600.0))
+    done = [each[0] for each in steps.mock_calls]
+    assert done[-4:] == ["begin", "parse", "Request().end", "Clients().join"]
+    assert (done.count("parse"), done.count("sleep"), made.is_lost) == (4, 3, False)
+    data = made.as_data()
+    assert (data["holder"], data["without_nat"], data["phases"]) == ("nat-b", 1.3, {"routes": 0.5})
+    assert (data["service"], data["to"], data["failed"]) == ("nat-a", "nat-b", "")
+    assert "The clients were without NAT for 1.3 s" in move._did(made)
+
+
+def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -> None:
+    (pacemaker / "attrd_updater").write_text('#!/bin/sh\necho refused; [ "$5" = --delete ]\n')
+    answers(pacemaker, served_by("nat-a"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    move._carry_out(made, Deadline(0.0))
+    assert made.failed == "Pacemaker did not take the request: refused"
+    assert move._did(made).startswith(f"nat-b did not take over the interface: {made.failed}.")
+
+
+def test_what_pacemaker_says_to_the_end_of_a_request_is_not_shown(pacemaker: Path, capfd: Any) -> None:
+    """It would stand before the JSON."""
+    (pacemaker / "attrd_updater").write_text("#!/bin/sh\necho done; echo a warning >&2\n")
+    move.Request(seen().service, "nat-b").end()
+    assert capfd.readouterr() == ("", "")
+
+
+def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) -> None:
+    request = move.Request(seen().service, "nat-b")
+    group = os.getpgid(request._child.pid)
+    request.end()
+    assert group != os.getpgrp()
+    assert request._child.stdin  # it waits for this program's end, not for that of the terminal's input
+
+
+def test_it_ends_in_time(pacemaker: Path) -> None:
+    answers(pacemaker, served_by("nat-a"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    move._carry_out(made, Deadline(0.1))
+    assert (made.holder, made.failed) == ("nat-a", "")
+    assert (pacemaker / "asked").read_text().splitlines() == WISH
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
+def test_whatever_ends_it_ends_the_request(pacemaker: Path, number: signal.Signals) -> None:
+    requests = "from evernat.cli import move; from evernat.pacemaker.names import INTERFACE; import time; "
+    requests += "request = move.Request(INTERFACE, 'nat-b'); print(flush=True); time.sleep(60)"
+    library = Path(move.__file__).parents[2]
+    paths = os.pathsep.join([str(library), str(library.parent / "plugins" / "module_utils")])
+    with subprocess.Popen(
+        [sys.executable, "-c", requests], env={**os.environ, "PYTHONPATH": paths}, stdout=subprocess.PIPE
+    ) as child:
+        assert child.stdout
+        child.stdout.readline()
+        assert (pacemaker / "asked").read_text().splitlines() == WISH[:1]
+        child.send_signal(number)
+    end = time.monotonic() + 10
+    while (pacemaker / "asked").read_text().splitlines() != WISH and time.monotonic() < end:
+        time.sleep(0.02)
+    assert (pacemaker / "asked").read_text().splitlines() == WISH
+
+
+def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+    monkeypatch.setattr(move.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(commands, "begin", lambda argv, takes_input=False: None)
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [seen()])
+    for step in ("_send_connections", "_carry_out"):
+        monkeypatch.setattr(move, step, Mock(side_effect=AssertionError("a check moves nothing")))
+    assert move.main(["--check"]) == 0
+    assert capsys.readouterr().out == "The interface would go from nat-a to nat-b.\n"
+    assert move.main(["--check", "--json"]) == 0
+    told = json.loads(capsys.readouterr().out)
+    assert told["text"] == "The interface would go from nat-a to nat-b."
+    assert (told["refused"], told["moves"][0]["from"], told["moves"][0]["holder"]) == ("", "nat-a", "nat-a")
+    assert move.main(["nat-c"]) == 1
+    assert capsys.readouterr().err == "Nothing was changed: nat-c is none of the hosts nat-a and nat-b.\n"
+
+
+@pytest.mark.parametrize(("looks", "seconds"), [("h..o", 0), ("h..h....o", 5), ("o?...h", 5), ("h..", 0), ("h...", 4)])
+def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch, looks: str, seconds: int) -> None:
+    """A look a second: it is here, the other host answers, nobody does, or the kernel can't be read.
+
+    A probe or two that were lost are no outage.
+    """
+    clients, clock = move.Clients(seen().settings), [1000.0]
+
+    def now() -> str:
+        return looks[int(clock[0]) - 1000]
+
+    def look(config: Any) -> str:
+        if now() == "?":
+            raise move.netconfig.HostError
+        return now()
+
+    def pause(until: float) -> None:
+        clock[0] += 1
+        clients.is_over = clock[0] - 1000 == len(looks)
+
+    monkeypatch.setattr(move, "time", Mock(monotonic=lambda: clock[0]))
+    monkeypatch.setattr(move, "pause", pause)
+    monkeypatch.setattr(move.netconfig, "read_view", look)
+    monkeypatch.setattr(move.netconfig, "is_stopped", lambda view, config: view != "h")
+    monkeypatch.setattr(clients, "_probes", Mock(ask=lambda until: (now() == "o" and until > clock[0], False)))
+    clients.run()
+    assert clients.without_nat == seconds
+    assert clients.daemon
+
+
+@pytest.fixture
+def steps(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Of a move that root asks for: `send` the connections, and `carry_out`."""
+    made = Mock(**{"carry_out.side_effect": lambda each, deadline: setattr(each, "holder", each.new)})
+    monkeypatch.setattr(move.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(move, "_rests", lambda: True)
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [seen() if is_root else Snapshot()])
+    monkeypatch.setattr(move, "_send_connections", made.send)
+    monkeypatch.setattr(move, "_carry_out", made.carry_out)
+    return made
+
+
+def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    assert move.main(["--timeout", "50"]) == move.DONE
+    assert [each[0] for each in steps.mock_calls] == ["send", "carry_out"]
+    assert 0 < steps.carry_out.call_args.args[1].left() <= 50
+    assert capsys.readouterr().out == "The interface went from nat-a to nat-b. The clients had NAT all the time.\n"
+
+
+def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    away = seen_in_zones()
+    away[1].cluster.holder, away[1].cluster.takers = "nat-a", {"nat-b": True}
+    monkeypatch.setattr(snapshot, "take", lambda is_root: away)
+    monkeypatch.setattr(move, "Deadline", lambda seconds: seconds)
+    assert move.main(["nat-b"]) == move.DONE
+    assert [each.args[1] for each in steps.carry_out.call_args_list] == [240, 240]
+
+
+@pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NOT_SERVED)])
+def test_the_exit_code_says_whether_anybody_serves(steps: Mock, holder: str, code: int) -> None:
+    steps.carry_out.side_effect = lambda each, deadline: setattr(each, "holder", holder)
+    assert move.main([]) == code
+    done, other = move.Move(seen(), "nat-b", "nat-b"), move.Move(seen(), holder, "nat-b")
+    assert move.exit_code([done, other], checks=False) == code  # of two services
+
+
+def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    steps.carry_out.side_effect = KeyboardInterrupt
+    assert move.main([]) == move.NOT_MOVED
+    assert signal.getsignal(signal.SIGTERM) is signal.default_int_handler  # as by Ctrl-C
+    assert capsys.readouterr().err.startswith("Interrupted")
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "stand_in", "told"),
+    [
+        (os, "geteuid", lambda: 1000, "Only root may move"),
+        (move, "_rests", lambda: False, "Pacemaker was still busy"),
+        (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
+        (snapshot, "take", lambda is_root: [Snapshot()], "Pacemaker does not answer on this host"),
+        (snapshot, "take", lambda is_root: [Snapshot()], "Try it on the other one."),
+    ],
+)
+def test_what_is_refused_changes_nothing(
+    steps: Mock,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    owner: Any,
+    name: str,
+    stand_in: Any,
+    told: str,
+) -> None:
+    monkeypatch.setattr(owner, name, stand_in)
+    assert move.main([]) != move.DONE
+    assert (told in capsys.readouterr().err, steps.mock_calls) == (True, [])
+
+
+def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
+    """Else it restarts the service on the old host, which has served all the time."""
+    failure = failed("EC2 refused", 9).replace("eni_start", "eip-nat-a_migrate_from")
+    answers(pacemaker, served_by("nat-a", "eip-nat-a", failure=failure))
+    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move._carry_out(made, Deadline(10.0))
+    assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
+    assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"
+
+
+@pytest.mark.parametrize(
+    ("typed", "told"),
+    [
+        ("", "Each service is at home. To free a host, name it."),
+        *((typed, "There is nothing to move.") for typed in ("nat-a", "--from nat-b", "--service nat-a")),
+    ],
+)
+def test_where_nothing_moves_that_is_said(typed: str, told: str) -> None:
+    assert move.report_lines([], move._options(typed.split())) == [told]
+
+
+def test_a_host_that_is_neither_of_the_two_moves_it_and_says_nothing_of_the_clients(pacemaker: Path) -> None:
+    answers(pacemaker, served_by("nat-b"))
+    made = move.Move(seen(), "nat-a", "nat-b")
+    made.seen.settings = None
+    move._send_connections([made])
+    move._carry_out(made, Deadline(600.0))
+    assert (move._did(made), made.as_data()["without_nat"]) == ("The interface went from nat-a to nat-b.", None)
+
+
+def test_a_pacemaker_that_has_fallen_silent_names_no_holder(pacemaker: Path) -> None:
+    (pacemaker / "crm_mon").write_text("#!/bin/sh\nexit 102\n")
+    made = move.Move(seen(), "nat-a", "nat-b")
+    move._carry_out(made, Deadline(0.0))
+    assert move.exit_code([made], checks=False) == move.NOT_SERVED

@@ -1,0 +1,259 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`evernat top`: the kernel's messages read, and what clients have had of the traffic between two readings."""
+
+from __future__ import annotations
+
+import json
+import socket
+import struct
+import time
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from evernat.cli import top
+from evernat.kernel import conntrack
+from evernat.kernel.data_path import DataPath
+from evernat.kernel.netlink import NLMSG_DONE
+
+Carried = "tuple[int, int, int, int] | None"
+CLIENT, OTHER, SERVER = "10.0.2.5", "10.0.3.9", "192.0.2.10"
+NETWORKS = [(0x0A000200, 0x0A0002FF, "nat-a"), (0x0A000300, 0x0A0003FF, "nat-b")]
+
+
+def attribute(kind: int, value: bytes) -> bytes:
+    return struct.pack("=HH", 4 + len(value), kind) + value + bytes(-len(value) % 4)
+
+
+def message(
+    client: str, port: int, carried: Any, number: int = 1, kind: int = conntrack.NEW, number_first: bool = False
+) -> bytes:
+    """As Linux 6 packs it; other releases have the counters before the number."""
+    addresses = attribute(1, socket.inet_aton(client)) + attribute(2, socket.inet_aton(SERVER))
+    ports = attribute(1, b"\x11") + attribute(2, struct.pack(">H", port)) + attribute(3, struct.pack(">H", 443))
+    pair = attribute(0x8001, addresses) + attribute(0x8002, ports)
+    body = bytes(4) + attribute(0x8001, pair) + attribute(0x8002, pair) + attribute(3, bytes(4))
+    counters = b"".join(
+        attribute(0x8000 | way, attribute(1, struct.pack(">Q", packets)) + attribute(2, struct.pack(">Q", amount)))
+        for way, packets, amount in ((9, *carried[:2]), (10, *carried[2:]))
+    ) if carried else b""  # fmt: skip
+    which = attribute(12, struct.pack(">I", number))
+    body += which + counters if number_first else counters + which
+    return struct.pack("=IHHII", 16 + len(body), kind, 0, 1, 0) + body
+
+
+def table(*rows: tuple[Any, ...]) -> list[Any]:
+    return list(conntrack.read(b"".join(message(*row) for row in rows)))
+
+
+def traffic(before: list[Any]) -> top.Traffic:
+    return top.Traffic(before, lambda address: top.service_of(address, NETWORKS))
+
+
+def numbers(share: top.Share) -> tuple[int, ...]:
+    return share.sent, share.received, share.packets, share.connections, share.new, share.so_far
+
+
+@pytest.mark.parametrize("number_first", [True, False])
+def test_the_kernels_messages_are_read(number_first: bool) -> None:
+    done = struct.pack("=IHHIIi", 20, NLMSG_DONE, 2, 1, 0, 0)
+    piece = message(CLIENT, 5000, (1, 100, 2, 1 << 40), 77, number_first=number_first) + message(OTHER, 1, None) + done
+    one, other = conntrack.read(piece)
+    assert one[1:] == (struct.pack(">I", 77), socket.inet_aton(CLIENT), socket.inet_aton(SERVER), (1, 100, 2, 1 << 40))
+    assert other[4] is None
+    assert conntrack._ends(piece)
+    assert not conntrack._ends(piece[:-20])
+    for size in range(0, len(piece), 7):  # cut off anywhere
+        assert len(list(conntrack.read(piece[:size]))) <= 2
+
+
+def test_only_what_came_between_the_readings_counts() -> None:
+    seen = traffic(table((CLIENT, 1, (10, 1000, 10, 5000)), (CLIENT, 2, (1, 10, 1, 10)), ("10.9.9.9", 3, (1, 1, 1, 1))))
+    seen.end(table(("10.9.9.8", 6, (1, 1, 1, 1))))  # of no client
+    seen.end(table((CLIENT, 2, (3, 30, 1, 10)), (CLIENT, 4, (2, 200, 2, 300))))  # an old one, and a short one
+    seen.close(table((CLIENT, 1, (15, 1500, 20, 9000)), (OTHER, 5, (1, 50, 0, 0)), ("10.9.9.9", 3, (9, 9, 9, 9))))
+    assert {socket.inet_ntoa(address): numbers(share) for address, share in seen.clients.items()} == {
+        CLIENT: (500 + 20 + 200, 4000 + 300, 15 + 2 + 4, 1, 1, 10500),
+        OTHER: (50, 0, 1, 1, 1, 50),
+    }
+    assert numbers(seen.all) == numbers(seen.destinations[socket.inet_aton(SERVER)]) == (770, 4300, 22, 2, 2, 10550)
+    assert seen.all.bytes == 770 + 4300
+
+
+def test_what_ends_while_the_table_is_read_counts_once() -> None:
+    """An old connection that the first reading did not meet any more is none that has just begun."""
+    seen = traffic(table((CLIENT, 1, (1, 10, 0, 0))))
+    seen.end(table((CLIENT, 9, (1000, 10**9, 0, 0)), (CLIENT, 1, (2, 30, 0, 0))), is_early=True)
+    seen.end(table((CLIENT, 2, (5, 50, 0, 0))))
+    seen.close(table((CLIENT, 2, (5, 50, 0, 0)), (CLIENT, 1, (1, 7, 0, 0), 99)))  # the same ports, and a new number
+    assert numbers(seen.all) == (20 + 50 + 7, 0, 1 + 5 + 1, 1, 2, 7)
+
+
+def test_a_connection_with_the_ports_of_an_old_one_counts_from_nothing() -> None:
+    seen = traffic(table((CLIENT, 1, (9, 900, 0, 0)), ("10.9.9.9", 2, (1, 1, 1, 1))))
+    seen.close(table((CLIENT, 1, (1, 7, 0, 0), 99)))
+    assert (seen.all.sent, seen.missed) == (7, 0)
+
+
+def test_an_end_that_nobody_told_is_noticed() -> None:
+    """A kernel without replication tells of connections that began while somebody listened."""
+    seen = traffic(table((CLIENT, 1, (1, 10, 0, 0)), (CLIENT, 2, (1, 10, 0, 0)), (CLIENT, 3, (1, 10, 0, 0))))
+    seen.end(table((CLIENT, 1, (1, 10, 0, 0))))
+    seen.close(table((CLIENT, 2, (1, 10, 0, 0)), (CLIENT, 4, (1, 10, 0, 0))))
+    assert seen.missed == 1
+
+
+def test_connections_without_counters_are_told() -> None:
+    seen = traffic(table((CLIENT, 1, None)))
+    seen.close(table((CLIENT, 1, None), (CLIENT, 2, (1, 10, 1, 20))))
+    assert numbers(seen.all) == (10, 20, 2, 2, 1, 30)
+    assert any("1 connections are not counted" in line for line in top.as_text(seen, 5.0, True, top.Options()))
+    data = top.as_data(seen, 5.0, True, top.Options())
+    assert (data["seconds"], data["uncounted"], data["all"]) == (5.0, 1, vars(seen.all))
+    assert data["destinations"] == [{"address": SERVER, **vars(seen.all)}]
+    assert top.INCOMPLETE not in top.as_text(seen, 5.0, True, top.Options())
+
+
+def test_the_clients_of_one_service_stand_without_its_name() -> None:
+    """Also beside the host's own connections."""
+    seen = traffic([])
+    seen.close(table((CLIENT, 1, (1, 10, 1, 20)), ("192.0.2.99", 2, (1, 10, 1, 20))))
+    assert list(top.as_text(seen, 5.0, True, top.Options()))[2].startswith(f"{CLIENT}  ")
+
+
+def test_the_largest_come_first() -> None:
+    seen = traffic([])
+    seen.close(table((CLIENT, 1, (1, 9000, 1, 1)), (OTHER, 2, (50, 100, 1, 1)), (OTHER, 3, (50, 100, 1, 1))))
+    options = top._options(["--by", "packets", "--count=1", "--json", "--seconds", "3"])
+    assert options is not None
+    assert (options.seconds, options.as_json) == (3, True)
+    data = json.loads(json.dumps(top.as_data(seen, 3.0, True, options)))
+    assert [(each["address"], each["service"], each["packets"]) for each in data["clients"]] == [(OTHER, "nat-b", 102)]
+    options.by, options.count = "bytes", 5
+    lines = list(top.as_text(seen, 3.0, False, options))
+    assert lines[2].startswith(f"{CLIENT} (nat-a)")
+    assert [lines[place].split()[0] for place in (3, 6, 8)] == [OTHER, "destination", SERVER]
+    assert [each["service"] for each in top.as_data(seen, 3.0, True, options)["clients"]] == ["nat-a", "nat-b"]
+    assert lines[-1] == top.INCOMPLETE
+
+
+@pytest.mark.parametrize(
+    "wrong",
+    ["--by size", "--by", "--bye bytes", "--seconds 0", "--seconds x", "--seconds", "--count 0", "--count", "a"],
+)
+def test_wrong_options_are_refused(wrong: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert top.main(wrong.split()) == top.FAILED
+    assert "usage: evernat top" in capsys.readouterr().err
+
+
+def test_a_hundred_thousand_connections_are_read_within_two_seconds() -> None:
+    """Of CPU time, as the machine has other work too."""
+    piece = b"".join(message(CLIENT, port, (1, 100, 2, 200), port) for port in range(100))
+    began = time.process_time()
+    seen = traffic([])
+    seen.close(each for _unused in range(1000) for each in conntrack.read(piece))
+    assert seen.all.connections == 100_000
+    assert time.process_time() - began < 2
+
+
+def served(name: str) -> list[Any]:
+    return [(SimpleNamespace(name=name), Mock(private_ip="10.0.1.100", data_path="router"))]
+
+
+def test_a_service_has_the_clients_that_the_data_path_leads_to_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    told = ["10.0.2.0/24 10.0.1.100", "10.0.3.9 10.0.1.101", "half"]
+    monkeypatch.setattr(DataPath, "query", lambda self, verb: {("router", "clients"): told}[self.command, verb])
+    assert top.networks_of(served("nat-a")) == NETWORKS[:1]
+    assert [name for _first, _last, name in top.networks_of(served("nat-a") + served("nat-b"))] == ["nat-a", "nat-b"]
+    assert top.networks_of(served("")) == [(0x0A000200, 0x0A0002FF, ""), (0x0A000309, 0x0A000309, "")]
+    told.clear()
+    with pytest.raises(OSError, match="does not tell the clients' networks"):
+        top.networks_of(served(""))
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_it_shows_what_was_carried_between_two_readings(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], is_lost: bool
+) -> None:
+    """One connection stays, one ends during the first reading, and one after it."""
+    ends = MagicMock(lost=is_lost, **{"receive.return_value": 1})
+    ends.__enter__.return_value = ends
+    ends.pieces = [message(CLIENT, 2, (9, 9000, 9, 9000), 2), message(CLIENT, 3, (2, 30, 2, 40), 3)]
+    first = [message(CLIENT, 1, (1, 100, 1, 200)), message(CLIENT, 3, (1, 10, 1, 10), 3)]
+    monkeypatch.setattr(conntrack, "DestroyEvents", lambda: ends)
+    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, [message(CLIENT, 1, (2, 600, 2, 900))]]))
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+    assert top.main(["--json", "--seconds", "7"]) == top.DONE
+    told = json.loads(capsys.readouterr().out)
+    (client,) = told["clients"]
+    assert (client["address"], client["sent"], client["received"], told["whole"]) == (CLIENT, 520, 730, not is_lost)
+    assert 0 < ends.receive.call_args_list[1].args[0] <= 7
+    assert ends.receive.call_count == 3  # what ends during the second reading is heard, too
+
+
+def test_the_screen_has_rates_under_their_names(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Of two seconds, in which a connection ends during the first reading, and another one goes unheard."""
+    ends = MagicMock(lost=False, pieces=[message(CLIENT, 1, (4, 500_000, 6, 2_000_000))], **{"receive.return_value": 1})
+    ends.__enter__.return_value = ends
+    first = [message(CLIENT, port, (0, 0, 0, 0)) for port in (1, 2)]
+    monkeypatch.setattr(conntrack, "DestroyEvents", lambda: ends)
+    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, []]))
+    monkeypatch.setattr(top, "time", Mock(**{"monotonic.side_effect": [100.0, 100.0, 102.0]}))
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+    assert top.main(["--by", "connections"]) == top.DONE
+    lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
+    assert lines[:4] == [
+        "client download upload packets open new so far",
+        "Mbit/s Mbit/s a second a second MB",
+        f"{CLIENT} 8.00 2.00 5 0 0.0 0.0",
+        "all 1 8.00 2.00 5 0 0.0 0.0",
+    ]
+    assert (lines[-2][:15], lines[-1]) == ("Seen for 2.0 s.", top.INCOMPLETE)
+
+
+@pytest.mark.parametrize(
+    ("user", "networks", "code", "told"),
+    [
+        (1000, [[]], top.FAILED, "Only root"),
+        (0, [[]], top.DONE, "serves no clients"),
+        (0, OSError, top.FAILED, "not be read"),
+    ],
+)
+def test_it_says_why_there_is_nothing_to_show(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], user: int, networks: Any, code: int, told: str
+) -> None:
+    monkeypatch.setattr(top.os, "geteuid", lambda: user)
+    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", Mock(side_effect=networks))
+    assert top.main([]) == code
+    assert told in "".join(capsys.readouterr())
+
+
+def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    look = Mock(return_value=(traffic([]), 0.0, True))
+    monkeypatch.setattr(top, "sample_traffic", look)
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    assert top.main(["--json"]) == top.DONE
+    assert (json.loads(capsys.readouterr().out)["clients"], look.call_args.args[0]) == ([], 0)
+
+
+def test_ctrl_c_ends_the_look_early_and_what_was_seen_is_shown(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    ends = MagicMock(lost=False, pieces=[], **{"receive.side_effect": [0, KeyboardInterrupt, 0]})
+    ends.__enter__.return_value = ends
+    monkeypatch.setattr(conntrack, "DestroyEvents", lambda: ends)
+    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[[], [message(CLIENT, 1, (2, 600, 2, 900))]]))
+    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+    assert top.main(["--json"]) == top.DONE
+    assert json.loads(capsys.readouterr().out)["all"]["sent"] == 600

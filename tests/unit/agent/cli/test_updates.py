@@ -1,0 +1,194 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which unattended upgrades a host takes: none that restarts the cluster where the interface is."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+from recorded import seen, seen_in_zones
+
+from evernat.cli import updates
+from evernat.health import catalog, needs_restart, snapshot, troubles
+from evernat.watcher.decision import ELSEWHERE
+
+SIMULATED = """Reading package lists...
+Inst libc6 [2.41-12] (2.41-13 Debian:13.1/stable [amd64]) []
+Inst corosync [3.1.9-2] (3.1.9-2+deb13u1 Debian-Security:13/stable-security [amd64])
+Inst pacemaker-cli-utils [3.0.0-1] (3.0.0-1+deb13u1 Debian-Security:13/stable-security [amd64])
+Conf corosync (3.1.9-2+deb13u1 Debian-Security:13/stable-security [amd64])
+"""
+
+
+def test_the_holder_leaves_the_clusters_packages_alone_and_the_standby_takes_them() -> None:
+    assert not updates.may_restart(seen("nat-a"))
+    assert updates.may_restart(seen("nat-b"))
+    starting = seen("nat-a")
+    starting.here = False  # Pacemaker has given it the interface, and the link is not there yet
+    assert not updates.may_restart(starting)
+    alone = seen("nat-a")
+    alone.cluster = None  # it serves while Pacemaker does not answer
+    assert not updates.may_restart(alone)
+
+
+def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
+    found = seen("nat-b")
+    assert found.cluster
+    found.cluster.holder, found.barred_why = "", "it is silent"
+    assert not updates.may_restart(found)
+    found.barred_why = ELSEWHERE
+    assert updates.may_restart(found)
+    found.cluster = None  # Pacemaker doesn't run here: there is nothing to end
+    assert updates.may_restart(found)
+
+
+def test_what_apt_reads_and_what_waits(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    for name in ("SETTINGS", "WAITING"):
+        monkeypatch.setattr(updates, name, str(tmp_path / name))
+    monkeypatch.setattr(needs_restart, "OLD", str(tmp_path / "OLD"))
+    monkeypatch.setattr(snapshot, "take", lambda _is_root: [seen("nat-a")])
+    monkeypatch.setattr(updates, "_simulated", lambda: SIMULATED)
+    assert updates.main(["hold"]) == updates.main(["tell"]) == 0
+    assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "SETTINGS").read_text()
+    assert (tmp_path / "WAITING").read_text().split() == ["corosync", "pacemaker-cli-utils"]
+    assert (tmp_path / "OLD").exists()
+    assert updates.settings(restart=True) == "Unattended-Upgrade::Package-Blacklist {  };\n"
+    assert updates.main([]) == 2
+    assert capsys.readouterr().err.startswith("usage: evernat updates")
+
+
+@pytest.mark.parametrize(("holder", "is_held"), [("nat-a", True), ("nat-b", False)])
+def test_one_service_that_is_here_holds_the_clusters_packages_back(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, holder: str, is_held: bool
+) -> None:
+    own, other = seen_in_zones("nat-a")
+    own.cluster.holder, own.here = holder, holder == "nat-a"
+    monkeypatch.setattr(updates, "SETTINGS", str(tmp_path / "apt.conf"))
+    monkeypatch.setattr(snapshot, "take", lambda is_root: [own, other] if is_root else [])
+    assert updates.main(["hold"]) == 0
+    assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
+
+
+def test_a_restart_that_waits_is_told_on_each_host() -> None:
+    found = seen("nat-b")
+    found.restarts = ["corosync.service"]
+    (trouble,) = troubles.find(found)
+    assert (trouble.kind, trouble.text) == (
+        "updates", "nat-b: upgraded packages wait for a restart: corosync.service",
+    )  # fmt: skip
+
+
+def test_the_holder_says_what_waits() -> None:
+    found = seen("nat-a")
+    found.updates = ["corosync"]
+    (trouble,) = troubles.find(found)
+    assert (trouble.kind, trouble.level) == ("updates", catalog.WARNING)
+    assert "evernat.aws.upgrade" in trouble.remedy
+
+
+@pytest.mark.parametrize(
+    ("running", "installed", "newer"),
+    [
+        (
+            "6.12.9+deb13-cloud-amd64",
+            ["6.12.9+deb13-cloud-amd64", "6.12.10+deb13-cloud-amd64"],
+            "6.12.10+deb13-cloud-amd64",
+        ),
+        ("6.12.10+deb13-cloud-amd64", ["6.12.9+deb13-cloud-amd64", "6.12.10+deb13-cloud-amd64"], ""),
+        ("6.1.0-9-cloud-arm64", ["6.1.0-10-cloud-arm64"], "6.1.0-10-cloud-arm64"),
+        ("6.12.9+deb13-cloud-amd64", ["6.12.57+deb13-amd64"], ""),  # of another kind, which nobody boots
+        ("6.12.9+deb13-amd64", ["6.12.9+deb13-amd64", "6.12.57+deb13-amd64"], "6.12.57+deb13-amd64"),
+        ("6.18.1", [], ""),
+    ],
+)
+def test_the_newest_kernel_is_known(running: str, installed: list[str], newer: str) -> None:
+    assert needs_restart.newer_kernel(running, installed) == newer
+
+
+LIBRARY = "7f00-7f10 r-xp 0002b000 fe:01 1234                       /usr/lib/x86_64-linux-gnu/libssl.so.3"
+UNITS = {"12": ("ssh.service", ""), "34": ("corosync.service", " (deleted)"), "56": ("", " (deleted)")}
+
+
+@pytest.fixture
+def host(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
+    """One service has a replaced library in use, and so has a user's shell, which is nobody's business."""
+    for name in ("BOOT", "PROC"):
+        (tmp_path / name).mkdir()
+        monkeypatch.setattr(needs_restart, name, str(tmp_path / name))
+    for name in ("REQUIRED", "OLD"):
+        monkeypatch.setattr(needs_restart, name, str(tmp_path / name))
+    for process, (unit, end) in UNITS.items():
+        (tmp_path / "PROC" / process).mkdir()
+        (tmp_path / "PROC" / process / "maps").write_text(
+            f"7000-7001 rw-p 0 00:01 5   /memfd:x (deleted)\n{LIBRARY}{end}\n"
+        )
+        where = f"/system.slice/{unit}" if unit else "/user.slice/user-1000.slice/session-1.scope"
+        (tmp_path / "PROC" / process / "cgroup").write_text(f"0::{where}\n")
+    return tmp_path
+
+
+def test_services_with_replaced_libraries_are_told_until_they_are_new(
+    host: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert needs_restart.reasons() == []  # nobody has looked yet
+    (host / "OLD").write_text(needs_restart.save_suspects())
+    assert (host / "OLD").read_text() == "34\n"
+    (reason,) = needs_restart.reasons()
+    assert reason == "replaced libraries are in use, as by corosync.service"
+    assert updates.main(["boot"]) == 0
+    assert capsys.readouterr().out == f"{reason}\n"
+    (host / "PROC" / "34" / "maps").write_text(f"{LIBRARY}\n")  # it was restarted
+    assert needs_restart.reasons() == []
+    (host / "REQUIRED").touch()
+    assert needs_restart.reasons() == ["a package that was upgraded asks for a boot"]
+
+
+def test_a_boot_that_waits_is_a_trouble_with_its_remedy() -> None:
+    found = seen("nat-a")
+    found.outdated = ["its kernel is 6.12.9, and 6.12.10 is installed"]
+    (trouble,) = troubles.find(found)
+    assert (trouble.kind, trouble.level) == ("reboot", catalog.WARNING)
+    assert "evernat.aws.upgrade" in trouble.remedy
+
+
+def test_a_boot_is_asked_for_by_what_is_so_now(
+    host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Nobody has looked before."""
+    for name in ("BOOT/vmlinuz-6.12.10-amd64", "BOOT/config-6.12.11-amd64", "REQUIRED"):
+        (host / name).touch()
+    monkeypatch.setattr(os, "uname", lambda: SimpleNamespace(release="6.12.9-amd64"))
+    assert updates.main(["boot"]) == 0
+    assert capsys.readouterr().out.splitlines() == [
+        "its kernel is 6.12.9-amd64, and 6.12.10-amd64 is installed",
+        "replaced libraries are in use, as by corosync.service",
+    ]
+
+
+def test_what_waits_is_not_forgotten_when_apt_fails(
+    host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(updates, "WAITING", str(host / "WAITING"))
+    monkeypatch.setenv("LC_ALL", "POSIX")
+    for apt, code in (('[ "$LC_ALL" = C ] && echo Inst corosync', 0), ("exit 100", 1)):
+        monkeypatch.setattr(updates, "UPGRADABLE", ["sh", "-c", apt])
+        assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (code, "corosync\n")
+    assert "exit status 100" in capsys.readouterr().err
+    monkeypatch.setattr(updates, "UPGRADABLE", [str(host / "no-apt-get")])
+    assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (1, "corosync\n")
+
+
+def test_apt_has_the_hosts_environment_and_cannot_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+    run = Mock()
+    monkeypatch.setattr(subprocess, "run", run)
+    updates._simulated()
+    given = run.call_args.kwargs
+    assert (given["stdin"], given["timeout"]) == (subprocess.DEVNULL, updates.LIST_SECONDS)
+    assert given["env"]["PATH"] == os.environ["PATH"]

@@ -1,0 +1,27 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""docs/cli.md describes every command, and every key of `evernat status --json`."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from recorded import seen, seen_in_zones
+
+from evernat.cli import status, usage
+from evernat.health import catalog
+
+PAGE = Path(__file__).parents[4] / "docs" / "cli.md"
+
+
+def test_each_command_is_described() -> None:
+    assert set(re.findall(r"evernat (\w+)", PAGE.read_text())) == set(usage.COMMANDS)
+
+
+def test_each_json_key_is_described() -> None:
+    single = status.as_data([seen()], [catalog.Trouble("clock", "nat-a", "")])
+    multi = status.as_data(seen_in_zones("nat-a"), [])
+    keys = {*single, *single["hosts"][0], *single["troubles"][0], *multi, *multi["services"][0]}
+    table = "".join(re.findall(r"^\|.*", PAGE.read_text(), re.M))
+    assert set(re.findall(r"`(\w+)`", table)) == keys

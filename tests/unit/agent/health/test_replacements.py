@@ -1,0 +1,75 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a host says of another one that AWS is to replace."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from unittest.mock import Mock
+
+import pytest
+from recorded import CIB, MONITOR, seen
+
+from evernat.cli import status
+from evernat.health import metrics, replacements, troubles
+from evernat.health.snapshot import Snapshot
+
+LOST = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
+NOTE = '<instance_attributes id="n"><nvpair id="i" name="instance" value="i-2"/></instance_attributes>'
+
+
+def gone_for(seconds: float) -> Snapshot:
+    found = seen("nat-a", LOST)
+    found.gone = {"nat-b": found.at - seconds}
+    return found
+
+
+@pytest.mark.parametrize(
+    ("seconds", "level", "says", "remedy"),
+    [
+        (5, "info", "AWS is replacing it", "wait"),
+        (599, "info", "AWS is replacing it", "wait"),
+        (600, "warning", "AWS has not replaced it", "--auto-scaling-group-name nat-b"),
+    ],
+)
+def test_help_is_called_for_once_it_is_needed(seconds: float, level: str, says: str, remedy: str) -> None:
+    found = gone_for(seconds)
+    (trouble,) = troubles.find_all([found])
+    assert (trouble.kind, trouble.level) == ("host-lost", level)
+    assert says in trouble.text
+    assert remedy in trouble.remedy
+    assert status.exit_code(found, [trouble]) == int(level == "warning")
+    numbers = "".join(metrics.lines([found]))
+    assert f'kind="host-lost",level="warning"}} {int(level == "warning")}\n' in numbers
+    assert 'evernat_host_gone_since_timestamp_seconds{pair="nat",name="nat-b"}' in numbers
+    told = {host["name"]: host["gone_since"] for host in status.as_data([found], [trouble])["hosts"]}
+    assert told == {"nat-a": None, "nat-b": found.gone["nat-b"]}
+
+
+def test_a_host_that_serves_unheard_is_not_being_replaced() -> None:
+    found = gone_for(5)
+    assert found.cluster
+    found.cluster.holder, found.here, found.barred_why = "", False, "it answers elsewhere"
+    (trouble,) = troubles.find(found)
+    assert (trouble.kind, trouble.level) == ("host-lost", "warning")
+
+
+def test_a_host_has_written_down_which_instance_it_is() -> None:
+    cib = CIB.replace('uname="nat-b"/>', f'uname="nat-b">{NOTE}</node>', 1)
+    assert replacements.instances(cib) == {"nat-b": "i-2"}
+    assert replacements.instances("") == {}
+
+
+@pytest.mark.parametrize(
+    ("last", "since"), [("host-lost", 1797547314), ("host-joined", 1797547320), ("", 5)], ids=["lost", "just", "before"]
+)
+def test_the_journal_knows_since_when(monkeypatch: pytest.MonkeyPatch, last: str, since: float) -> None:
+    entry = json.dumps({"__REALTIME_TIMESTAMP": "1797547314000000", "EVERNAT_EVENT": last}) if last else ""
+    run = Mock(return_value=subprocess.CompletedProcess([], 0, entry))
+    monkeypatch.setattr(replacements, "run", run)
+    assert replacements.gone_since(["nat-b"], 1797547320.0, 5.0) == {"nat-b": since}
+    program, *asked = run.call_args.args[0]
+    events = {"EVERNAT_EVENT=host-lost", "EVERNAT_EVENT=host-joined"}
+    assert program == "journalctl"
+    assert {"--boot", "--output=json", "--lines=1", "EVERNAT_HOST=nat-b", *events} <= set(asked)

@@ -1,0 +1,359 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `evernat status` sees of a host: each source ends up in its own field of the survey."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
+from recorded import CIB, MONITOR, ZONES_CIB, ZONES_MONITOR
+
+from evernat.health import needs_restart, replacements, snapshot
+from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
+from evernat.pacemaker import commands, daemons
+from evernat.state import api_errors, findings, moves, restarts, throttling
+from evernat.watcher.checks import fast_path
+from evernat.watcher.heartbeat import FILE, Beat
+
+STATISTICS = "cache external:\ncurrent active connections: 21\nUDP traffic\n80 Pckts sent 79 Pckts recv\n2 Error send"
+TAKES = '<r><actions><rsc_action action="move" resource="eni" dest="nat-b"/></actions></r>'
+LINKS = "nodeid: 2 reachable\n   LINK: 0 udp (10.0.1.4->10.0.1.5) enabled {} mtu: 1397\n"
+INTERFACE_ID = "eni-4a2eee8d5d4b30a4f"
+BOTH_WAYS = {foreign_rules.INPUT, foreign_rules.OUTPUT}
+ZONES = {" ".join(commands.MONITOR): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)}
+
+
+class Host:
+    """A sound host that serves. Tests change what its commands, its kernel and its watcher tell."""
+
+    def __init__(self, patch: pytest.MonkeyPatch, folder: Path) -> None:
+        self.folder = folder
+        self.outputs: dict[str, tuple[int, str]] = {
+            " ".join(commands.MONITOR): (0, MONITOR),
+            " ".join(commands.CIB): (0, CIB),
+            " ".join(commands.OWN_NAME): (0, "nat-a\n"),
+            " ".join(commands.SIMULATE): (0, TAKES),
+            "corosync-cfgtool -n": (0, LINKS.format("connected")),
+            "conntrackd -s": (0, STATISTICS),
+            "conntrackd -s queue": (0, "queue rsqueue:\ncurrent elements: 3"),
+        }
+        self.serves = True
+        self.faults: list[str] = []
+        self.missing: list[str] = []
+        self.watcher: int | None = 4711
+        self.beat: Beat | None = Beat(time.monotonic() + 1, 0, 1, None, "it is here")
+        self.is_outdated = False
+        self.is_unchanged = False
+        self.files: list[str] = []  # of the watchers that were asked for
+        self.paths: list[tuple[str | None, str]] = []  # the command and the memory of each data path that was checked
+        for name in ("UPDATES", "ELASTIC_IP", "INSTANCE_TYPE", "MACHINES", "STORED_CIB"):
+            patch.setattr(snapshot, name, str(folder / name))
+        patch.setattr(findings, "FILE", f"{folder}/{{0}}.{{1}}")
+        stand_ins: dict[Any, dict[str, Any]] = {
+            commands: {"begin": self.begin, "end": lambda asked, *more: self.outputs[asked]},
+            netconfig: {
+                "read_view": self.look,
+                "is_stopped": lambda view, config: not (view.of is config and self.serves),
+                "faults": lambda view, config: self.faults if view.of is config else [],
+            },
+            data_path.DataPath: {
+                "is_unchanged": lambda path: self.is_unchanged,
+                "missing": lambda path, deadline: self.check(path),
+                "repair_warnings": lambda path: ["repaired 3 times"],
+            },
+            snapshot: {
+                "lock_holder": lambda file: self.files.append(file) or self.watcher,
+                "read_beat": lambda file: self.beat,
+                "is_outdated": lambda file: self.is_outdated,
+                "_own_macs": lambda: ["02:00:00:26:61:18"],
+            },
+            conntrack_stats: {
+                "connections": lambda: (120, 65536),
+                "capacity_warnings": lambda: ["full"],
+                "dropped": lambda: {"drop": 4},
+            },
+            fast_path: {"why_off": lambda: "it lost packets", "yields_to": lambda: ["DOCKER-USER"]},
+            daemons: {"missing": lambda: ["pacemaker-fenced"]},
+            needs_restart: {"reasons": lambda: ["a new kernel"]},
+            restarts: {"waiting": lambda: ["corosync.service"]},
+            replacements: {"are_replaced": lambda: False},
+            foreign_rules: {"blocking_chains": lambda hooks: ["a chain of others"] * ({*hooks} == BOTH_WAYS)},
+        }
+        for owner, functions in stand_ins.items():
+            for name, function in functions.items():
+                patch.setattr(owner, name, function)
+
+    def begin(self, argv: list[str], takes_input: bool = False) -> str:
+        assert takes_input == (argv == commands.SIMULATE)
+        return " ".join(argv)
+
+    def look(self, config: netconfig.LinkConfig) -> Any:
+        if self.faults == ["unreadable"]:
+            raise netconfig.HostError("the kernel's state could not be read")
+        return SimpleNamespace(of=config)
+
+    def check(self, path: data_path.DataPath) -> list[str]:
+        self.paths.append((path.command, path.file))
+        if self.missing == ["unknown"]:
+            raise data_path.PathError("no answer within 5 s")
+        return self.missing
+
+    def write(self, name: str, text: str) -> None:
+        (self.folder / name).write_text(text)
+
+    def seen(self, *fields: str, is_root: bool = True) -> tuple[Any, ...]:
+        (found,) = snapshot.take(is_root)
+        return tuple(getattr(found, name) for name in fields)
+
+
+@pytest.fixture
+def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Host:
+    monkeypatch.setattr(Beat, "age", lambda beat: 0.0 if beat.at else 3.5)
+    return Host(monkeypatch, tmp_path)
+
+
+def test_each_source_has_its_field(here: Host) -> None:
+    here.write("ELASTIC_IP", "198.51.100.7\n")
+    here.write("UPDATES", "corosync\npacemaker\n")
+    here.write("MACHINES", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
+    for kind in ("drift", "ec2", "clock", "rights", "not-forwarding"):
+        here.write(f"{INTERFACE_ID}.{kind}", f"of {kind}\n")
+    api_errors.count("Timeout")
+    moves.record({"at": 1.0, "eni": "eni-1"})
+    moves.record({"at": 2.0, "eip": "eipalloc-of-another-service"})
+    expected = {
+        "pair": "nat", "name": "nat-a", "elastic_ip": "198.51.100.7", "here": True, "no_cluster": "", "cut_from": [],
+        "machines": {"nat-a": {"name": "nat-a", "zone": "eu-west-1a"}}, "updates": ["corosync", "pacemaker"],
+        "drift": ["of drift"], "ec2": ["of ec2"], "clock": ["of clock"], "rights": ["of rights"],
+        "not_forwarding": ["of not-forwarding"], "faults": [], "check_error": "", "repeated": ["repaired 3 times"],
+        "watcher": "", "barred": 0, "barred_why": "it is here", "fast_path": "it lost packets",
+        "fast_path_yields_to": ["DOCKER-USER"], "connections": 120, "connections_max": 65536, "crowding": ["full"],
+        "dropped": {"drop": 4}, "backlog": 3, "no_replication": "", "blocked_by": [], "unseen": [], "gone": {},
+        "missing_daemons": ["pacemaker-fenced"], "outdated": ["a new kernel"], "restarts": ["corosync.service"],
+    }  # fmt: skip
+    (found,) = snapshot.take(True)
+    assert {name: getattr(found, name) for name in expected} == expected
+    assert [move["at"] for move in found.moves] == [1.0]
+    assert found.cluster.takers == {"nat-b": True}
+    assert vars(found.replication) == {"replicated": 21, "received": 79, "errors": 2}
+    assert found.errors == {"Timeout": 1}
+
+
+def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    stat = f"1 (systemd) {'0 ' * 19}{100 * os.sysconf('SC_CLK_TCK')} 0 0"
+    monkeypatch.setattr(snapshot, "_read", lambda path: stat if path == "/proc/1/stat" else "")
+    monkeypatch.setattr(time, "clock_gettime", lambda which: 112.0)
+    assert here.seen("uptime") == (12.0,)
+
+
+def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
+    here.faults, here.watcher = ["link ens6 is down"], None
+    here.write(f"{INTERFACE_ID}.drift", "of drift\n")
+    *nothing, unseen = here.seen("faults", "watcher", "drift", "replication", "outdated", "unseen", is_root=False)
+    assert not any(nothing)
+    assert "because that needs root" in unseen[0]
+    here.faults = ["unreadable"]
+    assert here.seen("faults", is_root=False) == ([],)
+
+
+@pytest.mark.parametrize(("serves", "faults"), [(True, ["link ens6 is down", "no SNAT"]), (False, ["no SNAT"])])
+def test_the_standby_is_judged_by_its_data_path_alone(here: Host, serves: bool, faults: list[str]) -> None:
+    here.serves, here.faults, here.missing = serves, ["link ens6 is down"], ["no SNAT"]
+    here.write("UPDATES", "corosync\n")
+    assert here.seen("here", "faults", "updates") == (serves, faults, ["corosync"] * serves)
+
+
+def test_the_data_path_is_checked_by_its_command_unless_the_kernel_is_as_it_was(here: Host) -> None:
+    (settings,) = here.seen("settings")
+    here.is_unchanged, here.missing = True, ["no SNAT"]
+    assert here.seen("faults") == ([],)
+    assert here.paths == [(settings.data_path, data_path.FILE.format(INTERFACE_ID))]
+
+
+def test_what_cannot_be_read_is_no_health(here: Host) -> None:
+    here.missing = ["unknown"]
+    assert here.seen("check_error") == ("no answer within 5 s",)
+    here.faults = ["unreadable"]
+    assert here.seen("here", "faults") == (False, ["the kernel's state could not be read"])
+
+
+@pytest.mark.parametrize(
+    ("changes", "trouble", "barred"),
+    [
+        ({"watcher": None}, "its daemon does not run", None),
+        ({"beat": None}, "its daemon hangs", None),
+        ({"beat": Beat(0.0, 1, 1, None)}, "its daemon hangs", None),
+        ({"is_outdated": True}, "still runs the code of another release", 0),
+    ],
+)
+def test_a_watcher_that_does_not_work(here: Host, changes: dict[str, Any], trouble: str, barred: int | None) -> None:
+    vars(here).update(changes)
+    told, value = here.seen("watcher", "barred")
+    assert trouble in told
+    assert value == barred
+
+
+def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
+    for command in (commands.MONITOR, commands.CIB, commands.OWN_NAME):
+        here.outputs[" ".join(command)] = (102, "<status><error>Connection refused</error></status>")
+    assert here.seen("cluster", "no_cluster", "settings") == (None, "Connection refused", None)
+    assert list(snapshot.settings_here()) == []
+    here.write("STORED_CIB", CIB)
+    pair, serves, settings = here.seen("pair", "here", "settings")
+    assert (pair, serves, settings.private_ip) == ("nat", True, "10.0.1.100")
+    assert [settings.private_ip for _service, settings in snapshot.settings_here()] == ["10.0.1.100"]
+    here.serves = False
+    assert list(snapshot.settings_here()) == []
+
+
+@pytest.mark.parametrize(("answer", "takers"), [((0, "<r/>"), {"nat-b": False}), ((1, TAKES), {}), ((0, "no XML"), {})])
+def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer: Any, takers: Any) -> None:
+    here.outputs[" ".join(commands.SIMULATE)] = answer
+    assert here.seen("cluster")[0].takers == takers
+
+
+@pytest.mark.parametrize(
+    ("command", "answer", "why"),
+    [
+        (commands.MONITOR, (102, ""), "ended with 102"),
+        (commands.MONITOR, (0, "?"), "no XML"),
+        (commands.CIB, (1, ""), "cibadmin ended with 1"),
+        (commands.CIB, (124, "no answer within 5 s"), "no answer within 5 s"),
+    ],
+)
+def test_half_an_answer_of_pacemaker_is_none(here: Host, command: Any, answer: Any, why: str) -> None:
+    here.outputs[" ".join(command)] = answer
+    found, told, name = here.seen("cluster", "no_cluster", "name")
+    assert (found, why in told, name) == (None, True, "nat-a")
+
+
+@pytest.mark.parametrize("answer", ['<status code="102" message="Not connected"/>', "Not connected\n"])
+def test_pacemakers_error_is_told_in_its_own_words(here: Host, answer: str) -> None:
+    here.outputs[" ".join(commands.MONITOR)] = (102, answer)
+    assert here.seen("no_cluster") == ("Not connected",)
+
+
+def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    here.outputs.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB, commands.OWN_NAME)})
+    here.write("STORED_CIB", ZONES_CIB)
+    monkeypatch.setattr(snapshot, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
+    assert [each.name for each in snapshot.take(True)] == ["nat-b", "nat-b"]
+    served = [(service.name, settings.mac_address) for service, settings in snapshot.settings_here()]
+    assert served == [("nat-a", "02:00:00:aa:f9:38"), ("nat-b", "02:00:00:aa:f9:38")]
+
+
+def test_a_second_conntrackd_is_asked_itself(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(type(here.seen("settings")[0]), "link", 2)
+    second = "conntrackd -C /etc/conntrackd/conntrackd-2.conf -s"
+    here.outputs.update({second: (1, "it does not run"), f"{second} queue": (1, "")})
+    assert here.seen("no_replication") == ("it does not run",)
+
+
+def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
+    here.outputs["corosync-cfgtool -n"] = (0, LINKS.format("disconnected"))
+    assert here.seen("cut_from") == (["nat-b"],)
+    here.outputs[" ".join(commands.MONITOR)] = (0, MONITOR.replace('id="2" online="true"', 'id="2" online="false"'))
+    assert here.seen("cut_from") == ([],)  # it is lost altogether
+    assert here.seen("gone") == ({},)  # and AWS does not replace it
+
+
+@pytest.mark.parametrize(
+    ("answer", "why"),
+    [((1, "can't connect\n"), "can't connect"), ((1, ""), "conntrackd ended with 1"), ((0, "?"), "conntrackd -s told")],
+)
+def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], why: str) -> None:
+    here.outputs["conntrackd -s"] = answer
+    replication, told = here.seen("replication", "no_replication")
+    assert (replication, told[: len(why)]) == (None, why)
+
+
+def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
+    here: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    here.outputs[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"', 1))
+    assert here.seen("blocked_by") == (["a chain of others"],)
+    monkeypatch.setattr(foreign_rules, "blocking_chains", Mock(side_effect=OSError("no nftables")))
+    assert here.seen("blocked_by") == ([],)
+
+
+@pytest.mark.parametrize(
+    ("product", "told"), [("t4g.small\n", "t4g.small"), ("HVM domU 4.2", ""), ("KVM", ""), ("", "")]
+)
+def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
+    throttled_packets = SimpleNamespace(totals={"pps": 7}, recent_limits=lambda now: ["pps"])
+    monkeypatch.setattr(throttling, "load", lambda: throttled_packets)
+    here.write("INSTANCE_TYPE", product)
+    assert here.seen("throttled_packets", "limits", "instance_type") == ({"pps": 7}, ["pps"], told)
+
+
+def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(replacements, "are_replaced", lambda: True)
+    monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-new"})
+    monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, booted < now))
+    here.write("MACHINES", json.dumps([{"name": "nat-a", "instance_id": "i-old"}]))
+    lost = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
+    here.outputs[" ".join(commands.MONITOR)] = (0, lost)
+    assert here.seen("machines", "gone") == ({"nat-a": {"name": "nat-a", "instance_id": "i-new"}}, {"nat-b": True})
+
+
+def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
+    here: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(replacements, "are_replaced", lambda: True)
+    monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
+    monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, (now, booted)))
+    monkeypatch.setattr(snapshot, "_uptime", lambda: 100.0)
+    monkeypatch.setattr(time, "time", lambda: 5000.0)
+    here.write("MACHINES", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
+    here.outputs.update(ZONES)
+    here.outputs[" ".join(commands.MONITOR)] = (
+        0,
+        ZONES_MONITOR.replace('id="2" online="true"', 'id="2" online="false"'),
+    )
+    told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in snapshot.take(True)]
+    assert told == [("i-2", {"nat-b": (5000.0, 4900.0)})] * 2
+    here.outputs[" ".join(commands.MONITOR)] = (102, "")  # then nobody knows who is there
+    assert [each.gone for each in snapshot.take(True)] == [{}, {}]
+
+
+def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) -> None:
+    here.outputs.update(ZONES)
+    surveys = snapshot.take(True)
+    assert [each.service.name for each in surveys] == ["nat-a", "nat-b"]
+    assert [each.elastic_ip for each in surveys] == [each.settings.public_ip for each in surveys]
+    assert here.files == [FILE.format("barred-nat-a"), FILE.format("barred-nat-b")]
+    assert snapshot.by_link(surveys) == surveys[:1]
+    surveys[0].replication = surveys[1].cluster = None
+    assert snapshot.by_link(surveys) == surveys[1:]
+
+
+def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    settings = but(here.seen("settings")[0], replication=False)
+    monkeypatch.setattr(snapshot, "_settings", lambda parameters, service: settings)
+    here.outputs["conntrackd -s"] = (1, "it is not installed")
+    assert here.seen("no_replication") == ("",)
+
+
+def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
+    here.outputs[" ".join(commands.OWN_NAME)] = (102, "Connection refused")
+    assert here.seen("name") == ("",)
+
+
+def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(snapshot, "_read", lambda path: "")
+    assert here.seen("uptime") == (float("inf"),)
+
+
+def test_files_of_any_bytes_tell_nothing(here: Host) -> None:
+    here.outputs.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB)})
+    for name in ("ELASTIC_IP", "MACHINES", "STORED_CIB"):
+        (here.folder / name).write_bytes(b"\xff\xfe")
+    assert here.seen("elastic_ip", "machines", "settings") == ("", {}, None)

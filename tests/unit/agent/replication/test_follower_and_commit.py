@@ -1,0 +1,755 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""conntrackd beside a start and on the host that stands by: what is asked of it, and when the replica is whole."""
+
+from __future__ import annotations
+
+import errno
+import os
+import threading
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+from unittest.mock import Mock, call
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
+from ansible_collections.evernat.aws.tests.unit.virtual_time import Over, VirtualClock
+from hypothesis import given
+from malformed import broken, outcome
+
+from evernat.replication import conntrackd, markers
+from evernat.replication.commit import COMMIT_SECONDS, COMPARE_SECONDS, REFUSED_SECONDS, Commit
+from evernat.replication.follower import Follower, MultiServiceFollower, is_whole
+from evernat.util.deadline import Deadline
+from evernat.watcher.attributes import Attribute, Replica
+
+STATISTICS = """cache internal:
+current active connections:\t           3
+connections created:\t\t          11\tfailed:\t           0
+connections updated:\t\t           0\tfailed:\t           0
+connections destroyed:\t\t           8\tfailed:\t           0
+
+cache external:
+current active connections:\t{flows:12d}
+connections created:\t\t       20481\tfailed:\t           0
+connections updated:\t\t           0\tfailed:\t           0
+connections destroyed:\t\t           0\tfailed:\t           0
+
+traffic processed:
+                   0 Bytes                         0 Pckts
+
+UDP traffic (active device=ens5):
+                1272 Bytes sent                 1264 Bytes recv
+                  80 Pckts sent {received:20d} Pckts recv
+                   0 Error send                    0 Error recv
+
+message tracking:
+                   0 Malformed msgs                    0 Lost msgs
+"""
+
+
+def sample(at: float, flows: int, received: int = 1000) -> conntrackd.Sample:
+    return conntrackd.Sample(at, flows, received)
+
+
+class Conntrackd:
+    """Two daemons' worth of conntrackd: what this one tells, and what it was asked."""
+
+    def __init__(self) -> None:
+        self.now = 100.0
+        self.number: int | None = 1  # another one after a restart; None: it does not run
+        self.flows = 0
+        self.peer_runs = True
+        self.received = 50
+        self.asked: list[str] = []
+        self.errors: dict[str, str] = {}
+        self.starting = False
+        self.before_clearing: Callable[[], object] = lambda: None
+        self.follower = Follower(self, lambda: self.number, lambda: self.now, self.alone)
+        self.follower.observe(here=False, answers=False)
+
+    @contextmanager
+    def alone(self) -> Iterator[bool]:
+        self.before_clearing()
+        yield not self.starting
+
+    def __call__(self, argv: Sequence[str], seconds: float) -> str:
+        assert argv[0] == "conntrackd"
+        option = argv[1]
+        assert list(argv[2:]) == (["external"] if option == "-f" else [])  # the internal cache is this host's own
+        if option in self.errors:
+            raise conntrackd.ReplicaError(self.errors[option])
+        if option == "-s":
+            return STATISTICS.format(flows=self.flows, received=self.received)
+        self.asked.append(option)
+        return ""
+
+    def steps(self, seconds: int, grow: int = 0) -> None:
+        """So many seconds pass, in each of which the table grows by so much."""
+        for _unused in range(seconds):
+            self.now += 1
+            self.flows += grow
+            self.received += 1 if self.peer_runs else 0
+            self.follower.step()
+
+
+@pytest.fixture
+def daemon(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Conntrackd:
+    monkeypatch.setattr(markers, "MARK", str(tmp_path / "mark"))
+    monkeypatch.setattr(markers, "STATE", str(tmp_path / "state"))
+    return Conntrackd()
+
+
+# What conntrackd tells
+
+
+def test_the_cache_and_the_traffic_are_read() -> None:
+    found = conntrackd.parse_statistics(STATISTICS.format(flows=20480, received=79), 5.0)
+    assert (found.at, found.flows, found.received) == (5.0, 20480, 79)
+
+
+def test_errors_of_all_kinds_are_added_up() -> None:
+    text = STATISTICS.format(flows=7, received=79)
+    for count, name in ((1, "Error send"), (20, "Error recv"), (300, "Malformed"), (4000, "Lost")):
+        text = text.replace(f"0 {name}", f"{count} {name}")
+    assert conntrackd.read_statistics(text).errors == 4321
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "",
+        STATISTICS.partition("UDP traffic")[0],
+        STATISTICS.partition("cache external")[0],
+        STATISTICS.partition("Pckts sent")[0],
+        STATISTICS.partition("UDP traffic")[0] + "UDP traffic Pckts recv",
+    ],
+)
+def test_no_number_is_made_up(text: str) -> None:
+    with pytest.raises(conntrackd.ReplicaError, match="told neither of"):
+        conntrackd.parse_statistics(text.replace("{flows:12d}", "7"), 5.0)
+
+
+@pytest.mark.parametrize("number", ["\u00b2", "\uff11", "9" * 5000, "-1", "many"])
+def test_what_is_no_number_is_none(number: str) -> None:
+    """isdigit() takes more than int() does, and the thread of the follower must outlive that."""
+    text = STATISTICS.format(flows=7, received=79).replace("           7\n", f"{number}\n")
+    with pytest.raises(conntrackd.ReplicaError, match="told neither of"):
+        conntrackd.parse_statistics(text, 5.0)
+
+
+@given(broken(STATISTICS.format(flows=20480, received=79).encode()))
+def test_whatever_conntrackd_tells_is_read_or_refused(output: bytes) -> None:
+    found = outcome(conntrackd.ReplicaError, lambda: conntrackd.parse_statistics(output.decode(errors="replace"), 5.0))
+    assert isinstance(found, (conntrackd.Sample, conntrackd.ReplicaError))
+
+
+def test_output_and_files_of_any_bytes_are_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert conntrackd.run_command(["printf", "a\\377"], 5.0) == "a\ufffd"
+    monkeypatch.setattr(markers, "STATE", str(tmp_path / "state"))
+    Path(markers.STATE).write_bytes(b"\xff\xfe1")
+    assert markers.read_state() is False
+
+
+@pytest.mark.parametrize("text", ["nan", "inf", "-inf", "1e300", "\ufeff", ""])
+def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: str) -> None:
+    Path(markers.MARK).write_text(text)
+    daemon.steps(5)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(12)
+    assert daemon.asked.count("-F") == 1
+
+
+@pytest.mark.parametrize("clears", ["-F", "-D"], ids=["one service", "several"])
+def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, clears: str
+) -> None:
+    run = Mock(return_value=STATISTICS.format(flows=1, received=1))
+    monkeypatch.setattr(conntrackd, "identity", lambda link=1: link)
+    daemon.follower = (
+        Follower(run) if clears == "-F" else MultiServiceFollower("eipalloc-1", "198.51.100.1", daemon.alone, run)
+    )
+    monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
+    Path(markers.MARK).mkdir()
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(3)
+    assert clears in [each.args[0][1] for each in run.call_args_list]
+
+
+# The judgement
+
+
+@pytest.mark.parametrize(
+    ("asked", "before", "now", "whole"),
+    [
+        # An empty table, once the other host was heard.
+        (sample(0, 0, 10), sample(2, 0, 12), sample(3, 0, 13), True),
+        (sample(0, 0, 10), sample(2, 0, 10), sample(3, 0, 10), False),
+        # Too early: the request may have got lost, and conntrackd sees to that within two seconds.
+        (sample(0, 0, 10), sample(1, 0, 11), sample(2, 0, 12), False),
+        (sample(100, 0, 10), sample(101, 0, 11), sample(102, 0, 12), False),
+        (sample(0, 0, 10), sample(3, 0, 12), sample(3, 0, 13), False),
+        # The answer is coming in, and has come.
+        (sample(0, 0), sample(2, 100_000, 3000), sample(3, 300_000, 9000), False),
+        (sample(0, 0), sample(3, 300_000, 9000), sample(4, 300_000, 9001), True),
+        # Everyday business: few in a small table, more in a large one.
+        (sample(0, 500), sample(3, 600, 2000), sample(4, 690, 2090), True),
+        (sample(0, 500), sample(3, 600, 2000), sample(4, 710, 2110), False),
+        (sample(0, 300_000), sample(3, 300_000, 2000), sample(4, 302_000, 4000), True),
+        (sample(0, 300_000), sample(3, 300_000, 2000), sample(4, 290_000, 4000), True),
+        (sample(0, 0), sample(3, 300_000, 2000), sample(4, 302_000, 4000), True),
+        (sample(0, 500), sample(3, 600, 2000), sample(6, 870, 2270), True),  # a step that came late
+        (sample(0, 0, 10), sample(2, 0, 10), sample(3, 0, 11), True),
+        # A table that grows for a minute grows by itself.
+        (sample(0, 0), sample(59, 59_000, 59_000), sample(60, 60_000, 60_000), False),
+        (sample(0, 0), sample(60, 60_000, 60_000), sample(61, 61_000, 61_000), True),
+    ],
+)
+def test_when_a_replica_is_whole(
+    asked: conntrackd.Sample, before: conntrackd.Sample, now: conntrackd.Sample, whole: bool
+) -> None:
+    assert is_whole(asked, before, now) is whole
+
+
+# The follower
+
+
+def test_a_rejoined_host_asks_and_is_whole_once_the_answer_is_there(daemon: Conntrackd) -> None:
+    daemon.steps(1)
+    assert daemon.asked == ["-n"]
+    daemon.steps(5, grow=60_000)
+    assert not daemon.follower.whole
+    assert not markers.read_state()
+    daemon.steps(1)
+    assert daemon.follower.whole
+    assert markers.read_state()
+    daemon.steps(60)
+    assert daemon.asked == ["-n"]
+
+
+def test_nothing_is_asked_before_it_is_known_who_holds_the_interface(daemon: Conntrackd) -> None:
+    daemon.follower = Follower(daemon, lambda: daemon.number, lambda: daemon.now)
+    daemon.steps(5)
+    assert daemon.asked == []
+
+
+def test_a_request_without_an_answer_is_repeated(daemon: Conntrackd) -> None:
+    daemon.peer_runs = False
+    daemon.steps(12)
+    assert daemon.asked == ["-n", "-n"]
+    assert not daemon.follower.whole
+    daemon.peer_runs = True
+    daemon.steps(4)
+    assert daemon.follower.whole
+
+
+def test_a_restarted_daemon_begins_anew(daemon: Conntrackd) -> None:
+    daemon.steps(5)
+    assert daemon.follower.whole
+    daemon.number = None
+    daemon.steps(1)
+    assert (daemon.follower.whole, daemon.follower.why) == (False, "conntrackd does not run")
+    daemon.number = 2
+    daemon.steps(1)
+    assert daemon.asked == ["-n", "-n"]
+    daemon.steps(4)
+    assert daemon.follower.whole
+
+
+@pytest.mark.parametrize(("number", "errors"), [(2, {}), (1, {"-s": "can't connect"})])
+def test_all_is_asked_for_again_after_a_quick_restart_or_an_error(
+    daemon: Conntrackd, number: int, errors: dict[str, str]
+) -> None:
+    daemon.steps(5)
+    daemon.number, daemon.errors = number, errors
+    daemon.steps(1)
+    daemon.errors = {}
+    daemon.steps(1)
+    assert (daemon.asked, daemon.follower.whole) == (["-n", "-n"], False)
+
+
+def test_it_follows_in_the_background_each_second_and_at_a_change(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    threads = Mock()
+    changed = threads.Event.return_value
+    changed.wait.side_effect = [True, Over]
+    monkeypatch.setattr("evernat.replication.follower.threading", threads)
+    monkeypatch.setattr(conntrackd, "run_command", daemon)
+    monkeypatch.setattr(conntrackd, "identity", lambda: 1)
+    follower = Follower()
+    follower.observe(here=False, answers=True)
+    follower.start()
+    threads.Thread.return_value.start.assert_called_once()
+    assert threads.Thread.call_args.kwargs["daemon"]
+    with pytest.raises(Over):
+        threads.Thread.call_args.kwargs["target"]()
+    assert changed.mock_calls == [call.set(), call.wait(1.0), call.clear(), call.wait(1.0)]
+    assert daemon.asked == ["-n"]
+
+
+def test_each_change_wakes_it_and_nothing_else(monkeypatch: pytest.MonkeyPatch) -> None:
+    threads = Mock()
+    monkeypatch.setattr("evernat.replication.follower.threading", threads)
+    follower = Follower()
+    for here, answers in ((False, True), (False, True), (False, False), (True, False)):
+        follower.observe(here, answers)
+    assert threads.Event.return_value.set.call_count == 3
+
+
+def test_a_peer_that_is_heard_again_is_asked_at_once_for_what_is_forgotten(daemon: Conntrackd) -> None:
+    daemon.flows = 20
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(5)
+    for silence, asked in ((5, ["-n"]), (13, ["-n", "-n", "-f", "-n"])):
+        daemon.peer_runs = False
+        daemon.steps(silence)
+        daemon.peer_runs = True
+        daemon.steps(1)
+        assert daemon.asked == asked
+    daemon.steps(5)
+    assert (daemon.asked, daemon.follower.whole) == (asked, True)
+
+
+def test_a_peer_that_falls_silent_is_noticed_and_asked_again_when_it_is_back(daemon: Conntrackd) -> None:
+    daemon.steps(5)
+    daemon.peer_runs = False
+    daemon.steps(10)
+    assert daemon.follower.whole
+    daemon.steps(1)
+    assert not daemon.follower.whole
+    assert daemon.follower.why == "conntrackd of the other host was not heard for 10 s"
+    daemon.peer_runs = True
+    daemon.steps(15)
+    assert daemon.follower.whole
+    assert daemon.asked[-1] == "-n"
+
+
+@pytest.mark.parametrize("serves", [True, False])
+def test_what_ended_unheard_is_forgotten_unless_this_replica_is_all_that_is_left(
+    daemon: Conntrackd, serves: bool
+) -> None:
+    """A host that was fenced is back with an empty table before the other one takes the interface."""
+    daemon.follower.observe(here=False, answers=serves)
+    daemon.steps(5)
+    daemon.peer_runs = False
+    daemon.steps(30)
+    assert "-f" not in daemon.asked
+    daemon.peer_runs = True
+    daemon.steps(15)
+    assert daemon.follower.whole
+    assert daemon.asked.count("-f") == serves
+
+
+def test_the_holder_is_whole_and_sends_all_after_a_restart_of_its_daemon(daemon: Conntrackd) -> None:
+    daemon.steps(5)
+    daemon.follower.observe(here=True, answers=False)
+    daemon.peer_runs = False  # its host has lost power
+    daemon.steps(60)
+    assert daemon.follower.whole
+    assert daemon.asked == ["-n"]
+    daemon.number = 2
+    daemon.steps(2)
+    assert daemon.asked == ["-n", "-B"]
+    daemon.number = None
+    daemon.steps(1)
+    daemon.number, daemon.errors = 3, {"-B": "can't connect"}
+    daemon.steps(1)
+    assert (daemon.asked, daemon.follower.whole) == (["-n", "-B"], True)
+
+
+def test_who_has_lost_the_interface_asks_at_once(daemon: Conntrackd) -> None:
+    daemon.steps(5)
+    daemon.follower.observe(here=True, answers=False)
+    daemon.steps(5)
+    daemon.follower.observe(here=False, answers=False)
+    daemon.steps(1)
+    assert daemon.asked == ["-n", "-n"]
+    assert not daemon.follower.whole
+    daemon.steps(4)
+    assert daemon.follower.whole
+
+
+def test_a_new_holder_is_asked_once_it_answers(daemon: Conntrackd) -> None:
+    """What it was asked before, it answered before its commit: with nothing."""
+    daemon.steps(5)
+    assert daemon.follower.whole
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(1)
+    assert daemon.asked == ["-n", "-n"]
+    assert not daemon.follower.whole
+    daemon.steps(20)
+    assert daemon.follower.whole
+    assert daemon.asked == ["-n", "-n"]
+
+
+@pytest.mark.parametrize(("silence", "asked"), [(3, ["-n", "-f", "-n"]), (1, ["-n", "-n"])])
+def test_the_connections_of_a_holder_are_forgotten_only_if_it_may_have_booted(
+    daemon: Conntrackd, silence: int, asked: list[str]
+) -> None:
+    """Then its table is new, and old connections would be in the way. One that stutters may be about to fail."""
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(5)
+    daemon.follower.observe(here=False, answers=False)
+    daemon.steps(silence)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(1)
+    assert daemon.asked == asked
+    daemon.steps(4)
+    assert daemon.follower.whole
+
+
+def test_the_time_as_holder_is_no_silence_of_the_other_host(daemon: Conntrackd) -> None:
+    for here, answers in ((False, True), (False, False), (True, False), (False, True)):
+        daemon.follower.observe(here, answers)
+        daemon.steps(5)
+    assert "-f" not in daemon.asked
+
+
+def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(daemon: Conntrackd) -> None:
+    Path(markers.MARK).write_text("50.0")
+    daemon.steps(5)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(2)
+    assert "-F" not in daemon.asked
+    daemon.steps(10)
+    assert daemon.asked.count("-F") == 1
+
+
+@pytest.mark.parametrize("here", [False, True])
+def test_the_other_host_must_serve_without_a_break_before_they_are_cleared(daemon: Conntrackd, here: bool) -> None:
+    Path(markers.MARK).write_text("50.0")
+    for seen, seconds in (((False, True), 1), ((here, False), 5), ((False, True), 1)):
+        daemon.follower.observe(*seen)
+        daemon.steps(seconds)
+    assert "-F" not in daemon.asked
+
+
+def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleared(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = Mock(return_value=STATISTICS.format(flows=1, received=1))
+    monkeypatch.setattr(conntrackd, "run_command", run)
+    monkeypatch.setattr(conntrackd, "identity", lambda link: link)
+    daemon.follower = MultiServiceFollower("eipalloc-1", "198.51.100.1", daemon.alone, link=2)
+    monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
+    markers.mark(50.0, "eipalloc-1")
+    daemon.follower.observe(here=False, answers=True)
+    daemon.starting = True
+    daemon.steps(10)
+    assert all(each.args[0][0] == "conntrackd" for each in run.call_args_list)
+    daemon.starting = False
+    daemon.steps(10)
+    others = [each.args[0] for each in run.call_args_list if each.args[0][:-1] != conntrackd.command(2)]
+    assert others == [["conntrack", "-D", "-f", "ipv4", "--reply-dst", "198.51.100.1"]]
+
+
+@pytest.mark.parametrize(
+    ("service", "began", "times"),
+    [("eipalloc-1", 50.0, 1), ("eipalloc-1", 102.0, 0), ("eipalloc-2", 102.0, 1), ("", "", 1)],
+)
+def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has_just_begun(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, service: str, began: Any, times: int
+) -> None:
+    """conntrack fails where there is nothing to delete."""
+    delete = Mock(side_effect=conntrackd.ReplicaError("0 flow entries have been deleted"))
+    monkeypatch.setattr(conntrackd, "identity", lambda link: link)
+    daemon.follower = MultiServiceFollower(
+        "eipalloc-1",
+        "198.51.100.1",
+        daemon.alone,
+        lambda argv, seconds: {"conntrack": delete}.get(argv[0], daemon)(argv, seconds),
+    )
+    monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
+    markers.mark(began, service)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(3)
+    assert (delete.call_count, daemon.follower.why) == (times, "the other host was asked for its connections")
+    daemon.steps(1)
+    assert (markers.read_state("eipalloc-1"), markers.read_state()) == (True, False)
+
+
+def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
+    """A planned move: the start begins before three probes in a row were lost."""
+    daemon.before_clearing = Mock()
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(60)
+    Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    daemon.steps(3)
+    assert "-F" not in daemon.asked
+    daemon.before_clearing.assert_not_called()  # nor is a start held up
+    daemon.follower.observe(here=True, answers=False)
+    daemon.steps(60)
+    daemon.follower.observe(here=False, answers=False)
+    daemon.steps(1)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(5)
+    assert "-F" in daemon.asked
+
+
+def test_nothing_is_cleared_while_a_start_is_under_way(daemon: Conntrackd) -> None:
+    """The old holder came back for some seconds after the commit, and lost the interface all the same."""
+    daemon.steps(5)
+    Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    daemon.starting = True
+    daemon.steps(2)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(10)
+    assert "-F" not in daemon.asked
+    daemon.starting = False
+    daemon.steps(1)
+    assert "-F" in daemon.asked
+
+
+def test_a_start_that_came_in_between_keeps_what_it_has_committed(daemon: Conntrackd) -> None:
+    """Both hosts are busy, and the interface comes back at once."""
+    Path(markers.MARK).write_text("50.0")
+    daemon.steps(5)
+    daemon.before_clearing = lambda: Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(10)
+    assert "-c" in daemon.asked
+    assert "-F" not in daemon.asked
+
+
+def test_what_a_start_that_was_refused_has_committed_is_cleared_in_the_end(daemon: Conntrackd) -> None:
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(5)
+    Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    daemon.steps(600)
+    assert "-F" not in daemon.asked
+    daemon.steps(2)
+    assert "-F" in daemon.asked
+
+
+def test_connections_are_kept_while_nobody_serves_or_this_host_does(daemon: Conntrackd) -> None:
+    Path(markers.MARK).write_text("50.0")
+    daemon.steps(20)
+    daemon.follower.observe(here=True, answers=False)
+    daemon.steps(20)
+    assert "-F" not in daemon.asked
+
+
+def test_what_a_full_run_did_not_take_is_written_later(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
+    with monkeypatch.context() as full:
+        full.setattr(markers, "write", _no_room)
+        daemon.follower.observe(here=True, answers=False)
+        daemon.steps(1)
+        assert daemon.follower.whole
+        Path(markers.STATE).write_text("")  # what is left of it
+    daemon.steps(1)
+    assert markers.read_state()
+
+
+def _no_room(path: str, text: str) -> None:
+    raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+
+def test_a_daemon_that_does_not_answer_is_told(daemon: Conntrackd) -> None:
+    daemon.steps(5)
+    daemon.errors["-s"] = "conntrackd -s did not end within 2.0 s"
+    daemon.steps(1)
+    assert (daemon.follower.whole, daemon.follower.why) == (False, "conntrackd -s did not end within 2.0 s")
+
+
+# The attribute
+
+
+def test_a_moment_without_it_is_not_written(daemon: Conntrackd, log: Recorder) -> None:
+    told: list[int] = []
+    attribute = Attribute("replica", log)
+    attribute.set = lambda verdict: told.append(verdict.value)  # type: ignore[method-assign]
+    attribute.tick = lambda: None  # type: ignore[method-assign]
+    kept = Replica(daemon.follower, attribute, lambda: daemon.now)
+    kept.tick(here=False, answers=True)
+    assert told == []
+    daemon.steps(1)
+    kept.tick(here=False, answers=True)
+    assert told == [0]
+    for whole, seconds in ((True, 1.0), (False, 8.0)):
+        daemon.follower.whole = whole
+        kept.tick(here=False, answers=True)
+        daemon.now += seconds
+    assert told == [0, 1]
+    daemon.now += 3
+    kept.tick(here=False, answers=True)
+    assert told == [0, 1, 0]
+
+
+# The commit
+
+
+def test_a_commit_tells_how_many_and_how_long(daemon: Conntrackd) -> None:
+    daemon.flows = 20480
+    commit = Commit(daemon)
+    commit.join(Deadline(10))
+    assert daemon.asked[0] == "-c"
+    assert Path(markers.MARK).exists()
+    assert (commit.flows, commit.whole) == (20480, False)
+    assert commit.seconds is not None
+    assert commit.error == ""
+
+
+def test_a_full_run_keeps_no_connection_from_the_commit(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(markers, "write", _no_room)
+    Path(markers.MARK).write_text("")  # what is left of it
+    commit = Commit(daemon)
+    commit.join(Deadline(10))
+    assert daemon.asked[0] == "-c"
+    assert commit.error == ""
+    assert not Path(markers.MARK).exists()
+
+
+@pytest.mark.usefixtures("daemon")
+def test_a_mark_that_cannot_even_be_made_fails_no_start(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(markers, "write", _no_room)
+    markers.mark(50.0)
+    assert markers.marked() is None
+
+
+def test_the_internal_cache_is_compared_with_the_kernel_after_the_commit_and_only_once(daemon: Conntrackd) -> None:
+    """The other host asks for the internal cache, and a large commit is mostly missing in it."""
+    slow = threading.Event()
+
+    def compare(argv: Sequence[str], seconds: float) -> str:
+        if argv[1] == "-R":
+            slow.wait(20)
+        return daemon(argv, seconds)
+
+    commit = Commit(compare)
+    commit.join(Deadline(10))
+    assert commit.afterwards() == ["-f external", "-R"]
+    slow.set()
+    end = time.monotonic() + 10
+    while len(commit.afterwards()) == 2 and time.monotonic() < end:
+        time.sleep(0.01)
+    assert commit.afterwards() == ["-f external"]
+    assert daemon.asked == ["-c", "-R"]
+
+
+def test_what_was_committed_is_told_to_the_fast_path(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """It gives connections a state that came without."""
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path))
+    asked: list[str] = []
+
+    def run(argv: Sequence[str], seconds: float) -> str:
+        asked.append(argv[1])
+        return "" if argv[0] == "router" else daemon(argv, seconds)
+
+    commit = Commit(run, data_path="router")
+    end = time.monotonic() + 10
+    while len(commit.afterwards()) == 2 and time.monotonic() < end:
+        time.sleep(0.01)
+    assert asked == ["-s", "-c", "fast-path", "-R"]
+
+
+def test_a_commit_that_fails_says_why(daemon: Conntrackd) -> None:
+    daemon.errors["-s"] = "conntrackd -s ended with 1: can't connect"
+    commit = Commit(daemon)
+    commit.join(Deadline(10))
+    assert (commit.flows, commit.seconds, commit.error) == (None, None, "conntrackd -s ended with 1: can't connect")
+
+
+@pytest.mark.parametrize("times", [1, 3])
+def test_a_commit_that_is_refused_is_asked_for_again(daemon: Conntrackd, times: int) -> None:
+    """Each connection died of it."""
+    refusals = ["conntrackd -c ended with 1: Device or resource busy"] * times
+
+    def refuse(argv: Sequence[str], seconds: float) -> str:
+        if argv[1] == "-c" and refusals:
+            raise conntrackd.ReplicaError(refusals.pop())
+        return daemon(argv, seconds)
+
+    commit = Commit(refuse)
+    commit.join(Deadline(10))
+    assert daemon.asked[0] == "-c"
+    assert commit.error == ""
+    assert commit.seconds is not None
+
+
+@pytest.fixture
+def threads(monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """A commit's thread, which the test runs itself."""
+    made = Mock()
+    monkeypatch.setattr("evernat.replication.commit.threading", made)
+    return made
+
+
+@pytest.mark.usefixtures("daemon")
+def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = VirtualClock()
+    monkeypatch.setattr("evernat.replication.commit.time", clock)
+    run = Mock(side_effect=[conntrackd.ReplicaError("busy")] * 100)
+    commit = Commit(run, clock.now)
+    threads.Thread.call_args.kwargs["target"]()
+    assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(REFUSED_SECONDS, abs=0.3))
+    assert {each.args[0][1] for each in run.call_args_list} == {"-s"}
+    threads.Event.return_value.wait.return_value = False
+    commit.join(Deadline(0.0))
+    assert commit.error == "busy"  # a deadline does not hide the reason
+
+
+@pytest.mark.parametrize(("command", "fast_path"), [(None, ""), ("router", "missing")])
+def test_without_a_fast_path_only_conntrackd_is_asked(
+    daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, command: str, fast_path: str
+) -> None:
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path / fast_path))
+    monkeypatch.setattr(conntrackd, "run_command", daemon)
+    commit = Commit(now=lambda: daemon.now, data_path=command)
+    daemon.now += 0.5
+    threads.Thread.call_args.kwargs["target"]()
+    assert (daemon.asked, commit.seconds) == (["-c", "-R"], 0.5)
+    assert Commit(service="eipalloc-1").afterwards() == ["-f external", "-R", "-n"]  # the other host serves another one
+
+
+def test_what_fails_after_a_commit_is_left_for_afterwards(
+    daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path))
+    run = Mock(side_effect=[STATISTICS.format(flows=1, received=1), "", *[conntrackd.ReplicaError("busy")] * 2])
+    commit = Commit(run, lambda: daemon.now, data_path="router")
+    threads.Thread.call_args.kwargs["target"]()
+    assert (commit.error, commit.afterwards()) == ("", ["-f external", "-R"])
+    limits = [conntrackd.STATISTICS_SECONDS, COMMIT_SECONDS, COMPARE_SECONDS, COMPARE_SECONDS]
+    assert [each.args[1] for each in run.call_args_list] == limits
+
+
+def test_a_commit_holds_a_start_up_for_some_seconds_at_most(daemon: Conntrackd, threads: Mock) -> None:
+    commit = Commit(daemon, lambda: daemon.now)
+    daemon.now += 4
+    commit.join(Deadline(90, lambda: daemon.now))
+    threads.Event.return_value.wait.assert_called_once_with(COMMIT_SECONDS - 4)
+    assert threads.Thread.call_args.kwargs["daemon"]  # nor the agent's end
+
+
+@pytest.mark.usefixtures("daemon")
+def test_a_commit_that_hangs_is_left_at_the_deadline() -> None:
+    end = threading.Event()
+
+    def hang(argv: Sequence[str], seconds: float) -> str:
+        end.wait(20)
+        return STATISTICS.format(flows=1, received=1)
+
+    commit = Commit(hang)
+    commit.join(Deadline(0.05))
+    assert commit.error.startswith("it was not done within ")
+    assert commit.seconds is None
+    end.set()
+
+
+@pytest.mark.parametrize(
+    ("argv", "reason"),
+    [
+        (["/nowhere/evernat-no-such-command"], "evernat-no-such-command: .*No such file"),
+        (["sh", "-c", "echo is conntrackd running >&2; exit 1"], "ended with 1: is conntrackd running"),
+        (["sleep", "20"], "did not end within 0.2 s"),
+    ],
+)
+def test_a_command_that_fails_is_told(argv: list[str], reason: str) -> None:
+    with pytest.raises(conntrackd.ReplicaError, match=reason):
+        conntrackd.run_command(argv, 0.2 if argv[0] == "sleep" else 60.0)

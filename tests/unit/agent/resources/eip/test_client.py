@@ -1,0 +1,104 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The calls by which a host moves an Elastic IP and its routes, each with all of its parameters."""
+
+from __future__ import annotations
+
+from typing import Any
+from unittest.mock import Mock
+from xml.etree import ElementTree
+
+import pytest
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
+
+from stale_ec2 import EIP, A, StaleEc2
+
+from _evernat_core import api
+from _evernat_core.api import ApiError
+from evernat.resources.eip import claim_tags, client
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client, eagerly
+
+ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
+TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}
+BY_FILTER = {"Filter.1.Name": "allocation-id", "Filter.1.Value.1": "eipalloc-1"}
+ROUTE = {"RouteTableId": "rtb-1", "DestinationCidrBlock": "0.0.0.0/0", "NetworkInterfaceId": "eni-1"}
+NO_CLAIM = {"ResourceId.1": "eipalloc-1", "Tag.1.Key": "evernat:serves", "Tag.1.Value": "i-1 0"}
+
+
+@pytest.mark.parametrize(
+    ("method", "arguments", "action", "parameters"),
+    [
+        ("describe", [3.0], "DescribeAddresses", BY_FILTER),
+        ("disassociate", ["eipassoc-1", 3.0], "DisassociateAddress", {"AssociationId": "eipassoc-1"}),
+        ("associate", ["eni-1", "10.0.1.20", 3.0], "AssociateAddress", {**TO_OWN, "AllowReassociation": "false"}),
+        ("associate", ["eni-1", "10.0.1.20", 3.0, True], "AssociateAddress", {**TO_OWN, "AllowReassociation": "true"}),
+        ("keep", ["eni-1", "10.0.1.20", 3.0], "AssociateAddress", {**TO_OWN, "AllowReassociation": "false"}),
+        ("put_route", ["rtb-1", "eni-1", 3.0], "ReplaceRoute", ROUTE),
+        ("claim", ["i-1", 0, 3.0], "CreateTags", NO_CLAIM),
+    ],
+)
+def test_what_ec2_is_asked(method: str, arguments: list[Any], action: str, parameters: dict[str, str]) -> None:
+    ec2 = Mock(clock_error=0.0, **{"ask.return_value": ElementTree.fromstring(ANSWER)})
+    getattr(Client(ec2, "eipalloc-1"), method)(*arguments)
+    assert [call.args[0] for call in ec2.ask.call_args_list] == [{"Action": action, **parameters}]
+
+
+def test_a_claim_is_tried_again_at_once_at_first_and_more_slowly_later() -> None:
+    longest = Mock(uniform=max)
+    assert [eagerly(times, longest) for times in (1, 8, 20)] == [0.1, 0.1, 0.7]
+
+
+def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
+    seen = Association("eipalloc-1", "eipassoc-1", "eni-1", "10.0.1.20")
+    places = (("eni-1", "10.0.1.20"), ("eni-1", "10.0.1.21"), ("eni-2", "10.0.1.20"))
+    assert [seen.leads_to(*place) for place in places] == [True, False, False]
+    assert str(Association("eipalloc-1")) == "eipalloc-1 leads to nobody"
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
+    made = VirtualClock()
+    for module in (client, api):
+        monkeypatch.setattr(module, "time", made)
+    return made
+
+
+def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock) -> None:
+    """The other host may have claimed the address between the two."""
+    ec2: Any = StaleEc2(clock, 2.0)
+    ec2.ask(claim_tags.mark(EIP, A, clock.time()), 1.0)
+    clock.sleep(0.5)
+    ec2.ask(claim_tags.write(EIP, "i-other", 7), 1.0)
+    assert Client(ec2, EIP).describe_consistent(A, 10.0).claim == "i-other 7"
+
+
+def test_answers_that_stay_old_are_given_up_in_time(clock: VirtualClock) -> None:
+    ec2: Any = StaleEc2(clock, 60.0)
+    began = clock.now()
+    with pytest.raises(ApiError, match="for 10 s, EC2 did not show what was written before"):
+        Client(ec2, EIP).describe_consistent(A, 10.0)
+    assert clock.now() - began <= 10.0
+
+
+def test_who_has_no_patience_is_told_the_first_error(clock: VirtualClock) -> None:
+    ec2 = Mock(**{"ask.side_effect": ApiError("RequestLimitExceeded")})
+    with pytest.raises(ApiError):
+        Client(ec2, EIP).describe_consistent(A, 10.0, is_patient=False)
+    assert ec2.ask.call_count == 1
+
+
+def test_a_claim_by_a_wrong_clock_is_written_again_by_ec2s(clock: VirtualClock) -> None:
+    """It would be over at once for the other host, which would take the address."""
+    ec2 = Mock(clock_error=0.0)
+    ec2.ask.side_effect = lambda parameters, timeout: setattr(ec2, "clock_error", 10.0)
+    Client(ec2, EIP).claim(A, 10.0, 3.0)
+    assert ec2.ask.call_args.args[0]["Tag.1.Value"] == f"{A} {clock.time() + 20:.0f}"
+
+
+def test_a_route_that_is_missing_is_made_in_the_time_that_is_left(clock: VirtualClock) -> None:
+    ec2 = Mock(**{"ask.side_effect": [ApiError("InvalidParameterValue", "There is no route defined"), None]})
+    Client(ec2, EIP).put_route("rtb-1", "eni-1", 3.0)
+    assert ec2.ask.call_args.args == ({"Action": "CreateRoute", **ROUTE}, 3.0)

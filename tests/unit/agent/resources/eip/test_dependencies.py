@@ -1,0 +1,47 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a start of an Elastic IP is given to work with."""
+
+from __future__ import annotations
+
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+from evernat.aws import session
+from evernat.replication import conntrackd
+from evernat.resources.eip import agent, dependencies
+from evernat.util import process
+
+from .test_mover import EIP, PARAMETERS
+
+
+@pytest.fixture
+def made(monkeypatch: pytest.MonkeyPatch) -> Any:
+    """Of a service whose connections the second conntrackd has."""
+    given = {**PARAMETERS, "link": "2", "data_path": "/usr/local/sbin/evernat-router"}
+    monkeypatch.setattr(session, "ec2_client", lambda *place, **more: (*place, more))
+    return dependencies.Dependencies(
+        agent.AGENT.settings_of({f"OCF_RESKEY_{name}": value for name, value in given.items()})
+    )
+
+
+def test_each_connection_is_opened_at_once_and_is_about_the_elastic_ip(made: Any) -> None:
+    region, another = PARAMETERS["region"], made.connect()
+    assert made.elastic_ip.ec2 == (region, None, {"private_ip": PARAMETERS["private_ip"], "is_urgent": True})
+    assert another.ec2 == (region, None, {"is_urgent": True})
+    assert made.elastic_ip.allocation_id == another.allocation_id == EIP
+
+
+def test_the_services_own_conntrackd_is_asked(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    commit, asked, run = Mock(), Mock(), Mock(return_value=Mock(returncode=0))
+    monkeypatch.setattr(dependencies, "Commit", commit)
+    monkeypatch.setattr(conntrackd, "run_in_background", asked)
+    monkeypatch.setattr(process, "run", run)
+    made.ask_conntrackd(["-B"])
+    asked.assert_called_once_with(["-B"], 2)
+    made.commit()
+    assert commit.call_args.kwargs == {"service": EIP, "data_path": "/usr/local/sbin/evernat-router"}
+    commit.call_args.args[0]([conntrackd.COMMAND, "-c"], 1.0)
+    run.assert_called_once_with([*conntrackd.command(2), "-c"], 1.0)

@@ -1,0 +1,57 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The clients' packets while both hosts serve: what nft is told. tests/agent/test_data_path.py has its effect."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from evernat.pacemaker import ocf
+from evernat.resources.eip import mirror
+
+MARK = 70
+
+
+@pytest.fixture
+def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
+    """What nft was told, and "forget" for the ways that the kernel knew."""
+    commands: list[str] = []
+
+    def run(argv: list[str], seconds: float) -> SimpleNamespace:
+        commands.append(argv[1])
+        return SimpleNamespace(returncode=0, stderr="Warning: that is no failure")
+
+    monkeypatch.setattr(mirror, "run", run)
+    monkeypatch.setattr(mirror, "FAST_PATH", str(tmp_path / "fast"))
+    monkeypatch.setattr(mirror, "FORGET_WAYS", str(tmp_path / "flush"))
+    return commands
+
+
+@pytest.mark.parametrize("fast", [False, True])
+def test_both_hosts_get_the_packets_until_the_end(told: list[str], tmp_path: Path, fast: bool) -> None:
+    """Packets on the fast path would not be copied, so they leave it."""
+    if fast:
+        (tmp_path / "fast").touch()
+    assert mirror.mirror(MARK, begins=True) == ""
+    assert told[0] == "add element ip evernat moving_70 { 0.0.0.0/0 timeout 200s }"
+    assert told[1:] == (["add element ip evernat_fast moving { 70 timeout 200s }"] if fast else [])
+    assert (tmp_path / "flush").exists() is fast
+    assert not fast or (tmp_path / "flush").read_text() == "1"
+    told.clear()
+    assert mirror.mirror(MARK, begins=False) == ""
+    assert told == [
+        "flush set ip evernat moving_70",
+        *(["delete element ip evernat_fast moving { 70 }"] if fast else []),
+    ]
+
+
+def test_what_nft_refuses_is_told(told: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    refused = SimpleNamespace(returncode=1, stderr="Error: No such file or directory")
+    monkeypatch.setattr(mirror, "run", lambda argv, seconds: refused)
+    with pytest.raises(ocf.Failure, match="could not be shared with the other host: Error: No such file"):
+        mirror.enable(MARK)
+    assert "could not be shared" in mirror.mirror(MARK, begins=True)
+    mirror.disable(MARK)  # the set forgets by itself

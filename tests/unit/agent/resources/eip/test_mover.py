@@ -1,0 +1,778 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The agent eip: who may take the Elastic IP, by what calls, and who writes routes."""
+
+from __future__ import annotations
+
+import os
+import threading
+import time
+from collections.abc import Callable
+from types import SimpleNamespace
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
+
+from _evernat_core.api import ApiError
+from evernat.kernel import netconfig, netlink
+from evernat.kernel.netconfig import OwnLink, View
+from evernat.kernel.netlink import Address, Link, Route, Rule
+from evernat.pacemaker import commands, ocf
+from evernat.resources.eip import claim_tags, cleanup, mover
+from evernat.resources.eip.agent import AGENT
+from evernat.resources.eip.association import HERE, LOST, POLL_INTERVAL, TAKE, Association, next_step
+from evernat.resources.eip.client import Client
+from evernat.resources.eip.mover import EipMover
+from evernat.util.deadline import Deadline
+from evernat.watcher.modes import eip
+
+EIP, OWN_ENI, PEER_ENI = "eipalloc-0123456789abcdef0", "eni-0aaaaaaaaaaaaaaaa", "eni-0bbbbbbbbbbbbbbbb"
+ME, PEER = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
+OWN_IP, PEER_IP = "10.0.1.4", "10.0.101.4"
+TABLES = ["rtb-0aaaaaaaaaaaaaaaa", "rtb-0bbbbbbbbbbbbbbbb"]
+PARAMETERS = {
+    "allocation_id": EIP,
+    "public_ip": "198.51.100.1",
+    "route_tables": ",".join(TABLES),
+    "mark": "70",
+    "interface_id": OWN_ENI,
+    "mac_address": "02:00:00:00:00:01",
+    "private_ip": OWN_IP,
+    "peer_ip": PEER_IP,
+    "subnet": "10.0.1.0/24",
+    "region": "eu-west-1",
+}
+
+
+def a_mark() -> str:
+    return claim_tags.mark(EIP, ME, time.time())["Tag.1.Value"]
+
+
+class FakeEc2:
+    """One Elastic IP and the clients' route tables. errors: of the next calls of an action, by their codes."""
+
+    region, clock_error = "eu-west-1", 0.0
+
+    def __init__(self, holder: str = "") -> None:
+        self.place = {"": ("", "", ""), PEER: (PEER_ENI, PEER_IP, PEER), ME: (OWN_ENI, OWN_IP, ME)}[holder]
+        self.association = f"eipassoc-{holder}" if holder else ""
+        self.claim = ""
+        self.mark = a_mark()  # the watcher has asked a moment ago
+        self.routes: dict[str, str] = {}
+        self.errors: dict[str, list[str]] = {}
+        self.calls: list[str] = []
+        self.before: Callable[[str], None] = lambda action: None
+        self.wait: Callable[[str, float], None] = lambda action, timeout: None
+
+    def describe(self, timeout: float) -> Association:
+        self._called("describe", timeout)
+        interface, address, instance = self.place
+        return Association(EIP, self.association, interface, address, instance, self.claim, self.mark)
+
+    def describe_consistent(self, instance_id: str, timeout: float) -> Association:
+        self._called("mark", timeout)
+        self.mark = a_mark()
+        return self.describe(timeout)
+
+    def keep(self, interface_id: str, private_ip: str, timeout: float) -> bool:
+        self._called("keep", timeout)
+        return self.place == (interface_id, private_ip, ME)
+
+    def disassociate(self, association_id: str, timeout: float) -> None:
+        self._called("disassociate", timeout)
+        if association_id != self.association:
+            raise ApiError("InvalidAssociationID.NotFound")
+        self.end()
+
+    def associate(self, interface_id: str, private_ip: str, timeout: float, from_other: bool = False) -> str:
+        self._called("associate", timeout)
+        if self.association and not from_other:
+            raise ApiError("Resource.AlreadyAssociated")
+        self.place, self.association = (interface_id, private_ip, ME), "eipassoc-new"
+        return self.association
+
+    def put_route(self, table: str, interface_id: str, timeout: float) -> None:
+        self._called("route", timeout)
+        self.routes[table] = interface_id
+
+    def now(self) -> float:
+        return 1000.0
+
+    def end(self) -> None:
+        self.place, self.association = ("", "", ""), ""
+
+    def _called(self, action: str, timeout: float) -> None:
+        self.before(action)
+        self.calls.append(action)
+        self.wait(action, timeout)
+        if self.errors.get(action):
+            raise ApiError(self.errors[action].pop(0), "says the test")
+
+
+class Bench:
+    def __init__(self, log: Recorder, holder: str, answers: bool = False) -> None:
+        self.ec2, self.clock, self.log = FakeEc2(holder), VirtualClock(), log
+        environ = {f"OCF_RESKEY_{name}": value for name, value in PARAMETERS.items()}
+        tools: Any = SimpleNamespace(
+            elastic_ip=self.ec2, connect=lambda: self.ec2, clock=self.clock, answers=lambda: answers,
+            instance_id=lambda timeout: ME,
+        )  # fmt: skip
+        call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(60), log)  # type: ignore[arg-type]
+        self.service = EipMover(call, tools)
+
+    def take(self, fenced: bool = False) -> Any:
+        return self.service.take(fenced, Deadline(30, self.clock.now))
+
+
+@pytest.fixture
+def bench(log: Recorder) -> Callable[..., Bench]:
+    return lambda holder="", answers=False: Bench(log, holder, answers)
+
+
+def test_only_the_association_that_was_read_is_ended() -> None:
+    peers, another = Association(EIP, "one", PEER_ENI), Association(EIP, "two", PEER_ENI)
+    assert next_step(peers, True, None, 1) == HERE
+    assert next_step(peers, False, None, 1) == next_step(peers, False, "one", 3) == TAKE
+    assert next_step(Association(EIP), False, "one", 1) == TAKE
+    assert [next_step(another, False, "one", reads) for reads in (1, 2)] == [POLL_INTERVAL, LOST]
+
+
+@pytest.mark.parametrize(
+    ("holder", "calls"),
+    [("", ["describe", "associate"]), (PEER, ["describe", "disassociate", "associate"]), (ME, ["describe"])],
+)
+def test_it_is_taken_from_whoever_is_silent(bench: Callable[..., Bench], holder: str, calls: list[str]) -> None:
+    made = bench(holder)
+    outcome = made.take()
+    assert made.ec2.calls == [*calls, "route", "route"]
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+    assert made.ec2.routes == dict.fromkeys(TABLES, OWN_ENI)
+    assert outcome.previous_instance_id == (PEER if holder == PEER else None)
+
+
+def test_a_host_that_answers_keeps_it(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER, answers=True)
+    with pytest.raises(ocf.Failure, match="that host answers, so it serves"):
+        made.take()
+    assert made.ec2.calls == ["describe"]
+    made.take(fenced=True)
+    assert made.ec2.routes
+
+
+def test_a_host_that_tells_ec2_so_keeps_it(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.claim = f"{PEER} 1010"
+    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+        made.take()
+    made.ec2.claim = f"{PEER} 999"
+    made.take()
+
+
+def test_what_somebody_has_moved_elsewhere_stays_there(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.place = ("eni-0cccccccccccccccc", "10.0.9.9", "i-0cccccccccccccccc")
+    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+        made.take()
+    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+        made.take(fenced=True)
+    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+        made.service.take_planned(Deadline(30, made.clock.now))
+    assert not {"disassociate", "associate"} & set(made.ec2.calls)
+
+
+def test_it_is_taken_from_this_hosts_former_interface_though_the_other_host_answers(
+    bench: Callable[..., Bench],
+) -> None:
+    made = bench(PEER, answers=True)
+    made.ec2.place = ("eni-0cccccccccccccccc", OWN_IP, "")
+    made.take()
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+
+
+def test_who_loses_the_race_writes_no_route(bench: Callable[..., Bench]) -> None:
+    made = bench()
+
+    def win(action: str) -> None:
+        if action == "associate" and not made.ec2.association:
+            made.ec2.place, made.ec2.association = (PEER_ENI, PEER_IP, PEER), "eipassoc-the-others"
+
+    made.ec2.before = win
+    with pytest.raises(ocf.Failure, match=f"lost the race: {EIP} leads to {PEER_IP} of {PEER_ENI}"):
+        made.take()
+    assert "disassociate" not in made.ec2.calls
+    assert made.ec2.routes == {}
+
+
+def test_who_stood_still_after_taking_it_looks_again_before_a_route(bench: Callable[..., Bench]) -> None:
+    made = bench()
+
+    def stand_still(action: str) -> None:
+        if action == "associate":
+            made.clock.seconds += 0.1
+        if action == "route" and not made.ec2.routes:
+            return
+        if action == "keep" and made.ec2.association == "eipassoc-new":
+            made.ec2.place, made.ec2.association = (PEER_ENI, PEER_IP, PEER), "eipassoc-the-others"
+
+    made.ec2.before = stand_still
+    usual = made.service._put_routes
+
+    def late(until: Deadline) -> None:
+        made.clock.seconds += 5.0
+        usual(until)
+
+    made.service._put_routes = late  # type: ignore[method-assign]
+    with pytest.raises(ocf.Failure, match="has left again"):
+        made.take()
+    assert made.ec2.routes == {}
+
+
+@pytest.mark.parametrize("code", ["RequestLimitExceeded", "Timeout", "InternalError"])
+@pytest.mark.parametrize("action", ["describe", "disassociate", "associate", "route"])
+def test_an_error_is_no_end(bench: Callable[..., Bench], action: str, code: str) -> None:
+    made = bench(PEER)
+    made.ec2.errors[action] = [code, code]
+    made.take()
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+    assert made.ec2.routes == dict.fromkeys(TABLES, OWN_ENI)
+
+
+def test_a_busy_ec2_is_asked_for_the_same_again(bench: Callable[..., Bench]) -> None:
+    """Where it refuses most calls, a read before each write would take the longest.
+
+    The first refusal alone is followed by a look: the other host's claim may have met the same, and be there by now.
+    """
+    made = bench(PEER)
+    made.ec2.errors = {"disassociate": ["RequestLimitExceeded"] * 4, "associate": ["RequestLimitExceeded"] * 30}
+    made.take()
+    assert made.ec2.calls[:8] == ["describe", "disassociate", "mark", "describe", *["disassociate"] * 4]
+    assert made.ec2.calls[8:39] == ["associate"] * 31  # nobody serves, so nothing else matters
+
+
+def test_a_host_that_is_back_while_ec2_is_busy_keeps_it(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 9
+    made.service._tools.answers = lambda: made.ec2.calls.count("disassociate") >= 4
+    with pytest.raises(ocf.Failure, match="that host answers, so it serves"):
+        made.take()
+    assert made.ec2.calls.count("disassociate") == 4
+    assert made.ec2.place[2] == PEER
+
+
+@pytest.mark.parametrize("ended", [True, False])
+def test_an_end_without_an_answer_is_no_reason_to_wait(bench: Callable[..., Bench], ended: bool) -> None:
+    """EC2 gives nobody an address that leads elsewhere, so the next call tells."""
+    made = bench(PEER)
+    made.ec2.errors["disassociate"] = ["Timeout"]
+    made.ec2.before = lambda action: made.ec2.end() if ended and action == "disassociate" else None
+    began = made.clock.now()
+    made.take()
+    assert made.clock.now() == began
+    assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+
+
+def test_an_end_without_an_answer_is_not_repeated_after_a_fence_either(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors["disassociate"] = ["Timeout"]
+    made.take(fenced=True)
+    assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
+
+
+def test_a_slow_ec2_is_given_more_time(bench: Callable[..., Bench]) -> None:
+    """Each answer takes 5 s, and calls that give up after 3 would never end well."""
+    made = bench(PEER)
+
+    def slow(action: str, timeout: float) -> None:
+        made.clock.seconds += min(5.0, timeout)
+        if timeout < 5.0:
+            raise ApiError("Timeout")
+
+    made.ec2.wait = slow
+    made.service.take(False, Deadline(120, made.clock.now))
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+
+
+def test_what_was_read_long_ago_is_read_again_before_an_end(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 40
+    made.take()
+    assert made.ec2.calls.count("describe") >= 4
+    assert made.ec2.calls.count("mark") == 1  # the same trouble all along
+
+
+def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) -> None:
+    """EC2 can't tell whose an association was that is over, so it denies that."""
+    made = bench(PEER)
+
+    def end(action: str) -> None:
+        if action == "disassociate":
+            made.ec2.place, made.ec2.association = ("", "", ""), ""
+
+    made.ec2.before = end
+    made.ec2.errors["disassociate"] = ["UnauthorizedOperation"]
+    made.take()
+    denied = bench(PEER)
+    denied.ec2.errors["disassociate"] = ["UnauthorizedOperation"] * 9
+    with pytest.raises(ocf.Failure, match="UnauthorizedOperation"):
+        denied.take()
+    assert denied.ec2.calls.count("disassociate") == 4  # a refusal may pass
+
+
+@pytest.mark.parametrize(
+    ("action", "code", "fenced", "calls"),
+    [
+        ("describe", "RequestLimitExceeded", False, "describe mark describe disassociate associate"),
+        ("describe", "Timeout", False, "describe mark describe disassociate associate"),
+        ("disassociate", "RequestLimitExceeded", True, "describe disassociate disassociate associate"),
+        ("disassociate", "InvalidAssociationID.NotFound", False, "describe disassociate associate"),
+        ("disassociate", "UnauthorizedOperation", False, "describe disassociate associate"),
+    ],
+)
+def test_a_start_after_one_that_failed_gets_over_an_error(
+    bench: Callable[..., Bench], action: str, code: str, fenced: bool, calls: str
+) -> None:
+    """It does not begin anew after a refusal. The other host's claim counts only if that host was not fenced."""
+    made = bench(PEER)
+    made.service.failed, made.ec2.errors[action] = 1, [code]
+    made.ec2.before = lambda called: made.ec2.end() if called == "associate" else None
+    made.take(fenced)
+    assert made.ec2.calls == [*calls.split(), "route", "route"]
+
+
+@pytest.mark.parametrize(("asker", "age", "claimed"), [(ME, 60, ""), (PEER, 0, ""), (ME, 5, f"{PEER} 998")])
+def test_an_answer_that_may_hide_a_claim_is_asked_for_anew(
+    bench: Callable[..., Bench], asker: str, age: float, claimed: str
+) -> None:
+    """One that is old, of unknown age, or of a moment at which the last claim still held."""
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.claim = claim_tags.mark(EIP, asker, time.time() - age)["Tag.1.Value"], claimed
+    made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 1030") if action == "mark" else None
+    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+        made.take()
+
+
+def test_a_claim_that_was_withdrawn_keeps_nobody_off(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.claim = f"{PEER} 1030"
+    made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 0") if action == "mark" else None
+    made.take()
+    assert made.ec2.place[2] == ME
+
+
+def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    answers = [Association(EIP, mark=a_mark()), Association(EIP, "old", PEER_ENI, PEER_IP), Association(EIP)]
+    made.ec2.describe = lambda timeout: answers.pop(0)  # type: ignore[method-assign]
+    made.ec2.errors["associate"], began = ["Resource.AlreadyAssociated"], made.clock.now()
+    made.take()
+    assert made.ec2.place[2] == ME
+    assert made.clock.now() - began == pytest.approx(mover.REREAD_INTERVAL)
+    assert "mark" not in made.ec2.calls  # an old answer is no trouble of EC2's
+
+
+@pytest.mark.parametrize(
+    ("action", "code", "reason"),
+    [
+        ("associate", "Resource.AlreadyAssociated", "gave up after"),
+        ("route", "RequestLimitExceeded", "could not be put here"),
+        ("route", "Timeout", "could not be put here"),
+    ],
+)
+def test_errors_without_end_fail_the_start_and_ec2_is_not_hammered(
+    bench: Callable[..., Bench], action: str, code: str, reason: str
+) -> None:
+    made = bench()
+    made.ec2.errors[action] = [code] * 1000  # more than the pauses leave time for
+    with pytest.raises(ocf.Failure, match=reason):
+        made.take()
+
+
+def test_no_call_is_given_more_time_than_the_start_has(bench: Callable[..., Bench]) -> None:
+    made, given = bench(PEER), set[float]()
+    made.ec2.mark, made.ec2.errors = "", {"mark": ["UnauthorizedOperation"]}
+    made.ec2.wait = lambda action, timeout: given.add(timeout)
+    made.service.take(False, Deadline(1.0, made.clock.now))
+    assert given == {1.0}
+
+
+def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
+    """That one takes all the 30 s of the start, and would not keep the agent from ending."""
+
+    def late(target: Any, args: Any, daemon: bool) -> Any:
+        assert daemon
+        start = Mock()
+        return SimpleNamespace(start=start, join=lambda timeout: start.called and timeout > 30 and target(*args))
+
+    monkeypatch.setattr(mover, "threading", SimpleNamespace(Thread=late))
+    made = bench()
+    made.service._settings.route_tables = tables = [*TABLES, "rtb-0cccccccccccccccc"]
+    made.take()
+    assert made.ec2.routes == dict.fromkeys(tables, OWN_ENI)
+
+
+@pytest.mark.parametrize("link", [None, "ens6"])
+def test_the_link_is_needed_and_does_not_tell_who_has_the_address(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, link: str | None
+) -> None:
+    monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: {PARAMETERS["mac_address"]: link}[mac])
+    service = bench(PEER).service
+    assert (service.wait_until_here(Deadline(30)), service.is_ours()) == (bool(link), False)
+
+
+def test_a_table_that_may_not_be_changed_keeps_no_others_waiting(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    made.ec2.errors["route"] = ["InvalidRouteTableID.NotFound"]
+    made.take()
+    assert len(made.ec2.routes) == 1
+    (warning,) = (fields for level, fields in made.log.lines if level == "warning")
+    assert {warning["table"], *made.ec2.routes} == set(TABLES)
+    assert "could not be put here" in warning["reason"]
+
+
+def test_a_planned_move_never_leaves_it_free(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER, answers=True)
+    outcome = made.service.take_planned(Deadline(30, made.clock.now))
+    assert made.ec2.calls == ["mark", "describe", "associate", "route", "route"]
+    assert outcome.previous_instance_id == PEER
+    assert outcome.phases == dict.fromkeys(("describe", "associate", "routes"), 0.0)
+    assert made.service.log_fields() == {"public_ip": PARAMETERS["public_ip"]}
+
+
+@pytest.mark.parametrize("code", ["RequestLimitExceeded", "Timeout"])
+@pytest.mark.parametrize("action", ["describe", "associate", "route"])
+def test_an_error_does_not_end_a_planned_move(bench: Callable[..., Bench], action: str, code: str) -> None:
+    """Its failure would have Pacemaker stop the service on both hosts."""
+    made = bench(PEER, answers=True)
+    made.ec2.errors[action] = [code, code]
+    made.service.take_planned(Deadline(30, made.clock.now))
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+    assert made.ec2.routes == dict.fromkeys(TABLES, OWN_ENI)
+
+
+def test_a_planned_move_waits_for_the_metadata_service(bench: Callable[..., Bench]) -> None:
+    """It gave up after 20 s. Pacemaker stopped both hosts, and no start succeeded before the service was back."""
+    made = bench(PEER, answers=True)
+
+    def instance_id(_timeout: float) -> str:
+        if made.clock.now() < 1060.0:
+            raise ApiError("Timeout")
+        return ME
+
+    made.service._tools.instance_id = instance_id
+    made.service.take_planned(Deadline(140, made.clock.now))
+    assert (made.ec2.place, made.service.instance_id) == ((OWN_ENI, OWN_IP, ME), ME)
+
+
+def test_a_refusal_ends_a_planned_move(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER, answers=True)
+    made.ec2.errors["associate"] = ["UnauthorizedOperation"]
+    with pytest.raises(ApiError):
+        made.service.take_planned(Deadline(30, made.clock.now))
+    assert made.ec2.calls == ["mark", "describe", "associate"]
+
+
+def test_a_claim_holds_for_a_while() -> None:
+    text = claim_tags.write(EIP, PEER, 1010.0)["Tag.1.Value"]
+    assert claim_tags.seconds_left(text, ME, 1000.0)
+    assert not claim_tags.seconds_left(text, PEER, 1000.0)
+    assert not claim_tags.seconds_left(text, ME, 1010.0)
+    assert not claim_tags.seconds_left(text, ME, 1010.0 - claim_tags.LONGEST - 1)  # a clock that was far ahead
+    assert not claim_tags.seconds_left(text, ME, 1010.0 - 600)
+    assert not any(claim_tags.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
+    assert not claim_tags.seconds_left(" 1010", ME, 1000.0)
+
+
+def test_a_mark_has_an_age_for_the_host_that_wrote_it() -> None:
+    written = claim_tags.mark(EIP, ME, 1000.0)
+    assert written["ResourceId.1"] == EIP
+    assert [claim_tags.age(text, ME, 1002.5) for text in (written["Tag.1.Value"], f"{ME} soon")] == [2.5, None]
+
+
+class Answers:
+    """EC2 by its answers, in XML; keeps what was asked."""
+
+    region, clock_error = "eu-west-1", 3.0
+
+    def __init__(self, *answers: Any) -> None:
+        self.answers, self.asked = list(answers), list[Any]()
+
+    def ask(self, parameters: Any, timeout: float) -> Any:
+        from xml.etree import ElementTree
+
+        self.asked.append(dict(parameters))
+        answer = self.answers.pop(0)
+        if isinstance(answer, ApiError):
+            raise answer
+        return ElementTree.fromstring(answer)
+
+
+def test_ec2_is_asked_in_its_own_words() -> None:
+    address = f"""<r><addressesSet><item><allocationId>{EIP}</allocationId><associationId>eipassoc-1</associationId>
+        <networkInterfaceId>{PEER_ENI}</networkInterfaceId><privateIpAddress>{PEER_IP}</privateIpAddress>
+        <tagSet><item><key>evernat:serves</key><value>{PEER} 5</value></item></tagSet></item></addressesSet></r>"""
+    ec2: Any = Answers(address, "<r><associationId>eipassoc-2</associationId></r>", "<r/>", "<r/>")
+    client = Client(ec2, EIP)
+    seen = client.describe(1.0)
+    assert (seen.association_id, seen.private_ip, seen.claim) == ("eipassoc-1", PEER_IP, f"{PEER} 5")
+    assert client.associate(OWN_ENI, OWN_IP, 1.0) == "eipassoc-2"
+    assert ec2.asked[-1]["AllowReassociation"] == "false"
+    client.claim(ME, 0, 1.0)
+    assert ec2.asked[-1]["Tag.1.Value"] == f"{ME} 0"
+    client.put_route(TABLES[0], OWN_ENI, 1.0)
+    assert ec2.asked[-1]["Action"] == "ReplaceRoute"
+
+
+def test_an_early_look_is_the_first_one() -> None:
+    address, other = (
+        f"<r><addressesSet><item><allocationId>{EIP}</allocationId><associationId>{each}</associationId></item></addressesSet></r>"
+        for each in ("eipassoc-1", "eipassoc-2")
+    )
+    ec2: Any = Answers(address, other)
+    ec2.ask, client = Mock(wraps=ec2.ask), Client(ec2, EIP)
+    client.prefetch_description()
+    assert [client.describe(1.0).association_id for _unused in range(2)] == ["eipassoc-1", "eipassoc-2"]
+    assert len(ec2.asked) == 2
+    assert ec2.ask.call_args.args[1] == 1.0  # the second one has the time that it is given
+
+
+def test_an_early_look_runs_in_the_background() -> None:
+    ec2: Any = Answers()
+    askers = []
+
+    def ask(parameters: Any, timeout: float) -> Any:
+        askers.append(threading.current_thread())
+        raise ApiError("Timeout")
+
+    ec2.ask, client = ask, Client(ec2, EIP)
+    client.prefetch_description()
+    with pytest.raises(ApiError):
+        client.describe(1.0)
+    assert [each is threading.current_thread() for each in askers] == [False, True]
+
+
+def test_a_table_without_a_default_route_gets_one() -> None:
+    missing = ApiError("InvalidParameterValue", "There is no route defined for '0.0.0.0/0' in the route table.")
+    ec2: Any = Answers(missing, "<r/>")
+    Client(ec2, EIP).put_route(TABLES[0], OWN_ENI, 1.0)
+    assert [each["Action"] for each in ec2.asked] == ["ReplaceRoute", "CreateRoute"]
+
+
+def test_an_address_that_is_gone_is_named() -> None:
+    ec2: Any = Answers("<r><addressesSet/></r>")
+    with pytest.raises(ApiError, match=f"there is no {EIP}"):
+        Client(ec2, EIP).describe(1.0)
+
+
+# --- in the kernel: the link stays, and the address tells
+
+
+CONFIG = OwnLink("02:00:00:00:00:01", OWN_IP, ("10.0.1.0", 24), None, 100, 100, mark=70, nat_ip="198.51.100.1")
+
+
+def view(*addresses: str, rules: tuple[Rule, ...] = (), snat: bool = True) -> View:
+    link = Link(3, "ens6", "02:00:00:00:00:01", True, True)
+    routes = [Route(100, "0.0.0.0", 0, index=3, gateway="10.0.1.1"), Route(100, "0.0.0.0", 0, netlink.RTN_BLACKHOLE)]
+    return View(link, [Address(3, ip, 32) for ip in addresses], routes, list(rules), {}, snat)
+
+
+def test_the_address_alone_tells_who_serves() -> None:
+    assert netconfig.is_stopped(view(netconfig.OWN_ADDRESS), CONFIG)
+    assert not netconfig.is_stopped(view(netconfig.OWN_ADDRESS, OWN_IP), CONFIG)
+
+
+def test_what_leads_the_clients_packets_here_is_looked_at() -> None:
+    ours = (Rule(100, 100, source=OWN_IP), Rule(100, 100, mark=70))
+    assert netconfig.faults(view(OWN_IP, rules=ours), CONFIG) == []
+    assert netconfig.faults(view(OWN_IP, rules=ours[:1]), CONFIG) == ["routing rule fwmark 0x46 lookup 100 is missing"]
+    assert netconfig.faults(view(OWN_IP, rules=ours, snat=False), CONFIG) == ["no SNAT rule to 198.51.100.1"]
+
+
+class KernelWithBoth:
+    """A kernel in which the service's address is on the link that stays. Keeps what was taken away, in order."""
+
+    def __init__(self) -> None:
+        self.held = [Address(3, netconfig.OWN_ADDRESS, 32), Address(3, OWN_IP, 32)]
+        self.group = CONFIG.mark
+        self.gone: list[Any] = []
+
+    def __enter__(self) -> KernelWithBoth:
+        return self
+
+    def __exit__(self, *exc: object) -> None:
+        pass
+
+    def links(self) -> list[Link]:
+        return [Link(3, "ens6", str(CONFIG.mac), True, True, group=self.group or 0)]
+
+    def set_group(self, index: int, group: int) -> None:
+        self.gone.append(f"group {self.group}")
+
+    def addresses(self) -> list[Address]:
+        return list(self.held)
+
+    def delete_rule(self, rule: Rule) -> None:
+        self.gone.append(rule.mark)
+
+    def delete_address(self, address: Address) -> None:
+        self.gone.append(address.ip)
+
+
+def test_who_no_longer_serves_no_longer_answers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """First the clients' packets go to the other host, then the address goes by which that one asks."""
+    kernel = KernelWithBoth()
+    monkeypatch.setattr(netconfig, "Netlink", lambda: kernel)
+    netconfig.tear_down(CONFIG)
+    assert kernel.gone == [f"group {CONFIG.mark}", CONFIG.mark, OWN_IP]
+
+
+def test_the_hosts_own_interface_is_known_by_its_mac(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(netlink, "Netlink", KernelWithBoth)
+    assert (eip.has_interface(str(CONFIG.mac)), eip.has_interface("02:00:00:00:00:02")) == (True, False)
+
+
+def test_the_groups_of_other_services_stay(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = KernelWithBoth()
+    kernel.group = 71
+    monkeypatch.setattr(netconfig, "Netlink", lambda: kernel)
+    netconfig.tear_down(CONFIG)
+    assert kernel.gone == [CONFIG.mark, OWN_IP]
+
+
+# --- what Pacemaker keeps of a planned move
+
+
+def a_call(action: str, **environ: str) -> Any:
+    settings = SimpleNamespace(service_id=EIP)
+    return SimpleNamespace(action=action, environ=environ, settings=settings, deadline=Deadline(5), log=Recorder())
+
+
+@pytest.mark.parametrize(("code", "asked", "warned"), [(0, 2, False), (commands.NONE_THERE, 1, False), (1, 1, True)])
+def test_the_old_hosts_part_is_forgotten_once(
+    tmp_path: Any, monkeypatch: pytest.MonkeyPatch, code: int, asked: int, warned: bool
+) -> None:
+    """If the old host has not stopped yet, it is not there to be forgotten."""
+    begun: list[list[str]] = []
+    monkeypatch.setattr(cleanup, "FILE", f"{tmp_path}/{{}}")
+    monkeypatch.setattr(commands, "begin", begun.append)
+    monkeypatch.setattr(commands, "end", lambda child, deadline: (code, ""))
+    monitor = a_call("monitor", OCF_RESOURCE_INSTANCE="eip-nat-a")
+    cleanup.clear(monitor)
+    cleanup.record_switchover(a_call("migrate_from", OCF_RESKEY_CRM_meta_migrate_source="nat-a"))
+    cleanup.clear(monitor)
+    assert begun == []
+    ended = time.time() - cleanup.STOPPED_SECONDS
+    os.utime(tmp_path / EIP, (ended, ended))
+    cleanup.clear(monitor)
+    cleanup.clear(monitor)
+    assert len(begun) == asked
+    assert begun[0][:-1] == [*commands.CIB, "--xpath"]
+    assert begun[0][-1].startswith(
+        "//node_state[@uname='nat-a']//lrm_resource[@id='eip-nat-a']/lrm_rsc_op[@operation='migrate_to']"
+    )
+    assert begun[1:] in ([], [["crm_resource", "--refresh", "--resource", "eip-nat-a", "--node", "nat-a"]])
+    assert bool(monitor.log.lines) is warned
+
+
+def test_a_host_that_may_write_no_mark_takes_it_all_the_same(bench: Callable[..., Bench], log: Recorder) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.errors = "", {"mark": ["UnauthorizedOperation"]}
+    made.take()
+    assert made.ec2.place[2] == ME
+    assert any("may not write evernat:asked" in fields.get("reason", "") for _level, fields in log.lines)
+
+
+def test_a_host_that_may_write_no_mark_heeds_the_other_ones_claim(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.claim, made.ec2.errors = "", f"{PEER} 1010", {"mark": ["UnauthorizedOperation"]}
+    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+        made.take()
+
+
+@pytest.mark.parametrize(
+    ("action", "calls"),
+    [("mark", "mark mark describe"), ("disassociate", "mark describe disassociate mark describe")],
+)
+def test_an_answer_from_before_ec2s_trouble_ends_no_association(
+    bench: Callable[..., Bench], action: str, calls: str
+) -> None:
+    made = bench(PEER)
+    made.ec2.mark, made.ec2.errors = "", {action: ["RequestLimitExceeded"]}
+    made.take()
+    assert made.ec2.calls == ["describe", *calls.split(), "disassociate", "associate", "route", "route"]
+
+
+def test_a_denied_end_does_not_hide_why_the_address_cannot_come_here(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.errors = {"disassociate": ["UnauthorizedOperation"] * 9, "associate": ["Gateway.NotAttached"] * 9}
+    with pytest.raises(ocf.Failure, match=r"EC2 refused: Gateway\.NotAttached"):
+        made.take()
+
+
+def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has_left(
+    bench: Callable[..., Bench],
+) -> None:
+    made = bench()
+    made.service._settings.route_tables, until = TABLES[:1], made.clock.now() + 10
+
+    def throttle(action: str) -> None:
+        if action == "route" and made.clock.now() < until:
+            made.ec2.place = (PEER_ENI, PEER_IP, PEER)
+            raise ApiError("RequestLimitExceeded")
+
+    made.ec2.before = throttle
+    with pytest.raises(ocf.Failure, match="has left again"):
+        made.take()
+    assert made.ec2.routes == {}
+
+
+def test_an_ec2_that_is_quick_again_is_given_the_usual_time(bench: Callable[..., Bench]) -> None:
+    """A call that is lost then would keep the clients waiting for twice as long."""
+    made, given = bench(), list[float]()
+    made.ec2.errors["associate"] = ["Timeout"]
+    made.ec2.wait = lambda action, timeout: given.append(timeout)
+    made.take()
+    assert given == [3.0, 3.0, 6.0, 3.0, 3.0]
+
+
+def test_a_move_tells_what_each_step_took(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.service._settings.route_tables = TABLES[:1]
+    made.ec2.wait = lambda action, timeout: made.clock.sleep(0.5)
+    assert made.take().phases == dict.fromkeys(("describe", "disassociate", "associate", "routes"), 0.5)
+
+
+def test_the_time_of_the_routes_has_the_pauses_between_their_tries(bench: Callable[..., Bench]) -> None:
+    made = bench()
+    made.ec2.errors["route"], began = ["RequestLimitExceeded"], made.clock.now()
+    assert made.take().phases["routes"] == made.clock.now() - began > 0
+
+
+def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:
+    bench(PEER).take()
+    assert [fields["step"] for _level, fields in log.lines if "step" in fields] == [
+        "take",
+        "disassociate",
+        "associate",
+        "route",
+        "route",
+    ]
+    ended, taken, *routes = (fields for level, fields in log.lines if level == "notice")
+    assert (ended["association"], ended["previous"]) == (f"eipassoc-{PEER}", PEER)
+    assert (taken["interface"], taken["address"]) == (OWN_ENI, OWN_IP)
+    assert sorted((each["table"], each["interface"]) for each in routes) == [(table, OWN_ENI) for table in TABLES]
+
+
+@pytest.mark.parametrize(("action", "times"), [("disassociate", 3), ("describe", 1)])
+def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(
+    bench: Callable[..., Bench], action: str, times: int
+) -> None:
+    made = bench(PEER)
+    made.ec2.errors, began = {action: ["RequestLimitExceeded"] * times}, made.clock.now()
+    made.take()
+    assert (made.ec2.place[2], made.clock.now() > began) == (ME, True)

@@ -1,0 +1,42 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The agents' parameters beside the variables of the role cluster that have the same names."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+import yaml
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import RANGES
+
+from evernat.pacemaker.ocf import Parameter
+from evernat.resources.eip import settings as eip_settings
+from evernat.resources.eni import settings as eni_settings
+from evernat.watcher import settings as watcher_settings
+
+ROLE = Path(__file__).resolve().parents[4] / "roles" / "cluster"
+# Without a value, the agents leave these off.
+OFF = {"check_interval", "home_after", "fencing", "replication"}
+PARAMETERS = {
+    f"{module.__name__.partition('.')[0]} {name}": parameter
+    for module in (eni_settings, eip_settings, watcher_settings)
+    for of_class in module.Settings.__mro__
+    for name, parameter in vars(of_class).items()
+    if isinstance(parameter, Parameter)
+}
+
+
+@pytest.mark.parametrize("name", PARAMETERS)
+def test_a_parameter_has_the_default_and_the_range_of_its_variable(name: str) -> None:
+    parameter = PARAMETERS[name]
+    defaults = yaml.safe_load((ROLE / "defaults" / "main.yml").read_text(encoding="utf-8"))
+    default = defaults.get(f"cluster_{parameter.name}")
+    if parameter.default and default is not None and parameter.name not in OFF:
+        assert parameter.parse(parameter.default) == default
+    if isinstance(default, int) and not isinstance(default, bool) and parameter.name != "check_interval":
+        least, most = RANGES[parameter.name]
+        assert [parameter.parse(str(value)) for value in (least, most)] == [least, most]
+        for value in (least - 1, most + 1):
+            with pytest.raises(ValueError, match=f"from {least} to {most}"):
+                parameter.parse(str(value))

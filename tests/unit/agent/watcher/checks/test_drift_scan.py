@@ -1,0 +1,93 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the slow check is made of on a host. What it finds is in test_drift.py."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+from _evernat_core.api import ApiError
+from _evernat_core.drift import Expected
+from evernat.aws import imds, session
+from evernat.kernel import conntrack_sample
+from evernat.watcher import agent
+from evernat.watcher.checks import drift_scan, silent_clients
+
+MAC = "02:00:00:00:00:05"
+ROUTER = """#!/bin/sh
+case $1 in
+  clients) printf '10.0.3.0/24 10.0.1.101\\n10.0.2.0/24 10.0.1.100\\n\\n10.0.2.0/24 10.0.1.101\\n' ;;
+  counters) echo asked=7 left=6 answered=5 ;;
+esac
+"""
+
+
+@pytest.fixture
+def made(environ: dict[str, str], tmp_path: Path) -> Any:
+    (tmp_path / "router").write_text(ROUTER)
+    (tmp_path / "router").chmod(0o755)
+    more = {
+        "data_path": str(tmp_path / "router"),
+        "elastic_ip": "eipalloc-0123456789abcdef0",
+        "security_groups": "sg-0123456789abcdef0",
+        "route_tables": "rtb-0123456789abcdef0",
+        "hosts": "10.0.1.4,10.0.1.5",
+        "endpoint": "http://127.0.0.1:9",
+        "repair_drift": "route",
+    }
+    return drift_scan.build_scanner(
+        agent.AGENT.settings_of({**environ, **{f"OCF_RESKEY_{name}": more[name] for name in more}})
+    )
+
+
+def test_the_parameters_say_what_is_expected(made: Any) -> None:
+    place = "eni-0123456789abcdef0", "10.0.1.100", "eipalloc-0123456789abcdef0"
+    assert vars(made.expected) == vars(Expected(*place, ["sg-0123456789abcdef0"], ["rtb-0123456789abcdef0"]))
+    assert (made._allowed, made._mac) == (["route"], "02:00:00:00:00:01")
+
+
+def test_a_service_of_two_zones_is_looked_for_at_the_hosts_interface(environ: dict[str, str]) -> None:
+    more = {"OCF_RESKEY_peer_ip": "10.0.3.100", "OCF_RESKEY_elastic_ip": "eipalloc-0123456789abcdef0"}
+    assert (
+        drift_scan.build_scanner(agent.AGENT.settings_of({**environ, **more})).expected.interface_id
+        == "eni-0123456789abcdef0"
+    )
+
+
+def test_each_look_has_a_connection_of_its_own(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(session, "ec2_client", lambda region, endpoint, _metadata: (region, endpoint))
+    monkeypatch.setattr(imds, "find_instance_id", lambda _metadata, timeout: {1.0: "i-own"}[timeout])
+    client, instance_id = made._connect()
+    assert (client, instance_id(1.0)) == (("eu-west-1", "http://127.0.0.1:9"), "i-own")
+
+
+def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    around, some = made._path_check, Mock(return_value=["10.0.2.5"])
+    monkeypatch.setattr(conntrack_sample, "client_addresses", some)
+    assert around.clients() == ["10.0.2.0/24", "10.0.3.0/24"]
+    assert (around.active_clients._count(), around.active_clients._sample()) == ((7, 5), ["10.0.2.5"])
+    some.assert_called_once_with(around.clients(), silent_clients.MOST)
+
+
+def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    items = {"mac": MAC, "local-ipv4": "10.0.1.4", f"network/interfaces/macs/{MAC}/security-group-ids": "sg-1\nsg-2"}
+    monkeypatch.setattr(imds.Metadata, "item", lambda self, name, timeout: timeout <= 2 and items[name])
+    own = made._path_check.host()
+    assert (own.groups, own.others) == ({"sg-1", "sg-2"}, ("10.0.1.5",))
+    monkeypatch.setattr(imds.Metadata, "item", Mock(side_effect=ApiError("Timeout")))
+    assert not made._path_check.host().groups
+
+
+@pytest.mark.parametrize("error", [AttributeError, KeyError, TypeError, ValueError])
+def test_an_answer_of_another_form_is_an_error_of_ec2s(error: type[Exception]) -> None:
+    with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), drift_scan._as_expected():
+        raise error
+
+
+def test_a_data_path_without_counters_counts_nothing(made: Any, tmp_path: Path) -> None:
+    (tmp_path / "router").write_text("#!/bin/sh\n")
+    assert made._path_check.active_clients._count() is None

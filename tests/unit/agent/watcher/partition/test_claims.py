@@ -1,0 +1,717 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Two hosts that may be cut off from each other: what they tell and ask by way of EC2, and the way home."""
+
+from __future__ import annotations
+
+import random
+import threading
+from contextlib import nullcontext
+from pathlib import Path
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
+
+from evernat.replication import conntrackd, markers
+from evernat.replication.conntrackd import ReplicaError
+from evernat.replication.follower import MultiServiceFollower
+from evernat.watcher.attributes import Attribute
+from evernat.watcher.decision import BARRED, CLAIMED, FREE, LOST, UNKNOWN, ProbeThresholds, decide
+from evernat.watcher.failback import AGAIN_SECONDS as WISH_AGAIN
+from evernat.watcher.failback import Failback
+from evernat.watcher.partition.claims import (
+    AGAIN_SECONDS,
+    ASK_AFTER,
+    ASK_LATEST,
+    ASK_SECONDS,
+    HEARD_SECONDS,
+    LATEST,
+    MORE_ANSWERS,
+    MORE_SECONDS,
+    RENEWAL,
+    SILENT_SECONDS,
+    SOONEST,
+    Claims,
+)
+
+
+class World:
+    """Time, and EC2's answers as watcher/partition/eip_witness.py has them; keeps what was asked, and what was claimed.
+
+    others: seconds for which the other host claims the Elastic IP. lost: it leads to the other host.
+    """
+
+    def __init__(self, log: Recorder) -> None:
+        self.time = 100.0
+        self.others, self.lost, self.answers = 0.0, False, True
+        self.claimed: list[float] = []
+        self.asked: list[str] = []
+        witness: Any = self
+        self.claims = Claims(witness, lambda: self.starting, log, lambda: self.time)
+        self.starting = False
+
+    def claim(self, seconds: float) -> None:
+        self.claimed.append(seconds)
+        self._answer("claim")
+
+    def is_lost(self, is_sure: bool) -> bool:
+        self._answer("sure" if is_sure else "doubt")
+        return self.lost
+
+    def claimed_for(self, is_patient: bool) -> float:
+        self._answer("others")
+        return self.others
+
+    def _answer(self, question: str) -> None:
+        self.asked.append(question)
+        if not self.answers:
+            raise OSError("no answer")
+
+    def rounds(
+        self, seconds: float, here: bool, answers: bool = False, host_answers: bool = False, missed: bool = False
+    ) -> bool:
+        """Ten a second, each with the look that it began done."""
+        lost = False
+        for _unused in range(round(seconds * 10)):
+            lost = self.claims.tick(here, answers, host_answers, missed)
+            thread = self.claims._background.thread
+            if thread is not None:
+                thread.join()
+            self.time += 0.1
+        return lost
+
+
+@pytest.fixture
+def world(log: Recorder) -> World:
+    return World(log)
+
+
+def test_nothing_is_asked_while_the_hosts_hear_each_other(world: World) -> None:
+    world.rounds(60, here=True, host_answers=True)
+    world.rounds(60, here=False, answers=True, host_answers=True)
+    assert world.asked == []
+
+
+def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(SILENT_SECONDS, here=True)
+    assert world.asked == []
+    world.rounds(0.2, here=True)
+    assert world.asked == ["claim"]  # a question would take its time, and an old answer would be wrong
+    assert world.claimed == [SOONEST + RENEWAL] == [12.0]
+    world.rounds(3600, here=True)
+    assert world.claimed[-1] == LATEST + RENEWAL == 37.0
+    assert len(world.claimed) < 3600 / LATEST + 60
+    assert set(world.asked[1:]) == {"sure", "claim"}
+    world.rounds(HEARD_SECONDS, here=True, host_answers=True)
+    assert world.claimed[-1] != 0
+    world.rounds(0.2, here=True, host_answers=True)
+    assert world.claimed[-1] == 0  # the other host need not be told any more
+    world.rounds(1, here=True)
+    assert world.claimed[-1] == SOONEST + RENEWAL
+
+
+def test_the_first_claim_is_short_however_long_the_hosts_have_heard_each_other(world: World) -> None:
+    world.rounds(600, here=True, host_answers=True)
+    world.rounds(1, here=True)
+    assert world.claimed == [SOONEST + RENEWAL]
+
+
+def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.answers = False
+    world.rounds(SILENT_SECONDS + 0.2, here=True)
+    world.answers = True
+    world.rounds(ASK_AFTER - SILENT_SECONDS - 0.2, here=True)
+    assert world.asked == ["claim"] * 2
+
+
+def test_who_does_not_serve_asks_before_it_may_take_over(world: World) -> None:
+    world.rounds(ASK_AFTER, here=False)
+    assert world.claims.is_claimed()
+    world.rounds(0.3, here=False)
+    assert world.asked == ["others"] * 2  # the second one takes no time: the cluster still waits for the other host
+    assert not world.claims.is_claimed()
+    world.others = 12
+    world.rounds(3, here=False)
+    assert world.claims.is_claimed()
+
+
+def test_in_a_long_cut_ec2_is_asked_less_often(world: World) -> None:
+    world.rounds(600, here=False)
+    assert 600 / ASK_LATEST <= len(world.asked) <= 600 / ASK_LATEST + 30
+
+
+def test_what_is_claimed_is_asked_for_again_when_the_claim_ends(world: World) -> None:
+    world.others = 60
+    world.rounds(59, here=False)
+    assert world.asked == ["others"]
+    world.others = 0  # the host that claimed it is lost
+    world.rounds(2.5, here=False)
+    assert world.asked == ["others"] * 2
+    assert not world.claims.is_claimed()
+
+
+def seconds_until_free(world: World) -> float:
+    """From now on the other host is lost."""
+    lost_at = world.time
+    while world.claims.is_claimed():
+        world.rounds(0.1, here=False)
+    return world.time - lost_at
+
+
+def test_an_outage_of_ec2_that_is_over_delays_no_takeover(world: World) -> None:
+    """The hosts had not heard each other for 3 s, a minute ago. This host kept the errors, and waited 2.5 s longer."""
+    world.rounds(5, here=False, answers=True, host_answers=True)
+    world.answers = False
+    world.rounds(3, here=False)
+    world.answers = True
+    world.rounds(60, here=False, answers=True, host_answers=True)
+    world.rounds(0.1, here=False)
+    assert seconds_until_free(world) <= ASK_AFTER + 0.3
+
+
+def test_a_claim_waits_for_no_pause_after_old_errors(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.answers = False
+    world.rounds(20, here=True)
+    world.rounds(60, here=True, host_answers=True)
+    world.asked.clear()
+    world.rounds(SILENT_SECONDS + 0.5, here=True)
+    assert len(world.asked) >= 2
+
+
+@pytest.mark.parametrize("begins", range(10))
+def test_the_end_of_a_claim_is_noticed_at_once(world: World, monkeypatch: pytest.MonkeyPatch, begins: int) -> None:
+    """EC2's clock tells whole seconds, so a claim seems to hold for a while. The next question came 2 s later."""
+    world.rounds(1 + begins / 10, here=False, answers=True, host_answers=True)
+    end = int(world.time) + 12
+    monkeypatch.setattr(world, "claimed_for", lambda is_patient: max(0.0, end - int(world.time + 0.1)))
+    world.rounds(2, here=False)
+    assert world.claims.is_claimed() == CLAIMED
+    seconds_until_free(world)
+    assert 0 <= world.time - end <= 1.3
+
+
+def test_where_ec2_has_trouble_one_answer_says_too_little(world: World) -> None:
+    """The same trouble may hold up the other host's claim."""
+    world.answers = False
+    world.rounds(ASK_AFTER + 0.2, here=False)
+    world.answers = True
+    asked = len(world.asked)
+    world.rounds(MORE_SECONDS, here=False)
+    assert len(world.asked) > asked
+    assert world.claims.is_claimed() == UNKNOWN
+    assert seconds_until_free(world) <= MORE_ANSWERS * (MORE_SECONDS + 0.2)
+    assert len(world.asked) - asked >= 1 + MORE_ANSWERS
+
+
+@pytest.mark.parametrize("stop", [0.0, 10.0])
+def test_who_has_claimed_what_it_had_lost_leaves_it_alone(world: World, stop: float) -> None:
+    """Its claim stands where the other host's was, until that one renews it. So it would read that nobody serves."""
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(3, here=True)
+    world.lost = True
+    assert world.rounds(SOONEST + stop, here=True)
+    world.rounds(LATEST - stop, here=False)
+    assert world.claims.is_claimed() == CLAIMED
+    world.rounds(RENEWAL, here=False)
+    assert not world.claims.is_claimed()
+
+
+def test_who_knows_that_it_has_lost_it_claims_nothing_and_may_take_it_back(world: World) -> None:
+    """The new host lost its power before the old one had stopped. That one waited 37 s because of its own claim."""
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    assert world.rounds(3, here=True)
+    assert world.claimed == []
+    world.rounds(ASK_AFTER + 0.3, here=False)
+    assert not world.claims.is_claimed()
+
+
+def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    world.rounds(1, here=True, answers=True, host_answers=True)
+    assert world.rounds(1, here=True)
+    world.lost = False
+    assert not world.rounds(ASK_SECONDS, here=True)
+    assert world.claimed == [SOONEST + RENEWAL]
+
+
+def test_a_claim_needs_one_good_answer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    """It needed two in a row, so a busy EC2 had the other host take what was served."""
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(1, here=True)
+
+    def fails(is_sure: bool) -> bool:
+        raise OSError("EC2 throttles")
+
+    monkeypatch.setattr(world, "is_lost", fails)
+    world.rounds(20, here=True)
+    assert len(world.claimed) == 1 + 20 // SOONEST
+    assert not world.rounds(0.1, here=True, answers=True, host_answers=True)  # it has no doubts
+
+
+@pytest.mark.parametrize("here", [True, False])
+def test_a_bad_way_between_the_zones_is_no_reason_to_ask_all_the_time(world: World, here: bool) -> None:
+    """A third of the packets is lost, each way: of two calls a claim, less than half a call a second."""
+    dice = random.Random(1)
+    for _unused in range(6000):
+        world.rounds(0.1, here, answers=not here, host_answers=dice.random() < (2 / 3) ** 2)
+    assert 0 < len(world.asked) <= 2 * 600 / SOONEST
+    assert 0 not in world.claimed
+
+
+def test_a_claim_that_did_not_reach_ec2_is_made_again_at_the_next_silence(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.answers = False
+    world.rounds(0.5, here=True)
+    world.rounds(0.5, here=True, host_answers=True)
+    world.rounds(0.5, here=True)
+    assert world.claimed == [SOONEST + RENEWAL] * 2
+
+
+def test_what_ec2_does_not_say_is_not_known(world: World, log: Recorder) -> None:
+    world.answers = False
+    world.rounds(10, here=False)
+    assert world.claims.is_claimed()
+    assert len(world.asked) <= 10 / AGAIN_SECONDS + 4
+    assert len(log.lines) == 1
+
+
+def test_a_host_learns_that_it_has_lost_it(world: World) -> None:
+    assert not world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    assert world.rounds(0.3, here=True, answers=True, host_answers=True)
+    assert not world.rounds(0.2, here=False, answers=True, host_answers=True)
+
+
+def test_what_somebody_has_given_to_the_other_host_is_lost(world: World) -> None:
+    """The hosts hear each other, and only the slow check has seen that the Elastic IP is gone."""
+    world.lost = True
+    assert world.rounds(2, here=True, host_answers=True, missed=True)
+    assert not world.rounds(0.2, here=False, host_answers=True)
+
+
+def test_what_the_slow_check_finds_here_again_is_not_lost(world: World) -> None:
+    world.lost = True
+    assert world.rounds(2, here=True, host_answers=True, missed=True)
+    assert not world.rounds(0.1, here=True, host_answers=True)
+
+
+def test_hosts_that_hear_each_other_do_not_press_an_ec2_that_is_away(world: World) -> None:
+    world.answers = False
+    world.rounds(300, here=True, host_answers=True, missed=True)
+    assert len(world.asked) <= 300 / LATEST + 1
+
+
+def test_what_leads_to_nobody_is_not_lost(world: World) -> None:
+    assert not world.rounds(300, here=True, host_answers=True, missed=True)
+    assert set(world.asked) == {"sure"}
+    assert len(world.asked) <= 300 / LATEST + 1
+
+
+def test_who_comes_back_and_is_not_alone_gives_way_at_once(world: World) -> None:
+    """The hosts' clusters join before EC2 has answered, and one of the two is stopped then."""
+    world.answers = False
+    assert not world.rounds(20, here=True)
+    assert world.rounds(0.1, here=True, answers=True, host_answers=True)
+    assert world.rounds(0.1, here=True, host_answers=True)  # one answer was lost
+    world.answers = True
+    assert not world.rounds(3, here=True, answers=True, host_answers=True)  # it is the other one that has lost it
+
+
+def test_who_has_taken_over_does_not_give_way(world: World) -> None:
+    world.rounds(5, here=False)
+    assert not world.rounds(20, here=True)
+    assert not world.rounds(5, here=True, answers=True, host_answers=True)
+
+
+def test_who_has_only_just_taken_over_does_not_give_way(world: World) -> None:
+    """The other host is back before EC2 was asked again. Both gave way, and the clients had no NAT for 6 s."""
+    world.rounds(4, here=False)
+    world.answers = False
+    assert not world.rounds(0.4, here=True)
+    assert not any(world.rounds(0.1, here=True, answers=True, host_answers=True) for _unused in range(50))
+
+
+def test_who_has_taken_over_claims_it_at_once(world: World) -> None:
+    """The lost host may come back, and be cut off from this one still."""
+    world.rounds(4, here=False)
+    world.rounds(0.1, here=True)
+    assert world.asked[-1] == "claim"
+
+
+def test_what_ec2_said_before_a_start_does_not_count(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    answered = threading.Event()
+
+    def ask_slowly(is_patient: bool) -> float:
+        answered.wait(10)
+        return 12.0
+
+    monkeypatch.setattr(world, "claimed_for", ask_slowly)
+    for _unused in range(15):
+        world.claims.tick(False, answers=False, host_answers=False)
+        world.time += 0.1
+    slow = world.claims._background.thread
+    assert slow is not None
+    world.rounds(0.2, here=True)
+    assert world.asked == ["claim"]  # it does not wait for the old answer
+    answered.set()
+    slow.join()
+    assert not any(world.rounds(0.1, here=True, answers=True, host_answers=True) for _unused in range(50))
+
+
+def test_a_claim_waits_for_no_other_question(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    answered = threading.Event()
+    monkeypatch.setattr(world, "is_lost", lambda is_sure: not answered.wait(10))
+    world.rounds(1, here=True, host_answers=True)
+    world.claims.tick(True, answers=False, host_answers=True, missed=True)
+    slow = world.claims._background.thread
+    assert slow is not None
+    world.rounds(SILENT_SECONDS + 0.2, here=True)
+    assert world.claimed == [SOONEST + RENEWAL]
+    answered.set()
+    slow.join()
+
+
+def test_what_ec2_said_of_the_last_silence_does_not_count(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The host that serves had not claimed it by then."""
+    answered = threading.Event()
+    monkeypatch.setattr(world, "claimed_for", lambda is_patient: 0.0 if answered.wait(10) else 1.0)
+    for heard in [False] * 15 + [True] * 5 + [False]:
+        world.claims.tick(False, answers=heard, host_answers=heard)
+        world.time += 0.1
+    answered.set()
+    world.rounds(0.5, here=False)
+    assert world.claims.is_claimed()
+
+
+def test_nor_does_what_ec2_says_after_the_silence(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    answered = threading.Event()
+    monkeypatch.setattr(world, "claimed_for", lambda is_patient: 0.0 if answered.wait(10) else 1.0)
+    for heard in [False] * 15 + [True]:
+        world.claims.tick(False, answers=heard, host_answers=heard)
+        world.time += 0.1
+    answered.set()
+    world.rounds(1, here=False, answers=True, host_answers=True)
+    world.rounds(0.5, here=False)
+    assert world.claims.is_claimed() == UNKNOWN
+
+
+def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    thread = Mock()  # it never ends
+    monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
+    for heard in (True, False, True, False):
+        world.rounds(SOONEST, here=True, host_answers=heard)
+    assert thread.call_count == 1
+
+
+def test_who_stood_still_in_a_silence_believes_no_old_answer(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.time += 8
+    world.rounds(1, here=True)
+    assert world.asked == ["claim", "doubt"]
+
+
+def test_who_comes_back_and_serves_alone_goes_on(world: World) -> None:
+    world.answers = False
+    world.rounds(20, here=True)
+    assert not world.rounds(20, here=True, host_answers=True)
+
+
+def test_who_stood_still_gives_way_at_once(world: World) -> None:
+    assert not world.rounds(5, here=True, host_answers=True)
+    world.time += 8
+    world.lost = True
+    assert world.rounds(0.1, here=True, answers=True, host_answers=True)
+    assert world.rounds(5, here=True, answers=True, host_answers=True)
+
+
+def test_who_stood_still_and_is_alone_asks_who_has_it(world: World) -> None:
+    """It kept its doubts, and gave way as a planned move began."""
+    assert not world.rounds(5, here=True, host_answers=True)
+    world.time += 2
+    assert not world.rounds(5, here=True, host_answers=True)
+    assert world.asked == ["doubt"]
+    world.answers = False
+    assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
+
+
+@pytest.mark.parametrize(("heard", "missed"), [(0.0, False), (0.5, False), (0.5, True)])
+def test_a_claim_that_holds_leaves_no_doubt(world: World, heard: float, missed: bool) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(3, here=True)
+    world.rounds(heard, here=True, host_answers=True, missed=missed)
+    world.time += 5  # it stands still, and the other host reads its claim
+    assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
+
+
+def test_who_has_let_it_go_and_takes_it_back_has_not_lost_it(world: World) -> None:
+    """The new host lost its power as a planned move ended. The old one took over, and stopped again at once."""
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    assert world.rounds(2, here=True, answers=True, host_answers=True)
+    assert world.rounds(2, here=True)
+    world.rounds(0.8, here=False)
+    assert not any(world.rounds(0.1, here=True) for _unused in range(5))
+
+
+def test_a_start_asks_for_itself(world: World) -> None:
+    world.rounds(3, here=False)
+    world.starting = True
+    asked = len(world.asked)
+    world.rounds(20, here=False)
+    assert len(world.asked) == asked
+
+
+def test_who_doubts_is_not_sure_before_ec2_has_said_so(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    """EC2 takes its claim, and does not tell who has the Elastic IP."""
+
+    def fails(is_sure: bool) -> bool:
+        raise OSError("EC2 throttles")
+
+    world.rounds(1, here=True, host_answers=True)
+    world.time += 8  # it stands still
+    monkeypatch.setattr(world, "is_lost", fails)
+    world.rounds(5, here=True)
+    assert world.claimed
+    assert world.rounds(0.1, here=True, answers=True, host_answers=True)
+
+
+def test_a_start_that_is_under_way_has_lost_nothing(world: World) -> None:
+    world.lost, world.starting = True, True
+    assert not world.rounds(10, here=True, answers=True, host_answers=True)
+
+
+def test_what_ec2_says_counts_where_both_are_silent() -> None:
+    patience = ProbeThresholds(3, 12)
+
+    def said(**more: Any) -> int | None:
+        verdict = decide(more.pop("here", False), 12, more.pop("host", False), patience, lambda: True, **more)
+        return verdict and verdict.value
+
+    assert said() == FREE
+    assert said(claimed=lambda: True) == BARRED
+    assert said(claimed=lambda: True, host=True) == FREE  # that host speaks for itself
+    assert said(here=True) == FREE
+    lost = decide(True, 0, True, patience, lambda: True, lost=True)
+    assert lost is not None
+    assert (lost.value, lost.why) == (BARRED, LOST)
+
+
+class Request(Attribute):
+    """Without Pacemaker: each write succeeds at once."""
+
+    def tick(self) -> None:
+        if self._verdict is not None and self._verdict.value != self.written:
+            self.written = self._verdict.value
+            self.writes = [*getattr(self, "writes", []), self.written]
+
+
+def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log: Recorder) -> None:
+    time = [0.0]
+    request = Request("wanted-nat-a", log)
+    home = Failback(300, request, lambda: time[0])
+
+    def after(seconds: float, here: bool = False, served: bool = True, ready: bool = True) -> int | None:
+        time[0] += seconds
+        home.tick(here, served, ready)
+        return request.written
+
+    assert after(0) is None
+    assert after(299) is None
+    assert after(0.5, ready=False) is None  # from the beginning
+    assert after(300) is None
+    assert after(0.5, served=False) is None  # nobody serves: a takeover is no way home
+    assert after(1) is None
+    assert after(299) is None
+    assert after(2) == 1
+    assert after(WISH_AGAIN - 1) == 1
+    assert after(2) == 0  # Pacemaker has forgotten it, or could not fulfil it
+    assert after(299) == 0
+    assert after(2) == 1
+    assert after(1, here=True) == 0
+    assert after(1) == 0  # it has left again: from the beginning
+
+
+def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    for name in ("MARK", "STATE"):
+        monkeypatch.setattr(markers, name, str(tmp_path / name))
+    asked: list[str] = []
+
+    def run(argv: Any, seconds: float) -> str:
+        asked.append(" ".join(argv))
+        if argv[0] == "conntrack":
+            raise ReplicaError("0 flow entries have been deleted")
+        return "cache external:\ncurrent active connections: 5\nUDP traffic:\n 7 Pckts recv\n"
+
+    follower = MultiServiceFollower("eipalloc-1", "198.51.100.1", lambda: nullcontext(True), run)
+    monkeypatch.setattr(follower, "_daemon", lambda: 1)
+    time = [1000.0]
+    monkeypatch.setattr(follower, "_now", lambda: time[0])
+    clear = "conntrack -D -f ipv4 --reply-dst 198.51.100.1"
+
+    def seconds(number: int) -> int:
+        for _unused in range(number):
+            time[0] += 1
+            follower.step()
+        return asked.count(clear)
+
+    follower.observe(here=False, answers=True)
+    assert seconds(10) == 0
+    markers.mark(time[0], "eipalloc-2")  # another service was taken, with the connections of all
+    assert seconds(10) == 1
+    assert seconds(10) == 1
+    assert f"{conntrackd.COMMAND} -F" not in asked
+
+
+def test_who_starts_its_watcher_in_a_silence_doubts(world: World) -> None:
+    """Its host may have stood still. The cluster replaces the watcher then."""
+    world.answers = False
+    world.rounds(0.2, here=True)
+    assert world.rounds(0.1, here=True, answers=True, host_answers=True)
+
+
+def test_who_doubts_does_not_give_way_during_its_own_start(world: World) -> None:
+    world.answers, world.starting = False, True
+    world.rounds(5, here=True)
+    assert not world.rounds(1, here=True, answers=True, host_answers=True)
+
+
+def test_who_does_not_serve_has_lost_nothing(world: World) -> None:
+    world.lost = True
+    assert not world.rounds(60, here=False, answers=True, host_answers=True, missed=True)
+    assert world.asked == []
+
+
+def test_where_both_serve_ec2_is_asked_at_once_and_then_now_and_then(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True, missed=True)
+    world.asked.clear()
+    world.rounds(0.1, here=True, answers=True, host_answers=True)
+    assert world.asked == ["doubt"]
+    world.rounds(2.5 * ASK_SECONDS, here=True, answers=True, host_answers=True)
+    assert world.asked == ["doubt"] * 3
+
+
+def test_who_serves_alone_again_has_lost_nothing(world: World) -> None:
+    """A planned move has failed, and the new host has given up."""
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    world.lost = False
+    assert not world.rounds(ASK_SECONDS, here=True, host_answers=True)
+
+
+def test_who_has_lost_it_in_a_silence_asks_now_and_then_and_believes_no_old_answer(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.lost = True
+    world.rounds(1, here=True, answers=True, host_answers=True)
+    world.asked.clear()
+    world.rounds(2 * ASK_SECONDS, here=True)
+    assert world.asked == ["doubt"] * 2
+
+
+def test_the_end_of_a_claim_is_one_call(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(1, here=True)
+    world.rounds(60, here=True, host_answers=True)
+    assert (world.asked, world.claimed) == (["claim"] * 2, [SOONEST + RENEWAL, 0.0])
+
+
+def test_who_takes_it_back_claims_it_anew(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(1, here=True)
+    world.rounds(0.5, here=False, answers=True, host_answers=True)
+    world.rounds(0.5, here=True, host_answers=True)
+    world.rounds(SILENT_SECONDS + 0.2, here=True)
+    assert world.claimed == [SOONEST + RENEWAL] * 2
+
+
+def test_each_outage_of_ec2_is_logged(world: World, log: Recorder) -> None:
+    for world.answers in (False, True, False):
+        world.rounds(5, here=False)
+    assert len(log.lines) == 2
+
+
+def test_only_the_first_error_of_a_silence_makes_a_host_ask_again(world: World) -> None:
+    """Otherwise an EC2 that throttles every second call would keep it from taking over for ever."""
+    world.rounds(ASK_AFTER - 0.1, here=False)
+    for _unused in range(100):
+        world.answers = len(world.asked) % 2 == 1
+        world.rounds(0.1, here=False)
+        if not world.claims.is_claimed():
+            break
+    assert not world.claims.is_claimed()
+
+
+@pytest.mark.parametrize("here", [True, False])
+def test_that_nobody_claimed_it_in_an_earlier_silence_allows_no_takeover(world: World, here: bool) -> None:
+    world.rounds(3, here=False)
+    assert not world.claims.is_claimed()
+    world.rounds(1, here=here, host_answers=not here)
+    world.rounds(0.5, here=False)
+    assert world.claims.is_claimed() == UNKNOWN
+
+
+def test_ec2_gets_more_time_only_after_its_first_error(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    ask = Mock(side_effect=[OSError("no answer"), 60.0])
+    monkeypatch.setattr(world, "claimed_for", ask)
+    world.rounds(5, here=False)
+    assert [each.args for each in ask.call_args_list] == [(False,), (True,)]
+
+
+def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world: World) -> None:
+    """The same trouble may hold up its renewal."""
+    world.answers = False
+    world.rounds(ASK_AFTER + 0.2, here=False)
+    world.answers = True
+    world.rounds(MORE_SECONDS, here=False)
+    world.others = 12
+    world.rounds(3, here=False)
+    world.others, world.asked = 0, []
+    seconds_until_free(world)
+    assert len(world.asked) == 3
+
+
+def test_who_has_stopped_in_a_silence_gives_the_other_host_time_to_claim(world: World) -> None:
+    world.rounds(3, here=True)
+    world.rounds(ASK_AFTER - 0.1, here=False)
+    assert "others" not in world.asked
+
+
+def test_a_claim_that_is_about_to_end_is_asked_for_again_within_half_a_second(world: World) -> None:
+    world.others = 0.1
+    world.rounds(ASK_AFTER + 0.3, here=False)
+    world.others = 0
+    assert 0 < seconds_until_free(world) <= 0.5
+    assert len(world.asked) <= 3
+
+
+def test_a_claim_that_is_about_to_end_is_not_asked_for_in_each_round(world: World) -> None:
+    world.others = 0.1
+    world.rounds(ASK_AFTER + 3, here=False)
+    assert len(world.asked) <= 10
+
+
+def test_where_both_serve_a_question_that_failed_is_asked_again_at_once(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.answers = False
+    world.rounds(0.5, here=True, answers=True, host_answers=True)
+    assert len(world.asked) >= 2
+
+
+def test_an_own_claim_hides_nothing_once_the_hosts_have_heard_each_other(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(3, here=True)
+    world.lost = True
+    assert world.rounds(SOONEST, here=True)
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    world.rounds(ASK_AFTER + 0.3, here=False)
+    assert not world.claims.is_claimed()

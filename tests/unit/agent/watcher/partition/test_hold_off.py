@@ -1,0 +1,295 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The other host has taken the interface, and is not heard."""
+
+from __future__ import annotations
+
+from typing import Any
+from unittest.mock import Mock
+from xml.etree import ElementTree
+
+import pytest
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
+
+from _evernat_core.api import DENIED, ApiError
+from _evernat_core.eni_plan import Attachment, Interface
+from evernat.watcher.decision import BARRED, PARTITIONED, ProbeThresholds, decide
+from evernat.watcher.partition import eni_witness
+from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, OURS, RUNS, Observation
+from evernat.watcher.partition.hold_off import FIRST_SECONDS, FREE_SECONDS, HoldOff
+
+ROUND = 0.1
+OURS_ID, OTHERS_ID = "i-0a", "i-0b"
+
+
+class Rig:
+    """A host that has just lost the interface, on a clock of its own. sees: what EC2 says; an error is raised."""
+
+    def __init__(self, sees: Any = RUNS, *, stopped: bool = False, resumed: bool = False, age: float = 0.0) -> None:
+        self.at = 1000.0
+        self.sees, self.age = sees, age  # age: of the other host's attachment then
+        self.has_joined = False
+        self.log = Recorder()
+        self.unheard = HoldOff(
+            lambda: stopped, self._ask, lambda: self.has_joined, self.log, lambda: self.at, resumed=resumed
+        )
+        if not resumed:
+            self.unheard.tick(here=True, answers=False)
+        self.lost_at = self.at
+
+    def _ask(self) -> Observation:
+        if isinstance(self.sees, Exception):
+            raise self.sees
+        return Observation(self.sees, self.lost_at - self.age)
+
+    def rounds(self, seconds: float, answers: bool = False, here: bool = False) -> bool:
+        """Returns what the last one said."""
+        said = False
+        for _unused in range(round(seconds / ROUND)):
+            self.at += ROUND
+            said = self.unheard.tick(here, answers)
+            thread = self.unheard._background.thread
+            if thread is not None:
+                thread.join()
+        return said
+
+
+def test_it_is_left_to_the_other_host_and_tried_once_more_after_a_while() -> None:
+    rig = Rig()
+    assert rig.rounds(FIRST_SECONDS - 1)
+    assert not rig.rounds(2), "the other host may run and not serve"
+
+
+def test_each_time_it_is_left_for_longer() -> None:
+    rig = Rig()
+    rig.rounds(FIRST_SECONDS + 1)
+    rig.rounds(1, here=True)
+    rig.lost_at = rig.at
+    assert rig.rounds(2 * FIRST_SECONDS - 1)
+    assert not rig.rounds(2)
+
+
+def test_a_single_answer_does_not_end_it() -> None:
+    rig = Rig()
+    assert rig.rounds(0.5, answers=True)
+    assert rig.rounds(0.2)
+    assert rig.rounds(0.9, answers=True)
+    assert rig.rounds(60)
+
+
+def test_a_second_of_answers_ends_it() -> None:
+    rig = Rig()
+    assert rig.rounds(1)
+    assert not rig.rounds(1, answers=True)
+    assert not rig.rounds(5), "by now its silence says something again"
+
+
+def test_hosts_that_are_one_cluster_again_leave_it_to_pacemaker() -> None:
+    rig = Rig()
+    rig.has_joined = True  # by what Corosync knew before the cut
+    assert rig.rounds(2)
+    assert not rig.rounds(3)
+
+
+def test_what_nobody_has_is_free_soon() -> None:
+    rig = Rig()
+    assert rig.rounds(60)
+    rig.sees = NOBODY
+    assert not rig.rounds(10 + FREE_SECONDS + 2)
+
+
+def test_ec2_is_asked_often_for_as_long_as_nobody_has_it() -> None:
+    rig = Rig()
+    assert rig.rounds(8)
+    rig.sees = NOBODY
+    assert not rig.rounds(FREE_SECONDS + 3)
+
+
+def test_ec2_is_asked_often_again_if_it_comes_free_late() -> None:
+    rig = Rig()
+    assert rig.rounds(18)  # the next question comes within 3 s
+    rig.sees = NOBODY
+    assert rig.rounds(FREE_SECONDS)
+    assert not rig.rounds(4)
+
+
+def test_between_detach_and_attach_it_is_not_free() -> None:
+    rig = Rig(NOBODY)
+    assert rig.rounds(3)
+    rig.sees = RUNS
+    assert rig.rounds(30)
+
+
+@pytest.mark.parametrize("state", [OFF, IMPAIRED])
+def test_a_host_that_died_during_the_cut_is_replaced(state: str) -> None:
+    rig = Rig()
+    assert rig.rounds(60)
+    rig.sees = state
+    assert not rig.rounds(11)
+
+
+def test_hosts_that_both_fail_aws_checks_do_not_fight() -> None:
+    rig = Rig(IMPAIRED)
+    assert not rig.rounds(1)
+    rig.rounds(1, here=True)
+    rig.lost_at = rig.at
+    assert rig.rounds(60)
+    assert "is not heard" in rig.log.last()["reason"]
+
+
+def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
+    assert not Rig(age=8.0).rounds(1), "the other host may have died since"
+
+
+@pytest.mark.parametrize("sees", [OSError("no way"), ValueError("garbage"), OURS])
+def test_what_says_nothing_ends_nothing(sees: Any) -> None:
+    assert Rig(sees).rounds(60)
+    assert Rig(sees, age=8.0).rounds(5)
+
+
+def test_an_attachment_of_unknown_age_ends_nothing() -> None:
+    rig = Rig()
+    rig.unheard._ask_ec2 = lambda: Observation(RUNS)
+    assert rig.rounds(5)
+
+
+def test_a_stop_is_no_loss() -> None:
+    assert not Rig(stopped=True).rounds(1)
+
+
+def test_another_daemon_goes_on_with_it_once() -> None:
+    rig = Rig(resumed=True, stopped=True, age=300.0)
+    assert rig.rounds(60)
+    rig.rounds(1, here=True)
+    assert not rig.rounds(1), "this time there was a stop"
+
+
+def test_it_is_told_once() -> None:
+    rig = Rig()
+    rig.rounds(60)
+    warnings = [fields["reason"] for level, fields in rig.log.lines if level == "warning"]
+    assert warnings == ["the other host has taken the interface, and is not heard"]
+
+
+@pytest.mark.parametrize("host_answers", [False, True])
+def test_the_judge_leaves_it_there_whatever_the_host_itself_answers(host_answers: bool) -> None:
+    verdict = decide(False, 99, host_answers, ProbeThresholds(3, 12), lambda: True, partitioned=True)
+    assert verdict is not None
+    assert (verdict.value, verdict.why) == (BARRED, PARTITIONED)
+
+
+# --- what EC2 says ----------------------------------------------------------------------------------------------------
+
+STATUS = """<DescribeInstanceStatusResponse xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"><instanceStatusSet><item>
+<instanceId>i-0b</instanceId><instanceState><code>16</code><name>{state}</name></instanceState>
+<systemStatus><status>{system}</status></systemStatus><instanceStatus><status>{instance}</status></instanceStatus>
+</item></instanceStatusSet></DescribeInstanceStatusResponse>"""
+
+
+@pytest.mark.parametrize(
+    ("state", "system", "instance", "meaning"),
+    [
+        ("running", "ok", "ok", RUNS),
+        ("running", "initializing", "initializing", RUNS),
+        ("running", "ok", "impaired", IMPAIRED),
+        ("running", "impaired", "insufficient-data", IMPAIRED),
+        ("stopping", "not-applicable", "not-applicable", RUNS),
+        ("stopped", "not-applicable", "not-applicable", OFF),
+        ("terminated", "not-applicable", "not-applicable", OFF),
+    ],
+)
+def test_what_an_instances_status_means(state: str, system: str, instance: str, meaning: str) -> None:
+    answer = ElementTree.fromstring(STATUS.format(state=state, system=system, instance=instance))
+    assert eni_witness.read_state(answer) == meaning
+
+
+class FakeEc2:
+    def __init__(self, holder: str, status: str | ApiError) -> None:
+        attachment = Attachment("eni-attach-1", holder, 1, "attached") if holder else None
+        self.interface = Interface("eni-1", "in-use" if holder else "available", attachment)
+        self.status = status
+
+    def describe(self, interface_id: str, timeout: float) -> Interface:
+        return self.interface
+
+    def attached_for(self, attachment_id: str) -> float:
+        return 7.0
+
+    def ask(self, parameters: dict[str, str], timeout: float) -> Any:
+        assert parameters["InstanceId.1"] == OTHERS_ID
+        if isinstance(self.status, ApiError):
+            raise self.status
+        return ElementTree.fromstring(STATUS.format(state=self.status, system="ok", instance="ok"))
+
+
+@pytest.mark.parametrize(
+    ("holder", "status", "who"),
+    [
+        ("", "running", NOBODY),
+        (OURS_ID, "running", OURS),
+        (OTHERS_ID, "running", RUNS),
+        (OTHERS_ID, "stopped", OFF),
+        (OTHERS_ID, ApiError(DENIED, "not authorized"), RUNS),
+    ],
+)
+def test_who_has_the_interface(holder: str, status: Any, who: str) -> None:
+    client: Any = FakeEc2(holder, status)
+    assert eni_witness.observe(client, "eni-1", OURS_ID).who == who
+
+
+@pytest.mark.parametrize(("sees", "warnings"), [(RUNS, [0, 1, 2]), (OURS, [0, 0, 0])])
+def test_each_cut_is_told_once_corosync_knows_of_it(sees: str, warnings: list[int]) -> None:
+    rig, told = Rig(sees), []
+    for seconds, here in ((2, False), (60, False), (1, True), (60, False)):
+        rig.lost_at = rig.at if here else rig.lost_at
+        rig.rounds(seconds, here=here)
+        told += [] if here else [len(rig.log.lines)]
+    assert told == warnings
+
+
+def test_in_a_long_cut_ec2_is_asked_seldom() -> None:
+    rig = Rig()
+    ask = rig.unheard._ask_ec2 = Mock(wraps=rig._ask)
+    rig.rounds(310)
+    assert 35 <= ask.call_count <= 45
+
+
+def test_a_stop_after_the_interface_has_come_back_is_no_loss() -> None:
+    rig = Rig(stopped=True, resumed=True)
+    assert rig.rounds(5)
+    rig.rounds(1, here=True)
+    assert not rig.rounds(1)
+
+
+def cut_again(rig: Rig) -> None:
+    rig.rounds(1, here=True)
+    rig.lost_at = rig.at
+    assert rig.rounds(ROUND)
+
+
+@pytest.mark.parametrize(("heard", "seconds"), [(True, 600), (False, 3600)])
+def test_it_is_left_for_an_hour_at_most_and_hosts_that_heard_each_other_begin_anew(heard: bool, seconds: int) -> None:
+    rig = Rig()
+    for _unused in range(5):
+        cut_again(rig)
+    rig.rounds(2, answers=heard)
+    cut_again(rig)
+    rig.at += seconds - 2
+    assert [rig.rounds(1), rig.rounds(2)] == [True, False]
+
+
+def test_a_cut_that_is_over_keeps_nobody_from_replacing_a_host_that_fails_aws_checks() -> None:
+    rig = Rig()
+    rig.rounds(2, answers=True)
+    rig.sees = IMPAIRED
+    cut_again(rig)
+    assert not rig.rounds(1)
+
+
+def test_moments_in_which_nobody_has_it_do_not_add_up() -> None:
+    rig = Rig()
+    for rig.sees in (NOBODY, RUNS, NOBODY):
+        assert rig.rounds(3)
+    cut_again(rig)
+    assert rig.rounds(FREE_SECONDS - 1)
+    assert not rig.rounds(3)

@@ -1,0 +1,10 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Apply the autouse fixtures of tests/unit/agent, which protect this machine, to the tests of the roles' scripts."""
+
+from __future__ import annotations
+
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import (  # noqa: F401
+    _keep_off_this_machine,
+    _keep_signals,
+)

@@ -1,0 +1,502 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Two zones, while EC2 tells how things were some seconds ago: nobody takes from a host that serves, nor gives up."""
+
+from __future__ import annotations
+
+import contextlib
+import random
+from collections.abc import Callable
+from functools import partial
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
+
+from stale_ec2 import EIP, PLACES, TABLE, A, B, StaleEc2
+
+from _evernat_core.api import ApiError
+from _evernat_core.drift import Expected
+from evernat.pacemaker import ocf
+from evernat.resources.eip import claim_tags, dry_run, migrate
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import Client
+from evernat.util.deadline import Deadline
+from evernat.watcher.checks.drift_scan import DriftScanner, Outcome
+from evernat.watcher.modes import eip
+from evernat.watcher.partition.claims import Claims
+from evernat.watcher.partition.eip_witness import UNMARKED_SECONDS
+
+from . import two_zones
+from .two_zones import Pair, settings_of, start_on, witness_on
+
+AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
+
+
+@pytest.fixture
+def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
+    found = VirtualClock()
+    two_zones.keep_time(found, monkeypatch)
+    return found
+
+
+# --- a start
+
+
+@AGES
+def test_a_start_sees_a_claim_that_was_written_a_second_ago(time: VirtualClock, log: Recorder, age: float) -> None:
+    ec2 = StaleEc2(time, age)
+    time.sleep(60)
+    Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
+    time.sleep(1)
+    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+        start_on(B, ec2, time, log).take(False, Deadline(60, time.now))
+    assert ec2.state["place"] == PLACES[A]
+
+
+@AGES
+def test_a_start_ends_the_association_that_is_there_now(time: VirtualClock, log: Recorder, age: float) -> None:
+    """The service has just moved by plan, and its new host is lost: an old answer still names the other one."""
+    ec2 = StaleEc2(time, age)
+    time.sleep(60)
+    ec2.lead_to(*PLACES[B])
+    time.sleep(1)
+    start_on(A, ec2, time, log).take(False, Deadline(60, time.now))
+    assert ec2.state["place"] == PLACES[A]
+
+
+@AGES
+def test_a_start_that_is_held_up_still_writes_its_routes(
+    time: VirtualClock, log: Recorder, age: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """An old answer says that the Elastic IP leads to the lost host. The start failed."""
+    ec2 = StaleEc2(time, age)
+    time.sleep(60)
+    service = start_on(B, ec2, time, log)
+    usual = service._put_routes
+
+    def late(until: Deadline) -> None:
+        time.sleep(3)
+        usual(until)
+
+    monkeypatch.setattr(service, "_put_routes", late)
+    service.take(False, Deadline(60, time.now))
+    assert ec2.state["route"] == PLACES[B][0]
+
+
+def test_what_the_watcher_has_asked_is_not_asked_again(
+    time: VirtualClock, log: Recorder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2 = StaleEc2(time, 5)
+    time.sleep(60)
+    assert witness_on(B, ec2, monkeypatch).claimed_for(True) == 0
+    ec2.calls.clear()
+    start_on(B, ec2, time, log).take(False, Deadline(60, time.now))
+    assert ec2.calls == ["DescribeAddresses", "DisassociateAddress", "AssociateAddress", "ReplaceRoute"]
+
+
+@AGES
+def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, log: Recorder, age: float) -> None:
+    ec2 = StaleEc2(time, age)
+    time.sleep(60)
+    ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
+    time.sleep(1)
+    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+        start_on(B, ec2, time, log, answers=True).take_planned(Deadline(60, time.now))
+    assert ec2.state["place"][1] == "10.0.9.9"
+
+
+# --- the watcher
+
+
+@AGES
+def test_a_claim_is_seen_by_who_asks_after_it(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
+    ec2 = StaleEc2(time, age)
+    ec2.clock_error = -300.0  # the hosts' clocks are fast, and EC2's counts
+    time.sleep(600)
+    serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
+    assert other.claimed_for(True) == 0
+    serving.claim(30)
+    assert 30 - age * 1.2 - 2 <= other.claimed_for(True) <= 30
+
+
+@AGES
+def test_only_what_ec2_refuses_is_lost(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
+    ec2 = StaleEc2(time, age)
+    time.sleep(60)
+    old, new = (witness_on(host, ec2, monkeypatch) for host in (A, B))
+    ec2.lead_to(*PLACES[B])
+    assert [new.is_lost(sure) for sure in (True, False)] == [False, False]
+    assert old.is_lost(False)
+    time.sleep(age)
+    assert old.is_lost(True)
+
+
+@AGES
+def test_what_somebody_has_taken_off_stays_off(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
+    ec2 = StaleEc2(time, age)
+    time.sleep(60)
+    serving = witness_on(A, ec2, monkeypatch)
+    ec2.DisassociateAddress({"AssociationId": ec2.state["association"]})
+    time.sleep(age)
+    assert [serving.is_lost(sure) for sure in (True, False)] == [False, False]
+    assert ec2.state["association"] == ""
+
+
+def test_a_claim_may_have_been_renewed_while_ec2_was_asked(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The answer is of the moment at which the question began. So the claim's seconds count from then on."""
+    ec2 = StaleEc2(time, 5)
+    time.sleep(60)
+    serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
+    serving.claim(4)
+    began = time.now()
+    assert other.claimed_for(True) > 0
+    assert time.now() - began > 4
+
+
+def test_who_doubts_does_not_believe_that_a_stranger_has_it(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Somebody had moved it away for a while. Then the other host got it."""
+    ec2 = StaleEc2(time, 5)
+    time.sleep(60)
+    ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
+    time.sleep(60)
+    ec2.lead_to(*PLACES[B])
+    time.sleep(1)
+    assert witness_on(A, ec2, monkeypatch).is_lost(is_sure=False)
+
+
+def test_without_the_right_to_mark_a_host_waits(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A role that an earlier release has made may write the claims' tag alone."""
+    ec2 = StaleEc2(time, 5)
+    ec2.denied = {claim_tags.MARK}
+    time.sleep(60)
+    serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
+    serving.claim(30)
+    began = time.now()
+    assert other.claimed_for(True) > 0
+    assert time.now() - began >= UNMARKED_SECONDS
+
+
+def test_a_witness_hides_ec2s_trouble_only_if_it_is_patient(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2 = StaleEc2(time, 0)
+    ec2.away_until, other = time.now() + 1, witness_on(B, ec2, monkeypatch)
+    with pytest.raises(ApiError, match="Timeout"):
+        other.claimed_for(False)
+    assert other.claimed_for(True) == 0
+
+
+def test_answers_that_stay_old_are_no_answers(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+    ec2 = StaleEc2(time, 50)
+    time.sleep(60)
+    with pytest.raises(ApiError, match="did not show what was written before"):
+        witness_on(B, ec2, monkeypatch).claimed_for(True)
+    assert len(ec2.calls) < 20
+
+
+@pytest.mark.parametrize(
+    ("place", "is_sure", "writes"),
+    [
+        (PLACES[A], True, []),
+        (PLACES[A], False, ["AssociateAddress"]),
+        (("eni-0cccccccccccccccc", "10.0.9.9"), True, []),
+        (("eni-0cccccccccccccccc", "10.0.9.9"), False, ["CreateTags"]),
+    ],
+)
+def test_only_the_other_host_wins_it_and_only_a_doubt_costs_a_write(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, place: tuple[str, str], is_sure: bool, writes: list[str]
+) -> None:
+    ec2 = StaleEc2(time, 0)
+    ec2.lead_to(*place)
+    assert not witness_on(A, ec2, monkeypatch).is_lost(is_sure)
+    assert [call for call in ec2.calls if call != "DescribeAddresses"] == writes
+
+
+class SlowEc2(StaleEc2):
+    """Takes `seconds` for the calls of one action, and keeps the time that each of them was given."""
+
+    def __init__(self, time: VirtualClock, action: str, seconds: float) -> None:
+        super().__init__(time, 0)
+        self.action, self.seconds, self.given = action, seconds, list[float]()
+
+    def ask(self, parameters: Any, timeout: float) -> Any:
+        if parameters["Action"] == self.action:
+            self.given.append(timeout)
+            self.time.sleep(min(self.seconds, timeout))
+            if self.seconds > timeout:
+                raise ApiError("Timeout")
+        return super().ask(parameters, timeout)
+
+
+@pytest.mark.parametrize(
+    ("action", "method", "arguments"),
+    [
+        ("DescribeAddresses", "describe_consistent", [A]),
+        ("CreateTags", "claim", [A, 30]),
+        ("AssociateAddress", "keep", PLACES[A]),
+    ],
+)
+def test_a_call_that_hangs_is_made_again_within_its_time(
+    time: VirtualClock, action: str, method: str, arguments: Any
+) -> None:
+    ec2: Any = SlowEc2(time, action, 60)
+    began = time.now()
+    with pytest.raises(ApiError, match="Timeout"):
+        getattr(Client(ec2, EIP), method)(*arguments, 5.0)
+    assert len(ec2.given) > 1
+    assert time.now() - began < 5.01
+
+
+@pytest.mark.parametrize(
+    ("action", "seconds", "method", "argument"),
+    [("CreateTags", 0.8, "claim", 30), ("DescribeAddresses", 2.0, "is_lost", True)],
+)
+def test_the_next_question_is_given_more_time_while_ec2_is_slow(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, action: str, seconds: float, method: str, argument: Any
+) -> None:
+    ec2 = SlowEc2(time, action, seconds)
+    ask = partial(getattr(witness_on(A, ec2, monkeypatch), method), argument)
+    with pytest.raises(ApiError, match="Timeout"):
+        ask()
+    ask()
+    ec2.seconds = 0.0
+    ask()
+    ask()
+    assert ec2.given[-1] == ec2.given[0]
+
+
+def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The first answer tells how wrong this host's is."""
+    ec2 = StaleEc2(time, 0)
+    usual = ec2.ask
+
+    def ask(parameters: Any, timeout: float) -> Any:
+        answer = usual(parameters, timeout)
+        ec2.clock_error = 300.0
+        return answer
+
+    monkeypatch.setattr(ec2, "ask", ask)
+    Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
+    until = int(ec2.state["tags"][claim_tags.TAG].split()[1])
+    assert abs(until - (time.time() + 300 + 30)) < 1
+
+
+# --- the rehearsals
+
+
+@pytest.mark.parametrize(
+    "action",
+    ["AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", claim_tags.TAG, claim_tags.MARK],
+)
+def test_each_right_that_is_missing_is_named(time: VirtualClock, action: str) -> None:
+    ec2: Any = StaleEc2(time, 0)
+    seen = Association(EIP, "eipassoc-1", *PLACES[A])
+    calls = dry_run.calls(seen, *PLACES[B], [TABLE])
+    assert dry_run.refused(ec2, calls, 10) == {}
+    ec2.denied = {action}
+    (name,) = dry_run.refused(ec2, calls, 10)
+    assert action in name
+
+
+@pytest.mark.parametrize("code", ["Timeout", "RequestLimitExceeded"])
+def test_an_ec2_that_cannot_be_asked_has_refused_nothing(time: VirtualClock, code: str) -> None:
+    ec2: Any = StaleEc2(time, 0)
+    ec2.refusals = {"CreateTags": ApiError(code)}
+    with pytest.raises(ApiError, match=code):
+        dry_run.refused(ec2, dry_run.calls(Association(EIP), *PLACES[B], [TABLE]), 10)
+
+
+def regular_check(ec2: StaleEc2, monkeypatch: pytest.MonkeyPatch, is_attached: bool = True) -> Outcome:
+    """Of host B, which does not serve."""
+    interface, private_ip = PLACES[B]
+    client: Any = ec2
+    own: Any = SimpleNamespace(
+        interface_id=interface, private_ip=private_ip, elastic_ip=EIP, route_tables=[TABLE], ip_elsewhere=PLACES[A][1],
+        mac_address="02:00:00:00:00:02",
+    )  # fmt: skip
+    monkeypatch.setattr(eip, "has_interface", lambda mac: is_attached)
+    account = DriftScanner(
+        Expected(interface, private_ip, EIP, (), [TABLE]),
+        (),
+        lambda: (client, lambda timeout: B),
+        partial(eip.dry_run_takeover, own),
+        ec2.time.now,
+    )
+    monkeypatch.setattr(account, "_describe", lambda client, end: None)
+    return account.scan_from_standby()
+
+
+@pytest.mark.parametrize("action", ["DescribeAddresses", "AssociateAddress", "DisassociateAddress", "CreateRoute"])
+def test_the_regular_check_names_what_a_takeover_lacks(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, action: str
+) -> None:
+    ec2 = StaleEc2(time, 0)
+    assert (regular_check(ec2, monkeypatch).trouble, regular_check(ec2, monkeypatch).found) == ("", [])
+    ec2.denied = {action}
+    assert action in regular_check(ec2, monkeypatch).trouble
+    assert "UnauthorizedOperation" in regular_check(ec2, monkeypatch).trouble
+
+
+def test_a_free_address_is_no_trouble_and_the_check_is_bounded(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2, given = StaleEc2(time, 0, holder=""), list[float]()
+    for module in (eip, dry_run):
+        monkeypatch.setattr(module, "time", time)
+    monkeypatch.setattr(ec2, "dry_run", lambda parameters, timeout: given.append(timeout))
+    assert regular_check(ec2, monkeypatch).trouble == ""
+    assert 0 < max(given) <= 60
+
+
+def test_a_new_instance_without_its_interface_could_not_take_over(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert "is not here" in regular_check(StaleEc2(time, 0), monkeypatch, is_attached=False).trouble
+
+
+@pytest.mark.parametrize("code", ["OperationNotPermitted", "InvalidRouteTableID.NotFound", "SomethingNew"])
+def test_a_refusal_that_nobody_has_thought_of_is_trouble(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, code: str
+) -> None:
+    """It counted as a pass, and the takeover would have met it."""
+    ec2 = StaleEc2(time, 0)
+    ec2.refusals = {"ReplaceRoute": ApiError(code, "says EC2")}
+    assert f"EC2 would refuse ReplaceRoute: {code}: says EC2" in regular_check(ec2, monkeypatch).trouble
+    ec2.refusals = {"CreateTags": ApiError(code, "says EC2")}
+    outcome = regular_check(ec2, monkeypatch)
+    assert outcome.trouble == ""
+    assert outcome.found is not None
+    assert f"EC2 would refuse CreateTags (evernat:serves): {code}" in outcome.found[0].reason
+
+
+def test_a_host_that_may_write_no_tags_can_take_over(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+    """It is named, and keeps no service from going home."""
+    ec2 = StaleEc2(time, 0)
+    ec2.denied = {"CreateTags"}
+    outcome = regular_check(ec2, monkeypatch)
+    assert outcome.trouble == ""
+    assert outcome.found is not None
+    assert "may not call CreateTags (evernat:serves), CreateTags (evernat:asked)" in outcome.found[0].reason
+
+
+def test_no_service_goes_home_without_its_elastic_ip(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+    ec2 = StaleEc2(time, 0)
+    ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
+    assert "none of this pair's hosts" in regular_check(ec2, monkeypatch).trouble
+
+
+# --- a planned move
+
+
+@pytest.mark.parametrize(("endpoint", "least"), [("192.0.2.100", 3.0), ("10.0.1.200", 15.0), ("fd00::1", 3.0)])
+def test_a_planned_move_waits_longer_where_ec2_is_in_the_vpc(endpoint: str, least: float) -> None:
+    assert migrate._seconds_for_effect(endpoint) == least
+
+
+@pytest.mark.parametrize(("kept", "begins"), [(True, False), (None, False), (False, True)])
+def test_a_move_to_the_host_that_serves_already_is_done(
+    monkeypatch: pytest.MonkeyPatch, log: Recorder, kept: bool | None, begins: bool
+) -> None:
+    """Both hosts served for 8 s, and a second pause cost an outage. kept: None where EC2 does not answer."""
+
+    def keep(*_unused: Any) -> bool:
+        if kept is None:
+            raise ApiError("Timeout")
+        return kept
+
+    def share(_unused: Any) -> None:
+        raise ocf.Failure("it has begun")
+
+    ended: list[Any] = []
+    config = SimpleNamespace(link_config=lambda: None, service_id=EIP, replication=False, named={}, mark=70)
+    settings = SimpleNamespace(**{**vars(settings_of(B)), **vars(config)})
+    for module, name, stand_in in (
+        (migrate, "Lock", lambda *_unused: contextlib.nullcontext()),
+        (migrate, "_remember", ended.append),
+        (migrate, "_want_no_more", lambda *_unused: None),
+        (migrate.netconfig, "read_view", lambda _config: SimpleNamespace(link=1)),
+        (migrate.netconfig, "faults", lambda *_unused: []),
+        (migrate.netconfig, "tear_down", lambda _config: None),
+        (migrate.mirror, "disable", lambda _mark: None),
+        (migrate.mirror, "enable", share),
+    ):
+        monkeypatch.setattr(module, name, stand_in)
+    call: Any = SimpleNamespace(settings=settings, action="migrate_from", log=log, deadline=Deadline(60), environ={})
+    tools: Any = SimpleNamespace(elastic_ip=SimpleNamespace(keep=keep), clock=VirtualClock())
+    if begins:
+        with pytest.raises(ocf.Failure, match="it has begun"):
+            migrate.migrate_from(call, tools)
+    else:
+        assert migrate.migrate_from(call, tools) == 0
+    assert len(ended) == (not begins)
+
+
+# --- two hosts
+
+
+@pytest.fixture
+def pair(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Pair]:
+    return partial(two_zones.pair, monkeypatch)
+
+
+OLD = pytest.mark.parametrize("age", [0.0, 1.0, 2.0, 5.0, 8.0])
+
+
+@OLD
+def test_in_a_cut_no_service_is_taken(pair: Callable[..., Pair], age: float) -> None:
+    """With answers 2 s old, the other host took it."""
+    made = pair(age)
+    made.play(loses=False)
+    assert (made.taken_after, made.given_up, made.ec2.state["place"]) == (None, [], PLACES[A])
+
+
+@OLD
+def test_who_has_taken_over_keeps_it(pair: Callable[..., Pair], age: float) -> None:
+    """With answers 3 s old, it gave the service up, two seconds after it had taken it."""
+    made = pair(age)
+    made.play(loses=True)
+    assert made.taken_after is not None
+    assert made.taken_after < 2.5 + 1.5 * age
+    assert (made.given_up, made.ec2.state["place"]) == ([], PLACES[B])
+
+
+@pytest.mark.parametrize("loses", [False, True])
+def test_so_it_is_where_each_answer_has_another_age(pair: Callable[..., Pair], loses: bool) -> None:
+    for seed in range(10):
+        made = pair(5.0, random.Random(seed), errors=0.2)
+        made.play(loses)
+        assert (made.taken_after is not None, made.given_up) == (loses, []), f"seed {seed}"
+
+
+@AGES
+@pytest.mark.parametrize("away", [4.0, 4.3, 4.6, 4.9])
+def test_who_serves_has_the_first_word_when_ec2_is_back(pair: Callable[..., Pair], age: float, away: float) -> None:
+    """The zones are cut from each other, and from EC2 for a while. The other host asked first, and took over."""
+    made = pair(age)
+    made.ec2.away_until = made.began + made.CUT + away
+    made.play(loses=False)
+    assert (made.taken_after, made.given_up) == (None, [])
+
+
+@AGES
+def test_who_was_cut_off_gives_way_until_ec2_says_who_has_it(
+    time: VirtualClock, log: Recorder, age: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ec2 = StaleEc2(time, age)
+    claims = Claims(witness_on(A, ec2, monkeypatch), lambda: False, log, time.now)
+    claims.tick(True, False, True)
+    time.sleep(8)  # it stands still
+    ec2.lead_to(*PLACES[B])
+    for _unused in range(50):
+        assert claims.tick(True, True, True)
+        thread = claims._background.thread
+        if thread is not None:
+            thread.join()
+        time.sleep(0.1)
