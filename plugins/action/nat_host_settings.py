@@ -39,7 +39,7 @@ class ActionModule(PairParts):
             return {**result, **failure([f"{variables['inventory_hostname']}: {PATH} {error}"])}
         if is_terraform or not variables.get("cluster_managed_by"):
             own["cluster_managed_by"] = "terraform" if is_terraform else "configure"
-        parts, problems, result["warnings"] = self.parts({**variables, **own})
+        parts, problems, result["warnings"] = self.derive_variables({**variables, **own})
         if problems:
             return {**result, **failure([*problems, *([SOURCE] if is_terraform else [])])}
         return {**result, "changed": False, "variables": {**own, **parts}}

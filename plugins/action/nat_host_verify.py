@@ -26,7 +26,8 @@ class ActionModule(RoleSettings):
         templar = self._templar.copy_with_new_env(available_variables=known)
         questions = templar.template(known[self._task.args["questions"]])
         agents = {
-            each["instance"]: _host_health.rehearsal(each, questions["ocf"]) for each in questions.get("agents", ())
+            each["instance"]: _host_health.dry_run_command(each, questions["ocf"])
+            for each in questions.get("agents", ())
         }
         asked = {**questions, "agents": None, "commands": {**questions["commands"], **agents}}
         told = self._execute_module(module_args={"questions": asked}, task_vars=task_vars)
@@ -34,14 +35,14 @@ class ActionModule(RoleSettings):
             return {**result, **told}
         here = variables["inventory_hostname"]
         others = [host for host in variables["ansible_play_hosts"] if host != here]
-        verdict = _host_health.judge(questions, told["answers"], others)
+        verdict = _host_health.evaluate(questions, told["answers"], others)
         if verdict.findings:
             closing = questions.get("closing", "")
             findings = "\n".join(f"{here}: {finding} {closing}".rstrip() for finding in verdict.findings)
             return {**result, "failed": True, "msg": findings}
         result["warnings"] = [f"{here}: {text}" for text in verdict.unverified]
         said = told["answers"].get("status", {}).get("stdout", "")
-        fine = [f"{here}: {text}" for text in verdict.fine]
+        fine = [f"{here}: {text}" for text in verdict.passed]
         names, known = [node["name"] for node in wanted.get("nodes", ())], variables["hostvars"]
         is_told = said and names and all(name in known for name in names)
         stands = {"summary": _host_health.summary(json.loads(said), [known[name] for name in names])} if is_told else {}

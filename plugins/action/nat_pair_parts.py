@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
-from ansible_collections.evernat.aws.plugins.action.role_settings import Judged, failure
+from ansible_collections.evernat.aws.plugins.action.role_settings import Validated, failure
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions, _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
 
@@ -19,18 +19,20 @@ class ActionModule(RoleSettings):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         self.validate_argument_spec({})
-        parts, problems, result["warnings"] = self.parts(task_vars or {})
+        parts, problems, result["warnings"] = self.derive_variables(task_vars or {})
         return {**result, **(failure(problems) if problems else {"changed": False, "variables": parts})}
 
-    def parts(self, variables: Mapping[str, Any]) -> Judged:
+    def derive_variables(self, variables: Mapping[str, Any]) -> Validated:
         """The variables that follow for the host's roles, and all that is wrong with those that are there."""
         host, inventory = variables["inventory_hostname"], variables["groups"].get("evernat_hosts", [])
-        judged = self.judged(variables, "cluster", ("router", "monitoring"), is_inside=False)
-        settings = existing.cleaned(judged.settings)
-        region = _regions.problem("cluster_region", settings.get("region", ""), _regions.listed(), _regions.answers)
+        judged = self.validate_role(variables, "cluster", ("router", "monitoring"), is_inside=False)
+        settings = existing.normalize(judged.settings)
+        region = _regions.problem(
+            "cluster_region", settings.get("region", ""), _regions.known_regions(), _regions.has_endpoint
+        )
         told = [region, *existing.problems(settings, host, inventory)]
-        problems = [*judged.problems, *_typos.beyond(judged.problems, told)]
+        problems = [*judged.problems, *_typos.additional_problems(judged.problems, told)]
         if problems:
-            return Judged({}, problems, judged.warnings)
+            return Validated({}, problems, judged.warnings)
         parts = existing.variables(settings, host)
-        return Judged(parts, self.of_host({**variables, **parts}), judged.warnings)
+        return Validated(parts, self.host_problems({**variables, **parts}), judged.warnings)

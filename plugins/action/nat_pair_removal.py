@@ -24,6 +24,6 @@ class ActionModule(AwsAction):
         result: dict[str, Any] = super().run(tmp, task_vars)
         options, is_check = self.options(OPTIONS), self._task.check_mode
         try:
-            return {**result, **self.ask("", lambda apis: run(options, apis, is_check), options["wait_timeout"])}
+            return {**result, **self.request("", lambda apis: run(options, apis, is_check), options["wait_timeout"])}
         except Refused as refused:
             return {**result, "failed": True, "msg": str(refused)}

@@ -10,12 +10,12 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import failure
-from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import NoPair, pair
+from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import NoPair, describe_pair
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as checks_variables
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 
 OPTIONS = {
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
@@ -30,17 +30,17 @@ class ActionModule(RoleSettings, AwsAction):
         judged = self.pair_settings(variables)
         wanted, problems = judged.settings, judged.problems
         result["warnings"] = judged.warnings
-        problems += _typos.beyond(problems, checks_variables.contradictions(wanted) if wanted else [])
+        problems += _typos.additional_problems(problems, variable_checks.contradictions(wanted) if wanted else [])
         if problems:
             return {**result, **failure(problems)}
         try:
-            found = self.ask(wanted["region"], lambda apis: pair(wanted["name"], apis))
+            found = self.request(wanted["region"], lambda apis: describe_pair(wanted["name"], apis))
         except Refused as refused:
             return {**result, **failure([str(refused)])}
         except NoPair as none:
             told = failure([f"{none}."]) if options["must_be_sound"] else {"changed": False}
             return {**result, **told, "troubles": [str(none)], "hosts": []}
-        known = read(wanted, found, options["asked_route_table_ids"])
+        known = build_pair(wanted, found, options["asked_route_table_ids"])
         troubles, warned = known.troubles()
         if troubles and options["must_be_sound"]:
             return {**result, **failure([*(f"{each}." for each in troubles), *filter(None, [known.next_steps()])])}

@@ -35,7 +35,7 @@ class ActionModule(RoleSettings, AwsAction):
         revisions = {name: hosts[name].get("evernat_revision", {}).get("revision", "") for name in names}
         say = functools.partial(self._say, wanted["name"])
         try:
-            done = self.ask(
+            done = self.request(
                 wanted["region"], lambda apis: replacement.run(wanted, revisions, apis, is_check, say), SECONDS
             )
         except Refused as refused:

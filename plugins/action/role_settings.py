@@ -14,16 +14,16 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions, _typos
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as checks_variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import (
-    judge_cluster,
-    judge_monitoring,
-    judge_router,
-    judge_together,
-    judge_without_host,
-    warn_of_monitoring,
+    check_across_roles,
+    check_cluster,
+    check_monitoring,
+    check_router,
+    check_without_host,
+    monitoring_warnings,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_types import read_all, remains
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_types import convert_all, fallback_value
 
 try:
     from ansible.template import trust_as_template
@@ -35,7 +35,7 @@ except ImportError:  # before ansible-core 2.19 each text is a template
 
 ROLES = Path(__file__).resolve().parents[2] / "roles"
 # Of the roles that a host has: they are judged with what is known of it.
-HOST_JUDGES = {"router": judge_router, "cluster": judge_cluster, "monitoring": judge_monitoring}
+HOST_CHECKS = {"router": check_router, "cluster": check_cluster, "monitoring": check_monitoring}
 CLAIMED = ("provision_name", "provision_route_table_ids", "provision_route_table_tags")
 OF_TERRAFORM = (
     "This inventory describes a Terraform cluster (it sets evernat_owner). Change the cluster with `terraform apply`"
@@ -55,7 +55,7 @@ class Read(NamedTuple):
     unclear: list[str]  # a sentence for each template that can't be rendered
 
 
-class Judged(NamedTuple):
+class Validated(NamedTuple):
     """A role's variables as they are meant, without the role's name, and what is wrong: a sentence each.
 
     What is wrong has the default in `settings`, so that the rest can be judged.
@@ -80,7 +80,7 @@ class ActionModule(ActionBase):
             return {**result, **self.settings(task_vars or {}, role, others, is_inside=not others)}
         found = {each: self.settings(task_vars or {}, each, (), is_inside=True) for each in arguments["roles"]}
         warnings = [text for each in found.values() for text in each.pop("warnings")]
-        problems = [each["msg"] for each in found.values() if each.get("failed")] or [*judge_together(found)]
+        problems = [each["msg"] for each in found.values() if each.get("failed")] or [*check_across_roles(found)]
         told = failure(problems) if problems else found
         return {**result, **told, "warnings": warnings}
 
@@ -88,7 +88,7 @@ class ActionModule(ActionBase):
         self, variables: Mapping[str, Any], role: str, others: Sequence[str], is_inside: bool
     ) -> dict[str, Any]:
         """The module's result: the role's variables as they are meant, or what is wrong with them."""
-        judged = self.judged(variables, role, others, is_inside)
+        judged = self.validate_role(variables, role, others, is_inside)
         if judged.problems:
             return {**failure(judged.problems), "warnings": judged.warnings}
         secret = {name.partition("_")[2] for name, option in _options(role).items() if option.get("no_log")}
@@ -97,20 +97,22 @@ class ActionModule(ActionBase):
             **{name: value for name, value in judged.settings.items() if name not in secret},
         }
 
-    def judged(self, variables: Mapping[str, Any], role: str, others: Sequence[str], is_inside: bool) -> Judged:
+    def validate_role(
+        self, variables: Mapping[str, Any], role: str, others: Sequence[str], is_inside: bool
+    ) -> Validated:
         """All that can be told without AWS and without the hosts.
 
         is_inside: the task is one of the role's, where its defaults are. What is unclear outside may be clear there.
         """
         if role == "provision" and _is_terraform_inventory(variables):
-            return Judged({}, [OF_TERRAFORM], [])
+            return Validated({}, [OF_TERRAFORM], [])
         roles = {each: _options(each) for each in (role, *others)}
         known = {name: option for options in roles.values() for name, option in options.items()}
         known.update({name: {} for name in (*_typos.PLAYBOOKS, *_typos.GROUPS)} if others else {})
-        slips, warnings = _typos.judge_names(variables, known, _settled(variables, role, others))
+        slips, warnings = _typos.check_names(variables, known, _settled(variables, role, others))
         meant = {**variables, **{name: variables[slip] for slip, name in slips.items()}}
         meant.update(_blank(meant, roles))
-        problems = [_typos.said_of(slip, name) for slip, name in slips.items()]
+        problems = [_typos.typo_message(slip, name) for slip, name in slips.items()]
         whole = role if is_inside else ""  # the one whose variables are all there
         found: dict[str, dict[str, Any]] = {}
         for each, options in roles.items():
@@ -121,36 +123,38 @@ class ActionModule(ActionBase):
             found["provision"], told = _as_aws_writes(found["provision"])
             problems += told
             if whole == "provision" and not _is_described(meant, roles[whole]):
-                return Judged({}, [*problems, _forgotten(meant, roles[whole])], warnings)
+                return Validated({}, [*problems, _forgotten(meant, roles[whole])], warnings)
         if others:
             pair = found.get("provision", {}).get("name", "")
-            problems += _typos.judge_groups(variables, variables.get("groups", {}), pair)
+            problems += _typos.check_groups(variables, variables.get("groups", {}), pair)
         for each, options in roles.items():
             told = _judge(each, options, found[each], meant, is_whole=each == whole)
-            problems += _typos.beyond(problems, told)
-        problems += _typos.beyond(problems, judge_together(found))
-        warnings += warn_of_monitoring(found.get("monitoring", {}))
-        return Judged(found[role], list(dict.fromkeys(problems)), warnings)
+            problems += _typos.additional_problems(problems, told)
+        problems += _typos.additional_problems(problems, check_across_roles(found))
+        warnings += monitoring_warnings(found.get("monitoring", {}))
+        return Validated(found[role], list(dict.fromkeys(problems)), warnings)
 
-    def pair_settings(self, variables: Mapping[str, Any]) -> Judged:
+    def pair_settings(self, variables: Mapping[str, Any]) -> Validated:
         """Those of the role provision. The same inventory has variables of the hosts' roles, too."""
-        return self.judged(variables, "provision", tuple(HOST_JUDGES), is_inside=True)
+        return self.validate_role(variables, "provision", tuple(HOST_CHECKS), is_inside=True)
 
-    def of_host(self, variables: Mapping[str, Any]) -> list[str]:
+    def host_problems(self, variables: Mapping[str, Any]) -> list[str]:
         """What is wrong with the settings of the host's roles. Those that need facts of the host are judged later."""
         problems: list[str] = []
         found: dict[str, dict[str, Any]] = {}
-        for role, judge in HOST_JUDGES.items():
+        for role, judge in HOST_CHECKS.items():
             options = _options(role)
             read = self._read(variables, options)
             found[role] = _shortened({**_defaults(options), **read.settings})
-            problems += _typos.beyond(read.unclear, judge(found[role], variables["inventory_hostname"], {}))
-        return [*problems, *_typos.beyond(problems, judge_together(found))]
+            problems += _typos.additional_problems(
+                read.unclear, judge(found[role], variables["inventory_hostname"], {})
+            )
+        return [*problems, *_typos.additional_problems(problems, check_across_roles(found))]
 
-    def claims(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+    def exclusive_settings(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """What a pair has for itself alone, by the variables of its host of the inventory."""
         options = {name: option for name, option in _options("provision").items() if name in CLAIMED}
-        return checks_variables.cleaned(_shortened(self._read(variables, options).settings))
+        return variable_checks.normalize(_shortened(self._read(variables, options).settings))
 
     def _read(self, variables: Mapping[str, Any], options: Mapping[str, Any]) -> Read:
         """Twice, because the default of one may be made of another one, which has to be read before."""
@@ -165,9 +169,11 @@ class ActionModule(ActionBase):
                 except AnsibleError as error:
                     why = "it is a template with a mistake" if options[name].get("no_log") else error
                     unclear.append(f"{name} cannot be read: {why}")
-            settings, problems = read_all(given, options)
-            known = {name: settings.get(name, remains(value, options[name])) for name, value in given.items()}
-        rest = {name: remains(None, options[name]) for name in options if name in variables and name not in given}
+            settings, problems = convert_all(given, options)
+            known = {name: settings.get(name, fallback_value(value, options[name])) for name, value in given.items()}
+        rest = {
+            name: fallback_value(None, options[name]) for name in options if name in variables and name not in given
+        }
         return Read(settings, {**rest, **known}, problems, unclear)
 
 
@@ -178,7 +184,7 @@ def failure(problems: Iterable[str]) -> dict[str, Any]:
 
 def host_variable_names() -> set[str]:
     """Return the variables of the roles that run on a node, except for secrets."""
-    return {name for role in HOST_JUDGES for name, option in _options(role).items() if not option.get("no_log")}
+    return {name for role in HOST_CHECKS for name, option in _options(role).items() if not option.get("no_log")}
 
 
 def _is_terraform_inventory(variables: Mapping[str, Any]) -> bool:
@@ -191,19 +197,19 @@ def _judge(
 ) -> list[str]:
     """found: the role's variables that are there. With is_whole, these are all that it needs."""
     if role == "provision":
-        return [*(checks_variables.identity(found) if is_whole else []), *checks_variables.values(found)]
-    if role not in HOST_JUDGES:
+        return [*(variable_checks.identity_problems(found) if is_whole else []), *variable_checks.value_problems(found)]
+    if role not in HOST_CHECKS:
         return []
     settings = {**_shortened(_defaults(options)), **found}
     if not is_whole:
-        return judge_without_host(role, settings)
-    return HOST_JUDGES[role](settings, variables["inventory_hostname"], variables.get("ansible_facts", {}))
+        return check_without_host(role, settings)
+    return HOST_CHECKS[role](settings, variables["inventory_hostname"], variables.get("ansible_facts", {}))
 
 
 def _as_aws_writes(pair: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
     """The variables of the role provision, and what is wrong with the region. Then it's the one that is meant."""
-    cleaned = checks_variables.cleaned(pair)
-    region, problem = _regions.judge(cleaned.get("region", ""))
+    cleaned = variable_checks.normalize(pair)
+    region, problem = _regions.validate(cleaned.get("region", ""))
     return ({**cleaned, "region": region}, [problem]) if problem else (cleaned, [])
 
 
@@ -223,7 +229,7 @@ def _forgotten(variables: Mapping[str, Any], options: Iterable[str]) -> str:
     return (
         f"Each variable's name begins with provision_: write {', '.join(meant)}."
         if is_pair
-        else checks_variables.NOTHING
+        else variable_checks.NO_PAIR_MESSAGE
     )
 
 
@@ -257,7 +263,7 @@ def _settled(variables: Mapping[str, Any], role: str, others: Sequence[str]) -> 
     defaults: dict[str, Any] = {}
     for each in (role, *others):
         defaults.update(_defaults_of(each))
-    handed = {name for name in _typos.HANDED if name.startswith("router_") or "cluster" in others}
+    handed = {name for name in _typos.DERIVED_VARIABLES if name.startswith("router_") or "cluster" in others}
     return handed | {name for name in variables if name not in defaults or variables[name] != defaults[name]}
 
 

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-import ipaddress
-from typing import Any, Callable
+from collections.abc import Callable
+
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem
 
 DOCUMENTATION = r"""
 name: address_problem
@@ -40,25 +41,6 @@ _value:
   description: One sentence, or an empty text.
   type: str
 """
-
-# EC2 keeps the first four addresses of a subnet (network, router, DNS, future use) and the last one.
-RESERVED_AT_START = 4
-
-
-def address_problem(address: Any, subnet: str = "") -> str:
-    """One sentence on why `address` cannot be an interface's in `subnet` (a CIDR), or ''."""
-    try:
-        wanted = ipaddress.IPv4Address(str(address))
-    except ValueError:
-        return f"{address} is no IPv4 address."
-    if not subnet:
-        return ""
-    network = ipaddress.IPv4Network(subnet)
-    if wanted not in network:
-        return f"{wanted} is outside the subnet {network}."
-    if int(wanted) - int(network.network_address) < RESERVED_AT_START or wanted == network.broadcast_address:
-        return f"{wanted} is reserved by AWS: the first four addresses and the last one of {network} cannot be used."
-    return ""
 
 
 class FilterModule:

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-import ipaddress
-from collections.abc import Iterable
-from typing import Any, Callable
+from collections.abc import Callable
+
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem
 
 DOCUMENTATION = r"""
 name: cidr_problem
@@ -50,36 +50,6 @@ _value:
   description: One sentence, or an empty text.
   type: str
 """
-
-
-def cidr_problem(text: Any, within: str = "", apart_from: Iterable[str] = ()) -> str:
-    """One sentence on why `text` is no IPv4 network, or outside of `within`, or overlaps one of `apart_from`; or ''."""
-    return _form_problem(text) or _place_problem(ipaddress.IPv4Network(str(text)), within, apart_from)
-
-
-def _form_problem(text: Any) -> str:
-    if "/" not in str(text):
-        return f"{text} is no CIDR: it has no prefix length, as in 10.0.2.0/24."
-    try:
-        ipaddress.IPv4Network(str(text))
-    except ValueError:
-        pass
-    else:
-        return ""
-    try:
-        network = ipaddress.IPv4Network(str(text), strict=False)
-    except ValueError:
-        return f"{text} is no CIDR of an IPv4 network."
-    return f"{text} is no CIDR: it has bits behind its prefix length; the network is {network}."
-
-
-def _place_problem(network: ipaddress.IPv4Network, within: str, apart_from: Iterable[str]) -> str:
-    if within and not network.subnet_of(ipaddress.IPv4Network(within)):
-        return f"{network} is outside of {within}: give a part of {within}."
-    for other in apart_from:
-        if network.overlaps(ipaddress.IPv4Network(other)):
-            return f"{network} overlaps {other}: give a CIDR of its own to each."
-    return ""
 
 
 class FilterModule:

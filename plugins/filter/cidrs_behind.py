@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import Raw, table_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidrs_behind
 
 DOCUMENTATION = r"""
 name: cidrs_behind
@@ -49,21 +48,6 @@ _value:
   type: list
   elements: str
 """
-
-
-def cidrs_behind(
-    subnets: Iterable[Mapping[str, Any]], route_tables: Sequence[Raw], table_ids: Iterable[str]
-) -> list[str]:
-    """The CIDRs of the subnets that use one of these tables."""
-    vpcs = {table.get("vpc_id") for table in route_tables}
-    wanted = set(table_ids)
-    return [
-        str(subnet["cidr_block"])
-        for subnet in subnets
-        if subnet.get("vpc_id") in vpcs
-        and subnet.get("cidr_block")
-        and table_of(subnet["subnet_id"], route_tables).get("id") in wanted
-    ]
 
 
 class FilterModule:

@@ -5,13 +5,9 @@
 
 from __future__ import annotations
 
-import ipaddress
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import Raw, table_of
-
-Network = ipaddress.IPv4Network
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import client_subnet_problem
 
 DOCUMENTATION = r"""
 name: client_subnet_problem
@@ -58,42 +54,6 @@ _value:
   description: One sentence, or an empty text.
   type: str
 """
-
-
-def client_subnet_problem(
-    subnet: Mapping[str, Any],
-    route_tables: Sequence[Raw],
-    client_table_ids: Iterable[str],
-    client_cidrs: Iterable[str],
-) -> str:
-    """One sentence on why the machines of this subnet would have no internet, or ''."""
-    table = table_of(subnet["subnet_id"], route_tables).get("id")
-    if table not in client_table_ids or not subnet.get("cidr_block"):
-        return ""
-    network, clients = ipaddress.IPv4Network(subnet["cidr_block"]), list(client_cidrs)
-    missing = _left_out(network, map(ipaddress.IPv4Network, clients))
-    if not missing:
-        return ""
-    start = f"{subnet['subnet_id']} ({network}) gets its default route from {table}, and"
-    named = f"provision_client_cidrs ({', '.join(clients)})"
-    if missing == [network]:
-        return f"{start} is in none of {named}: its machines would have no internet."
-    parts = ", ".join(map(str, missing))
-    return f"{start} {named} leaves out {parts}: the machines there would have no internet."
-
-
-def _left_out(network: Network, cidrs: Iterable[Network]) -> list[Network]:
-    """The parts of a network that are in none of the others."""
-    missing = [network]
-    for cidr in cidrs:
-        missing = [part for each in missing for part in _without(each, cidr)]
-    return sorted(missing)
-
-
-def _without(network: Network, cidr: Network) -> Iterable[Network]:
-    if network.subnet_of(cidr):
-        return []
-    return network.address_exclude(cidr) if cidr.subnet_of(network) else [network]
 
 
 class FilterModule:

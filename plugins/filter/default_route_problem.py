@@ -5,10 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
-from typing import Any
+from collections.abc import Callable
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import Raw, default_route, target
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import default_route_problem
 
 DOCUMENTATION = r"""
 name: default_route_problem
@@ -48,21 +47,6 @@ _value:
   description: One sentence, or an empty text.
   type: str
 """
-
-PAIR_TAG = "evernat:pair"
-
-
-def default_route_problem(
-    table: Raw, interface_id: str = "", pairs_interfaces: Iterable[Mapping[str, Any]] = ()
-) -> str:
-    """One sentence on who would lose this table's default route, or ''."""
-    route = default_route(table["routes"])
-    to_interface = route.get("network_interface_id") or ""
-    if route.get("state", "blackhole") == "blackhole" or (interface_id and to_interface == interface_id):
-        return ""
-    pair = next((each["tags"][PAIR_TAG] for each in pairs_interfaces if each["id"] == to_interface), "")
-    whose = f", the interface of the pair {pair} (a pair cannot be renamed)" if pair else ""
-    return f"Route table {table['id']} sends 0.0.0.0/0 to {target(route) or 'another target'}{whose}."
 
 
 class FilterModule:

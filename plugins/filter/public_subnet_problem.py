@@ -5,13 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
-    Raw,
-    keeps_off_the_internet,
-    table_of,
-)
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import public_subnet_problem
 
 DOCUMENTATION = r"""
 name: public_subnet_problem
@@ -50,23 +46,6 @@ _value:
   description: One sentence, or an empty text.
   type: str
 """
-
-
-def public_subnet_problem(subnet_id: str, route_tables: Sequence[Raw], client_table_ids: Iterable[str] = ()) -> str:
-    """One sentence on why a NAT in this subnet would not reach the internet, or ''."""
-    table = table_of(subnet_id, route_tables)
-    if not table:
-        return ""
-    table_id = table["id"]
-    problem = keeps_off_the_internet(table["routes"])
-    if problem:
-        return f"{subnet_id} is no public subnet: its route table {table_id} {problem}."
-    if table_id in client_table_ids:
-        return (
-            f"{table_id} is the route table of {subnet_id}, the pair's own subnet. If its 0.0.0.0/0 led to the"
-            " interface, the hosts could not reach the internet. Remove it from the clients' route tables."
-        )
-    return ""
 
 
 class FilterModule:

@@ -211,7 +211,7 @@ code:
   sample: LostRace
 """
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure, connect_by, make_module
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure, client_factory, make_module
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
 from ansible_collections.evernat.aws.plugins.module_utils._impl.eni_move import run
 
@@ -238,7 +238,7 @@ def main() -> None:
     clock = MonotonicClock()
     deadline = clock.now() + module.params["wait_timeout"]
     try:
-        result = run(module, Ec2(connect_by(module), clock, deadline), clock, deadline)
+        result = run(module, Ec2(client_factory(module), clock, deadline), clock, deadline)
     except Failure as failure:
         module.fail_json(msg=str(failure), **failure.details)
     module.exit_json(**result)

@@ -57,8 +57,8 @@ private_ips:
 """
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, carry_out
-from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import complete
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, execute
+from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import ensure_count
 
 
 def main() -> None:
@@ -72,7 +72,7 @@ def main() -> None:
     eni_id, count = module.params["eni_id"], module.params["count"]
     apis = services(module, module.params["wait_timeout"])
     try:
-        _steps, result = carry_out(complete(eni_id, count, module.check_mode), apis)
+        _steps, result = execute(ensure_count(eni_id, count, module.check_mode), apis)
     except Refused as refused:
         module.fail_json(msg=f"{eni_id} could not be given {count} private addresses: {refused}")
     module.exit_json(**result)

@@ -70,7 +70,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import read
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import parse_status
 
 PAUSE = 0.5  # seconds between two looks
 SAME = 0
@@ -151,8 +151,10 @@ class Cluster:
             time.sleep(PAUSE)
 
     def wait_until_served(self, command: str) -> None:
-        said = self._wait([command, "status", "--json"], lambda said: bool(read({"stdout": said.output}).get("served")))
-        pair = read({"stdout": said.output})
+        said = self._wait(
+            [command, "status", "--json"], lambda said: bool(parse_status({"stdout": said.output}).get("served"))
+        )
+        pair = parse_status({"stdout": said.output})
         if not pair.get("served"):
             troubles = "; ".join(trouble["text"] for trouble in pair.get("troubles") or [])
             served = f"The pair's clients were not served within {self._timeout} s"

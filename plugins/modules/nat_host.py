@@ -116,7 +116,7 @@ instance_ids:
 """
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, carry_out
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, execute
 from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import start
 
 
@@ -144,7 +144,7 @@ def main() -> None:
     )
     apis = services(module, module.params["wait_timeout"])
     try:
-        _steps, result = carry_out(start(module.params, module.check_mode), apis)
+        _steps, result = execute(start(module.params, module.check_mode), apis)
     except Refused as refused:
         module.fail_json(msg=str(refused))
     module.exit_json(**result)

@@ -46,12 +46,12 @@ summary:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import ask
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import run_checks
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec={"questions": {"type": "raw", "required": True}}, supports_check_mode=True)
-    module.exit_json(changed=False, answers=ask(module.params["questions"]))
+    module.exit_json(changed=False, answers=run_checks(module.params["questions"]))
 
 
 if __name__ == "__main__":

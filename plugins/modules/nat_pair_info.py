@@ -216,7 +216,7 @@ objects:
 """
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Failure, make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import pairs, place
+from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import describe_pairs, discover_environment
 
 
 def main() -> None:
@@ -243,7 +243,7 @@ def main() -> None:
     )
     apis = services(module, module.params["wait_timeout"])
     try:
-        result = (place if module.params["place"] else pairs)(module.params, apis)
+        result = (discover_environment if module.params["place"] else describe_pairs)(module.params, apis)
     except Failure as failure:
         module.fail_json(msg=str(failure), **failure.details)
     module.exit_json(**result)

@@ -88,7 +88,7 @@ ages:
 """
 
 from ansible_collections.amazon.aws.plugins.module_utils.modules import AnsibleAWSModule
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, connect_by
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, client_factory
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
 from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_questions import run
 
@@ -103,7 +103,7 @@ def main() -> None:
     )
     clock = MonotonicClock()
     deadline = clock.now() + module.params["wait_timeout"]
-    ec2 = Ec2(connect_by(module), clock, deadline)
+    ec2 = Ec2(client_factory(module), clock, deadline)
     module.exit_json(changed=True, **run(ec2, clock, deadline, module.params["subnet_id"], module.params["tags"]))
 
 

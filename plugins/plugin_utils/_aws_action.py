@@ -25,7 +25,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils import _credentials
 
 Answer = TypeVar("Answer")
 MOST_SECONDS = 24 * 3600.0  # each call has a deadline of its own
-LOOK_SECONDS = 60.0
+QUERY_SECONDS = 60.0
 ANYWHERE = "us-east-1"  # for who has named no region: the credentials are judged all the same
 NO_BOTO3 = f"Ansible's Python has no boto3. Install it there: {sys.executable} -m pip install boto3"
 PROXIES = "import json, urllib.request; print(json.dumps(urllib.request.getproxies()))"
@@ -69,18 +69,18 @@ class AwsAction(ActionBase):
         self._access = {name: value for name, value in given.items() if name not in own}
         return {name: given[name] for name in own}
 
-    def reach(self, region: str = "") -> Mapping[str, Api]:
+    def connect(self, region: str = "") -> Mapping[str, Api]:
         """AWS's services, by their names. Raises Refused. region: of the pair; the task's own stands without it."""
         if not self._apis:
-            self._apis = reach({**self._access, **({"region": region} if region else {})})
+            self._apis = connect({**self._access, **({"region": region} if region else {})})
         return self._apis
 
-    def ask(
-        self, region: str, question: Callable[[Mapping[str, Any]], Answer], seconds: float = LOOK_SECONDS
+    def request(
+        self, region: str, question: Callable[[Mapping[str, Any]], Answer], seconds: float = QUERY_SECONDS
     ) -> Answer:
         """What a question to AWS comes to. Raises NoPair or Refused. seconds: that it may take."""
         try:
-            return question({name: api.within(seconds) for name, api in self.reach(region).items()})
+            return question({name: api.with_deadline(seconds) for name, api in self.connect(region).items()})
         except NoPair:
             raise
         except (Failure, Refused, EOFError) as error:  # boto3 has nobody to ask for a code
@@ -91,7 +91,7 @@ class AwsAction(ActionBase):
         return (_credentials.problem(self._apis) if self._apis else "") or str(error)
 
 
-def reach(options: Mapping[str, Any]) -> dict[str, Api]:
+def connect(options: Mapping[str, Any]) -> dict[str, Api]:
     """AWS's services, by their names. Raises Refused. options: those that the modules of amazon.aws have in common."""
     _leave_terminal()
     _keep_from_system_proxies()

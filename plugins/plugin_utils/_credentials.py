@@ -41,7 +41,7 @@ def problem(apis: Mapping[str, Api]) -> str:
 def _refusal(api: Api, operation: str, profile: str) -> str:
     """Why AWS does not answer a question that nearly everybody may ask. Empty if it does."""
     try:
-        api.within(SECONDS).ask(operation)
+        api.with_deadline(SECONDS).request(operation)
     except EOFError:  # boto3 asks at a terminal, and an action has none
         return WANTS_CODE.format(profile)
     except (ApiError, Refused) as error:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 
-def within(seconds: float, ask: Callable[[], Any]) -> Any:
+def call_with_timeout(seconds: float, ask: Callable[[], Any]) -> Any:
     """What `ask` returns, or None if it fails or takes longer: a name server knows no deadline."""
     found: list[Any] = []
 

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import Answer, faults, read, serves
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import Answer, faults, parse_status, serves
 
 LOST = "host-lost"  # such a host may say nothing
 UNTRIED = 3  # exit code of `evernat trace`, and of an earlier release that doesn't know it
@@ -29,11 +29,11 @@ class Verdict:
     """Each text is a sentence or more."""
 
     findings: list[str] = field(default_factory=list)
-    fine: list[str] = field(default_factory=list)
+    passed: list[str] = field(default_factory=list)
     unverified: list[str] = field(default_factory=list)
 
 
-def rehearsal(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
+def dry_run_command(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
     """The command that asks an agent, which gets its parameters as from Pacemaker. ocf: the folder of all agents."""
     given = {f"OCF_RESKEY_{name}": str(value) for name, value in agent["parameters"].items() if value != ""}
     call = {
@@ -46,16 +46,16 @@ def rehearsal(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
     return {"argv": argv, "environment": {**given, **call}}
 
 
-def judge(questions: Mapping[str, Any], answers: Mapping[str, Answer], others: Collection[str]) -> Verdict:
+def evaluate(questions: Mapping[str, Any], answers: Mapping[str, Answer], others: Collection[str]) -> Verdict:
     """others: the hosts that are asked too. A host says more of itself than the other one can say of it."""
-    verdict, pair = Verdict(), read(answers.get("status", {}))
+    verdict, pair = Verdict(), parse_status(answers.get("status", {}))
     for trouble in faults(pair):
         if trouble["kind"] not in OF_ROLLOUT and (trouble["host"] not in others or trouble["kind"] == LOST):
             verdict.findings.append(_with_fix(trouble))
     verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in OF_ROLLOUT]
     judged = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
     for is_good, fine, trouble in judged:
-        (verdict.fine if is_good else verdict.findings).append(fine if is_good else trouble)
+        (verdict.passed if is_good else verdict.findings).append(fine if is_good else trouble)
     verdict.unverified += _unverified(questions, answers, pair)
     return verdict
 

@@ -27,7 +27,7 @@ COPIED = re.compile(rf"(?:arn:\S+/)?({ID})(?:\s*[\s(|/].*)?", re.IGNORECASE)
 UNSEEN = re.compile(r"[\s\u200b-\u200f\u2060\ufeff]+")
 
 
-def cleaned(text: str) -> str:
+def normalize(text: str) -> str:
     """The id in a text, as AWS writes it; or the text, if there is no id in it."""
     seen = re.sub(UNSEEN, " ", text).strip()
     found = COPIED.fullmatch(seen) or COPIED.fullmatch(seen.replace(" ", ""))

@@ -11,13 +11,13 @@ import re
 import socket
 from collections.abc import Callable, Mapping
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import within
+from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import call_with_timeout
 
 FORM = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
 ANSWER_SECONDS = 3.0
 
 
-def listed() -> dict[str, str]:
+def known_regions() -> dict[str, str]:
     """The regions with their places, such as `Europe (Ireland)`. None if botocore isn't there or has another list."""
     try:
         from botocore.loaders import create_loader
@@ -48,12 +48,12 @@ def chosen(region: str) -> tuple[str, str]:
         return "", ""
 
 
-def answers(region: str) -> bool:
+def has_endpoint(region: str) -> bool:
     """Whether EC2 has a name there. Where calls go elsewhere, or by a proxy, the name tells nothing."""
     if any(name.upper().startswith(("AWS_ENDPOINT_URL", "HTTPS_PROXY")) for name in os.environ):
         return True
     name = f"ec2.{region}.amazonaws.com{'.cn' if region.startswith('cn-') else ''}"
-    return bool(within(ANSWER_SECONDS, lambda: socket.getaddrinfo(name, 443)))
+    return bool(call_with_timeout(ANSWER_SECONDS, lambda: socket.getaddrinfo(name, 443)))
 
 
 def nearest(text: str, regions: Mapping[str, str]) -> str:
@@ -64,11 +64,11 @@ def nearest(text: str, regions: Mapping[str, str]) -> str:
     return next(iter([*near, *by_place]), "")
 
 
-def judge(region: str) -> tuple[str | None, str]:
+def validate(region: str) -> tuple[str | None, str]:
     """The region that is meant, and a sentence if AWS has none of that name. None if it's not clear what is meant."""
     name, text = chosen(region)
-    regions = listed()
-    said = problem(name, text, regions, answers)
+    regions = known_regions()
+    said = problem(name, text, regions, has_endpoint)
     return (nearest(text, regions) or None) if said else region, said
 
 

@@ -13,9 +13,8 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
-from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars import NODE_IDS
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Settings = Mapping[str, Any]
 
@@ -50,17 +49,17 @@ NAMESPACE = re.compile(r"(?!AWS/)[A-Za-z0-9_./#-][A-Za-z0-9_./#:-]{0,254}\Z")
 TOPIC = re.compile(r"arn:[a-z-]+:sns:[a-z0-9-]+:[0-9]{12}:[A-Za-z0-9_.-]+\Z")
 
 
-def judge_without_host(role: str, settings: Settings) -> list[str]:
+def check_without_host(role: str, settings: Settings) -> list[str]:
     """What is wrong whatever the hosts are: before they are made, and before they are asked."""
     if role == "router":
         return [*_router_values(settings)]
     if role == "cluster":
-        return judge_cluster({key: value for key, value in settings.items() if key != "nodes"}, "", {})
-    return judge_monitoring(settings, "", {})
+        return check_cluster({key: value for key, value in settings.items() if key != "nodes"}, "", {})
+    return check_monitoring(settings, "", {})
 
 
-def judge_router(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
-    missing = lacking("router", settings, ("eni_ip", "eni_mac", "client_cidrs"))
+def check_router(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
+    missing = check_required("router", settings, ("eni_ip", "eni_mac", "client_cidrs"))
     if missing:
         return missing
     problems = [*_router_values(settings)]
@@ -107,7 +106,7 @@ def _router_values(settings: Settings) -> Iterable[str]:
         yield f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."
 
 
-def judge_together(settings: Mapping[str, Settings]) -> Iterable[str]:
+def check_across_roles(settings: Mapping[str, Settings]) -> Iterable[str]:
     """What is wrong between the roles, if both are judged. settings: of each role, as far as they are set."""
     if not {"router", "cluster"} <= settings.keys():
         return
@@ -120,7 +119,7 @@ def judge_together(settings: Mapping[str, Settings]) -> Iterable[str]:
         )
 
 
-def warn_of_monitoring(settings: Settings) -> list[str]:
+def monitoring_warnings(settings: Settings) -> list[str]:
     """Pairs of earlier releases may have it, and go on."""
     if settings.get("webhook_token") and CLEAR_TEXT.match((settings.get("webhook") or "").strip()):
         return [
@@ -130,7 +129,7 @@ def warn_of_monitoring(settings: Settings) -> list[str]:
     return []
 
 
-def judge_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
+def check_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
     problems = []
     webhook = settings["webhook"].strip()  # often a secret, and so in no message
     if webhook and not URL.match(webhook):
@@ -150,7 +149,7 @@ def judge_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) ->
     return problems
 
 
-def judge_cluster(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
+def check_cluster(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
     """The nodes are judged where they are known: before the hosts are made, they are not."""
     problems = [*_authkey(settings["authkey"]), *_timers(settings), *_upkeep(settings)]
     if not CLUSTER_NAME.match(settings.get("name", "nat")):
@@ -161,12 +160,12 @@ def judge_cluster(settings: Settings, host: str, facts: Mapping[str, Any]) -> li
     if settings["fencing"] != "none":
         problems += _fencing(settings)
     if "nodes" in settings:
-        missing = lacking("cluster", settings, ("name", "region", "eni_id", "eni_mac", "eni_ip", "subnet_cidr"))
+        missing = check_required("cluster", settings, ("name", "region", "eni_id", "eni_mac", "eni_ip", "subnet_cidr"))
         problems += missing or _nodes(settings, host, facts.get("all_ipv4_addresses") or [])
     return _without_repeats(problems)
 
 
-def lacking(role: str, settings: Settings, names: Iterable[str]) -> list[str]:
+def check_required(role: str, settings: Settings, names: Iterable[str]) -> list[str]:
     return [f"{role}_{name} is missing." for name in names if name not in settings]
 
 

@@ -30,7 +30,7 @@ AROUND = "\u200b\u200c\u200d\u2060\ufeff\u201c\u201d\u201e\u2018\u2019\u201a"
 NOTHING: Mapping[str, Any] = {"str": "", "int": 0, "bool": False, "list": [], "dict": {}}
 
 
-class Misread(Exception):
+class InvalidValue(Exception):
     """A value that cannot be what its variable is to be. Each of its texts goes on from the variable's name.
 
     remains: the value without what is wrong, so that the rest can be judged. None if nothing can be read.
@@ -41,30 +41,30 @@ class Misread(Exception):
         self.remains = remains
 
 
-def read_all(given: Mapping[str, Any], options: Mapping[str, Option]) -> tuple[dict[str, Any], list[str]]:
+def convert_all(given: Mapping[str, Any], options: Mapping[str, Option]) -> tuple[dict[str, Any], list[str]]:
     """The `given` values of `options`, each as it is meant, and a sentence for each that has no meaning."""
     values: dict[str, Any] = {}
     problems: list[str] = []
     for name in [name for name in options if name in given]:
         try:
-            values[name] = read(given[name], options[name])
-        except Misread as misread:
+            values[name] = convert(given[name], options[name])
+        except InvalidValue as misread:
             # A message would show a secret to whoever reads the log.
             texts = [" must be one text, in quotes."] if options[name].get("no_log") else misread.args
             problems += [f"{name}{text}" for text in dict.fromkeys(texts)]
     return values, problems
 
 
-def remains(value: Any, option: Option) -> Any:
+def fallback_value(value: Any, option: Option) -> Any:
     """What can be judged of a value that was misread, or else the option's default, or nothing of its type."""
     try:
-        return read(value, option)
-    except Misread as misread:
+        return convert(value, option)
+    except InvalidValue as misread:
         kind = option.get("type", "str")
         return misread.remains if misread.remains is not None else option.get("default", NOTHING[kind])
 
 
-def read(value: Any, option: Option) -> Any:
+def convert(value: Any, option: Option) -> Any:
     """`value` as the option's type. One that is empty is the option's default. The roles take secrets as they are."""
     kind = option.get("type", "str")
     if isinstance(value, str) and option.get("no_log"):
@@ -74,7 +74,7 @@ def read(value: Any, option: Option) -> Any:
     may_be_empty = kind == "str" and "choices" not in option
     if value is None or (isinstance(value, str) and not value.strip() and not may_be_empty):
         if "default" not in option:
-            raise Misread(" has no value: give one, or leave the variable out.")
+            raise InvalidValue(" has no value: give one, or leave the variable out.")
         return option["default"]
     return _READERS[kind](_plain(value), option)
 
@@ -87,16 +87,18 @@ def _plain(value: Any) -> Any:
 
 def _text(value: Any, option: Option) -> str:
     if isinstance(value, bool) and "choices" not in option:
-        raise Misread(f" is {value}, because YAML reads yes, no, on and off as true or false. Put the text in quotes.")
+        raise InvalidValue(
+            f" is {value}, because YAML reads yes, no, on and off as true or false. Put the text in quotes."
+        )
     if isinstance(value, float):
-        raise Misread(f" is the number {value}, and YAML may have removed zeros from it. Put it in quotes.")
+        raise InvalidValue(f" is the number {value}, and YAML may have removed zeros from it. Put it in quotes.")
     if isinstance(value, (list, tuple)) and len(value) == 1:
         return _text(_plain(value[0]), option)
     if isinstance(value, (list, tuple, Mapping)):
-        raise Misread(f" is a {'dictionary' if isinstance(value, Mapping) else 'list'}, and must be one text.")
+        raise InvalidValue(f" is a {'dictionary' if isinstance(value, Mapping) else 'list'}, and must be one text.")
     text = str(value)
     if not text.isprintable() and any("\ud800" <= letter <= "\udfff" for letter in text):
-        raise Misread(" has letters that are not in UTF-8: save the file in that encoding.")
+        raise InvalidValue(" has letters that are not in UTF-8: save the file in that encoding.")
     if "\n" not in text.strip():  # more than one line is a document, to be left as it is
         text = text.strip().strip(AROUND).strip()
     return _choice(text, option["choices"]) if "choices" in option else text
@@ -112,7 +114,7 @@ def _choice(text: str, choices: Iterable[str]) -> str:
     found = by_bare.get(bare(text)) or (by_bare.get("none") if _yes_or_no(text) is False else None)
     if found is None:
         *others, last = choices
-        raise Misread(f" is {text}: it must be {', '.join(others)} or {last}.")
+        raise InvalidValue(f" is {text}: it must be {', '.join(others)} or {last}.")
     return found
 
 
@@ -126,13 +128,13 @@ def _number(value: Any, option: Option) -> int:
             pass
     if _yes_or_no(value) is False:  # cluster_check_interval: no
         return 0
-    raise Misread(f" is {_shown(value)}: it must be a whole number, without a unit.")
+    raise InvalidValue(f" is {_shown(value)}: it must be a whole number, without a unit.")
 
 
 def _truth(value: Any, option: Option) -> bool:
     found = _yes_or_no(value)
     if found is None:
-        raise Misread(f" is {_shown(value)}: it must be true or false.")
+        raise InvalidValue(f" is {_shown(value)}: it must be true or false.")
     return found
 
 
@@ -153,7 +155,7 @@ def _list(value: Any, option: Option) -> list[Any]:
             else [word.strip("'\"") for word in SEPARATORS.split(value)]
         )
     if isinstance(value, Mapping) and element["type"] != "dict":
-        raise Misread(" is a dictionary, and must be a list.")
+        raise InvalidValue(" is a dictionary, and must be a list.")
     if isinstance(value, Mapping) and value and all(isinstance(each, Mapping) for each in value.values()):
         value = [{"name": key, **each} for key, each in value.items()]  # {a: {...}, b: {...}}
     values: list[Any] = []
@@ -161,12 +163,12 @@ def _list(value: Any, option: Option) -> list[Any]:
     for each in value if isinstance(value, (list, tuple)) else [value]:
         if each not in (None, ""):
             try:
-                values.append(read(each, element))
-            except Misread as misread:
+                values.append(convert(each, element))
+            except InvalidValue as misread:
                 texts += misread.args
                 values += [] if misread.remains is None else [misread.remains]
     if texts:
-        raise Misread(*texts, remains=values or None)
+        raise InvalidValue(*texts, remains=values or None)
     return values
 
 
@@ -177,14 +179,14 @@ def _dictionary(value: Any, option: Option) -> dict[str, Any]:
     if not parts:
         value = _tags(value)
     if not isinstance(value, Mapping):
-        raise Misread(f" is {_shown(value)}: it must be a dictionary, as in {{key: value}}.")
+        raise InvalidValue(f" is {_shown(value)}: it must be a dictionary, as in {{key: value}}.")
     if not parts:
         return {str(key): each for key, each in value.items()}
     given = dict(_part(str(key), each, parts) for key, each in value.items())
     known = ", ".join(parts)
     texts = [f" has an unknown key {key}. The known ones are {known}." for key in given if key not in parts]
     meant = {(key if key in parts else _nearest(key, parts)): each for key, each in given.items() if each is not None}
-    values, problems = read_all(meant, parts)
+    values, problems = convert_all(meant, parts)
     needed = [key for key, part in parts.items() if part.get("required")]
     missing = [key for key in needed if meant.get(key) in (None, "")]
     if missing and not texts:
@@ -192,7 +194,7 @@ def _dictionary(value: Any, option: Option) -> dict[str, Any]:
         texts = [f" has an entry without {' and '.join(missing)}: {{{entry}}}."]
     texts += [f".{problem}" for problem in problems]
     if texts:
-        raise Misread(*texts, remains=values if {*needed} <= values.keys() else None)
+        raise InvalidValue(*texts, remains=values if {*needed} <= values.keys() else None)
     return values
 
 
@@ -227,7 +229,7 @@ def _pairs(text: str, parts: Mapping[str, Option]) -> dict[str, str]:
         return {needed[0]: text}
     pairs = [pair.partition("=") for pair in text.split(",") if pair.strip()]
     if not all(equals for key, equals, value in pairs):
-        raise Misread(f" is {text}: it must be a dictionary, as in {{key: value}}.")
+        raise InvalidValue(f" is {text}: it must be a dictionary, as in {{key: value}}.")
     return {key.strip(): value.strip() for key, equals, value in pairs}
 
 
@@ -238,7 +240,7 @@ def _flow(text: str) -> Any:
     try:
         return yaml.safe_load(text)
     except yaml.YAMLError:
-        raise Misread(f" is {text}: its brackets and quotes do not make a list or dictionary.") from None
+        raise InvalidValue(f" is {text}: its brackets and quotes do not make a list or dictionary.") from None
 
 
 def _shown(value: Any) -> str:

@@ -29,7 +29,7 @@ GROUPS = (
     "evernat_preexisting",
 )
 # The hosts are told these (roles/provision/tasks/inventory.yml, playbooks/configure.yml). So nobody misspells them.
-HANDED = frozenset(host_vars.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))
+DERIVED_VARIABLES = frozenset(host_vars.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))
 # Of two names that are this much alike, one is the other one misspelled: cluster_fencng, provision_instance_typ.
 # Other people's variables begin with `cluster_` or `router_`, too. So these must be nearer.
 ALIKE, NEARER = 0.75, 0.85
@@ -37,7 +37,7 @@ OWN_BEGINNINGS = ("provision", "evernat")
 VARIABLE = re.compile(r"\b(?:provision|router|cluster|monitoring|trial)_\w+(?:\.\w+)?")
 
 
-def judge_names(
+def check_names(
     given: Mapping[str, Any], options: Mapping[str, Option], settled: Iterable[str] = ()
 ) -> tuple[dict[str, str], list[str]]:
     """Of the `given` variables, the slips with what is meant; and a sentence for each that only begins like ours.
@@ -60,12 +60,12 @@ def judge_names(
     return slips, strangers
 
 
-def said_of(slip: str, meant: str) -> str:
+def typo_message(slip: str, meant: str) -> str:
     """The sentence. It doesn't show the value, which may be a secret."""
     return f"There is no variable {slip}. Did you mean {meant}? If it is your own, give it another name."
 
 
-def judge_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str) -> list[str]:
+def check_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str) -> list[str]:
     """A sentence for each group that came as a variable, and for each that is a slip of the pairs' own."""
     pairs = GROUPS[0]
     given = [name for name in GROUPS if name in variables]
@@ -76,17 +76,17 @@ def judge_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str)
     ]
 
 
-def doubted(problems: Iterable[str]) -> set[str]:
+def invalid_variables(problems: Iterable[str]) -> set[str]:
     """The variables, or parts of them, that these sentences are about: each begins with its own."""
     return {found[0] for each in problems if (found := VARIABLE.match(each))}
 
 
-def beyond(problems: Iterable[str], more: Iterable[str]) -> list[str]:
+def additional_problems(problems: Iterable[str], more: Iterable[str]) -> list[str]:
     """Of `more` sentences, those that name no variable which has a problem already: their judge saw another value.
 
     What AWS hasn't is told all the same.
     """
-    known = doubted(problems)
+    known = invalid_variables(problems)
     return [
         each
         for each in dict.fromkeys(more)

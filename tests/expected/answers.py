@@ -12,7 +12,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import S
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "plugin_utils"))
 
-from pair_in_aws import ACCOUNT, FOUND
+from sample_pair import ACCOUNT, FOUND
 
 OPEN = {"IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}]}  # of a new group
 # A pair that is there already.

@@ -36,7 +36,7 @@ from lab.aws import Aws, access
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
-from settings_of_a_user import LOADER, inside
+from role_variables import LOADER, inside
 
 ACTIONS = "ansible_collections.evernat.aws.plugins.action"
 CONTROLLER = "192.0.2.50"  # as the internet sees it
@@ -73,7 +73,7 @@ class Account:
         return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
 
     def _watch(self, patch: pytest.MonkeyPatch) -> None:
-        self._once, take = client.Api.once, executor._take
+        self._once, take = client.Api.request_once, executor._run_step
 
         def noted(api: client.Api, operation: str, timeout: float, **parameters: Any) -> Any:
             try:
@@ -88,14 +88,14 @@ class Account:
             self._patience.add(_patience(step))
             return take(step, api)
 
-        patch.setattr(client.Api, "once", noted)
-        patch.setattr(executor, "_take", taken)
+        patch.setattr(client.Api, "request_once", noted)
+        patch.setattr(executor, "_run_step", taken)
         patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: self._pause(seconds))
         for module in (client, executor, replacement):
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
-        patch.setattr(f"{ACTIONS}.nat_pair.seen_address", lambda url: "" if "silent" in url else CONTROLLER)
-        patch.setattr(_regions, "judge", functools.cache(_regions.judge))  # the same each time, and slow
+        patch.setattr(f"{ACTIONS}.nat_pair.controller_public_ip", lambda url: "" if "silent" in url else CONTROLLER)
+        patch.setattr(_regions, "validate", functools.cache(_regions.validate))  # the same each time, and slow
         # What is sorted by its id then stands in the order in which it was made.
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")

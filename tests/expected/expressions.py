@@ -31,7 +31,7 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing  # noqa: E402
 from inventories import PAIR, ROOT  # noqa: E402
-from settings_of_a_user import LOADER, inside, loaded, module  # noqa: E402
+from role_variables import LOADER, inside, loaded, module  # noqa: E402
 from world import FACTS  # noqa: E402
 
 Raw = Mapping[str, Any]
@@ -48,7 +48,7 @@ def variables(role: str, has_zones: bool, more: Raw, peer: Raw) -> dict[str, Any
     }
     told = _of_host(has_zones) if role in ("router", "cluster", "monitoring") else PAIR
     found = inside(role, {**told, **magic, **_with_lines(more)}, "nat-a")
-    settings = module().judged(found, role, (), is_inside=True)
+    settings = module().validate_role(found, role, (), is_inside=True)
     assert not settings.problems, settings.problems
     hostvars = {"nat-a": _with_lines(more), "nat-b": _with_lines({**more, **peer})}
     return {"hostvars": hostvars, f"__{role}_wanted": settings.settings, **found, **_with_lines(more)}

@@ -110,7 +110,7 @@ CASES = [
         "nat_host_verify",
         {"questions": {"host": "a"}},
         check_mode=True,
-        returns={"ask": {"status": "sound"}},
+        returns={"run_checks": {"status": "sound"}},
     ),
     Case(
         "a trial asks EC2",
@@ -201,14 +201,14 @@ def _asked(case: Case, here: Path) -> list[Any]:
         "AnsibleModule": made,
         "AnsibleAWSModule": made,
         "make_module": functools.partial(made, supports_check_mode=True),
-        "connect_by": lambda module, service="ec2": lambda seconds: boto,
+        "client_factory": lambda module, service="ec2": lambda seconds: boto,
         "MonotonicClock": lambda: clock,
         "time": SimpleNamespace(monotonic=clock.now, sleep=clock.sleep),
         "give": lambda path, access: None,  # only root may
         **{name: functools.partial(_noted, asked, name, result) for name, result in case.returns.items()},
     }
     known = {name: stand_in for name, stand_in in stand_ins.items() if hasattr(module, name)}
-    connected = {name: stand_ins[name] for name in ("connect_by", "MonotonicClock")}
+    connected = {name: stand_ins[name] for name in ("client_factory", "MonotonicClock")}
     with (
         mock.patch.multiple(module, **known),
         mock.patch.multiple(client, **connected),

@@ -32,7 +32,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, instances_in, name_of, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, name_of, tag_list, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from calls import ACTIONS, CHOSEN, READS, Account, in_one_line
@@ -277,7 +277,7 @@ def _changed(thing: dict[str, Any], changes: Raw) -> dict[str, Any]:
         part = functools.reduce(_inside, steps, thing)
         if last == "Tags":
             tags = {key: each for key, each in {**tags_of(part), **value}.items() if each is not None}
-            part["TagSet" if "TagSet" in part else "Tags"] = as_list(tags)
+            part["TagSet" if "TagSet" in part else "Tags"] = tag_list(tags)
         elif path.endswith("+"):
             part[last] = [*part.get(last, ()), value]
         elif value is not None:

@@ -15,7 +15,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import read
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from answers import MADE, Answers
 from inventories import (
@@ -27,7 +27,7 @@ from inventories import (
     VERIFIED,
     ZONES,
 )
-from pair_in_aws import PLACE
+from sample_pair import PLACE
 
 FACTS = {
     "ansible_distribution": "Debian",
@@ -206,7 +206,7 @@ class Scene:
 
         def look(wanted: Mapping[str, Any], looks: int, made: Any = None) -> Any:
             self.is_made = self.is_made or not self.is_new or made is not None
-            return read(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
+            return build_pair(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
 
         def remove(options: Mapping[str, Any], apis: Any, is_check: bool) -> dict[str, Any]:
             note({name: {**options, **apis, "is_check": is_check}})
@@ -218,10 +218,12 @@ class Scene:
             return {"changed": True, "steps": ["make an image of nat-a"], "warnings": []}
 
         stand_ins: dict[str, dict[str, Any]] = {
-            "nat_pair": {"carry_out": carry_out, "seen_address": lambda url: "192.0.2.50"},
+            "nat_pair": {"execute": carry_out, "controller_public_ip": lambda url: "192.0.2.50"},
             "nat_pair_removal": {"run": remove},
-            "nat_pair_verify": {"pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws(name=pair)},
-            "nat_replacement": {"lost_hosts": SimpleNamespace(run=keep)},
+            "nat_pair_verify": {
+                "describe_pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws(name=pair)
+            },
+            "nat_replacement": {"replacement": SimpleNamespace(run=keep)},
         }
         if self.shown:
             Pair.hosts = lambda pair: self.shown
@@ -233,8 +235,9 @@ class Scene:
                 return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
 
             handler._make = with_leaving
+        assert stand_ins.get(name, {}).keys() <= vars(sys.modules[action]).keys()  # or the real function would run
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
-        handler.ask, handler._look = ask, look
+        handler.request, handler._discover = ask, look
         handler._display = SimpleNamespace(display=lambda text: note({"says": text}))
 
 

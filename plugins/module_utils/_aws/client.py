@@ -90,9 +90,9 @@ class Api:
         self._deadline = deadline
         self._rng = rng or random.Random()
 
-    def ask(self, operation: str, **parameters: Any) -> Any:
+    def request(self, operation: str, **parameters: Any) -> Any:
         """A call that may be repeated, retried until the deadline. Raises ApiError."""
-        return self.retrying(lambda left: self.once(operation, left, **parameters))
+        return self.retrying(lambda left: self.request_once(operation, left, **parameters))
 
     def retrying(self, call: Callable[[float], Any]) -> Any:
         """Carry out a call that may be repeated, until it succeeds, is refused for good, or the deadline passes."""
@@ -103,13 +103,13 @@ class Api:
             lambda times: backoff(times, self._rng),
         )
 
-    def within(self: Self, seconds: float) -> Self:
+    def with_deadline(self: Self, seconds: float) -> Self:
         """The same, which shares its clients, under a deadline so many seconds from now. Its own stays the last."""
         other = copy.copy(self)
         other._deadline = min(self._deadline, self._clock.now() + seconds)
         return other
 
-    def side_by_side(self, questions: Mapping[str, Callable[[], Any]]) -> dict[str, Any]:
+    def concurrently(self, questions: Mapping[str, Callable[[], Any]]) -> dict[str, Any]:
         """The answers by their names. Raises what the first question that failed has raised."""
         self.connect()  # what is wrong with it is said once
         with ThreadPoolExecutor(len(questions)) as pool:
@@ -127,7 +127,7 @@ class Api:
         self._clock.sleep(seconds)
         return True
 
-    def once(self, operation: str, timeout: float, **parameters: Any) -> Any:
+    def request_once(self, operation: str, timeout: float, **parameters: Any) -> Any:
         """A call that is not repeated. What comes in pages is put together. Raises ApiError."""
         try:
             call = getattr(self._client(min(timeout, SLOW.get(operation, CALL_TIMEOUT))), operation)
@@ -158,11 +158,11 @@ class Iam(Api):
     def role(self, name: str) -> dict[str, Any]:
         """A role with its own policies, the ARNs of its managed ones, and the roles of the profile of its name."""
         try:
-            profile = self.ask("get_instance_profile", InstanceProfileName=name)["InstanceProfile"]
+            profile = self.request("get_instance_profile", InstanceProfileName=name)["InstanceProfile"]
         except ApiError as error:
             profile = _nothing(error)
         try:
-            role = self.ask("get_role", RoleName=name)["Role"]
+            role = self.request("get_role", RoleName=name)["Role"]
         except ApiError as error:
             return {"role": _nothing(error), "profile": profile}
         managed = [policy["PolicyArn"] for policy in self._managed(name)]
@@ -170,24 +170,26 @@ class Iam(Api):
 
     def policies(self, profile: str) -> dict[str, Any]:
         """The policies of an instance profile's role, inline and managed ones: each name with its document."""
-        found = self.ask("get_instance_profile", InstanceProfileName=profile)["InstanceProfile"]["Roles"]
+        found = self.request("get_instance_profile", InstanceProfileName=profile)["InstanceProfile"]["Roles"]
         documents: dict[str, Any] = {}
         for role in (each["RoleName"] for each in found):
             documents.update(self._inline(role))
             for policy in self._managed(role):
                 arn = policy["PolicyArn"]
-                version = self.ask("get_policy", PolicyArn=arn)["Policy"]["DefaultVersionId"]
-                answer = self.ask("get_policy_version", PolicyArn=arn, VersionId=version)
+                version = self.request("get_policy", PolicyArn=arn)["Policy"]["DefaultVersionId"]
+                answer = self.request("get_policy_version", PolicyArn=arn, VersionId=version)
                 documents[policy["PolicyName"]] = answer["PolicyVersion"]["Document"]
         return documents
 
     def _inline(self, role: str) -> dict[str, Any]:
         """A role's own policies: each name with its document."""
-        names = self.ask("list_role_policies", RoleName=role)["PolicyNames"]
-        return {name: self.ask("get_role_policy", RoleName=role, PolicyName=name)["PolicyDocument"] for name in names}
+        names = self.request("list_role_policies", RoleName=role)["PolicyNames"]
+        return {
+            name: self.request("get_role_policy", RoleName=role, PolicyName=name)["PolicyDocument"] for name in names
+        }
 
     def _managed(self, role: str) -> list[dict[str, Any]]:
-        return list(self.ask("list_attached_role_policies", RoleName=role)["AttachedPolicies"])
+        return list(self.request("list_attached_role_policies", RoleName=role)["AttachedPolicies"])
 
 
 class Ec2(Api):
@@ -215,7 +217,7 @@ class Ec2(Api):
         return to_interface(found[0])
 
     def attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> str:
-        answer = self.once(
+        answer = self.request_once(
             "attach_network_interface",
             timeout,
             NetworkInterfaceId=interface_id,
@@ -225,7 +227,7 @@ class Ec2(Api):
         return str(answer["AttachmentId"])
 
     def detach(self, attachment_id: str, force: bool, timeout: float) -> None:
-        self.once("detach_network_interface", timeout, AttachmentId=attachment_id, Force=force)
+        self.request_once("detach_network_interface", timeout, AttachmentId=attachment_id, Force=force)
 
     # Calls that are retried until the deadline.
 
@@ -237,15 +239,15 @@ class Ec2(Api):
         return self.retrying(lambda left: self._interfaces(filters, left))
 
     def instances(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
-        return instances_in({"Reservations": self.listed("describe_instances", "Reservations", filters)})
+        return instances_in({"Reservations": self.list_all("describe_instances", "Reservations", filters)})
 
     def route_tables(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
-        return self.listed("describe_route_tables", "RouteTables", filters)
+        return self.list_all("describe_route_tables", "RouteTables", filters)
 
     def security_groups(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
-        return self.listed("describe_security_groups", "SecurityGroups", filters)
+        return self.list_all("describe_security_groups", "SecurityGroups", filters)
 
-    def listed(self, operation: str, name: str, filters: dict[str, Any], **more: Any) -> list[dict[str, Any]]:
+    def list_all(self, operation: str, name: str, filters: dict[str, Any], **more: Any) -> list[dict[str, Any]]:
         """All that a Describe call tells under a name. more: its other parameters."""
         return self.retrying(lambda left: self._read(operation, name, filters, left, **more))
 
@@ -257,7 +259,9 @@ class Ec2(Api):
 
     def interface_limit(self, instance_type: str) -> int:
         """How many network interfaces an instance of this type takes."""
-        answer = self.retrying(lambda left: self.once("describe_instance_types", left, InstanceTypes=[instance_type]))
+        answer = self.retrying(
+            lambda left: self.request_once("describe_instance_types", left, InstanceTypes=[instance_type])
+        )
         return int(answer["InstanceTypes"][0]["NetworkInfo"]["MaximumNetworkInterfaces"])
 
     def set_delete_on_termination(self, interface_id: str, attachment_id: str, value: bool) -> None:
@@ -269,7 +273,7 @@ class Ec2(Api):
     def _modify(self, interface_id: str, **attribute: Any) -> None:
         # Setting an attribute to a value may be repeated after a lost reply.
         self.retrying(
-            lambda left: self.once(
+            lambda left: self.request_once(
                 "modify_network_interface_attribute", left, NetworkInterfaceId=interface_id, **attribute
             )
         )
@@ -281,10 +285,10 @@ class Ec2(Api):
         self, operation: str, name: str, filters: dict[str, Any], timeout: float, **more: Any
     ) -> list[dict[str, Any]]:
         """What a call tells under a name."""
-        return list(self.once(operation, timeout, **question(operation, filters), **more)[name])
+        return list(self.request_once(operation, timeout, **describe_parameters(operation, filters), **more)[name])
 
 
-def question(operation: str, filters: Mapping[str, Any]) -> dict[str, Any]:
+def describe_parameters(operation: str, filters: Mapping[str, Any]) -> dict[str, Any]:
     """A Describe call's parameters.
 
     By filter, also for an id: EC2 throttles unfiltered reads five times as early. In pages: it refuses to tell of an
@@ -294,7 +298,7 @@ def question(operation: str, filters: Mapping[str, Any]) -> dict[str, Any]:
     return {"Filters": ansible_dict_to_boto3_filter_list(dict(filters)), **pages}
 
 
-def connect_by(module: AnsibleAWSModule, service: str = "ec2") -> Callable[[float], Any]:
+def client_factory(module: AnsibleAWSModule, service: str = "ec2") -> Callable[[float], Any]:
     """Clients with the module's options and, unless its aws_config says otherwise, the given seconds for a call."""
 
     def connect(seconds: float) -> Any:
@@ -313,7 +317,7 @@ def services(clients: Any, seconds: float) -> dict[str, Any]:
     clock = MonotonicClock()
     deadline = clock.now() + seconds
     kinds: dict[str, type[Api]] = {"ec2": Ec2, "iam": Iam, "sts": Api, "autoscaling": Api}
-    return {name: kind(connect_by(clients, name), clock, deadline) for name, kind in kinds.items()}
+    return {name: kind(client_factory(clients, name), clock, deadline) for name, kind in kinds.items()}
 
 
 def to_api_error(error: Exception) -> ApiError:

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Callable, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership, pair_health, pair_info, vpc_info
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam, question
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam, describe_parameters
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import UNAUTHORIZED
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
@@ -24,16 +24,16 @@ class NoPair(Failure):
     """No interface has this pair's tag."""
 
 
-def pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
+def describe_pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
     """Carry out the task of nat_pair_info, or raise Failure. Returns the module's result."""
     name: Optional[str] = params["name"]
     expected = params["expected"] or {}
     try:
         if name and params["objects"]:
-            found = pair(name, apis)
+            found = describe_pair(name, apis)
         else:
             # Whoever compares nothing of the groups needs no right to read them.
-            found = _of_pairs(apis["ec2"], name, params["objects"], pair_health.judges_groups(expected))
+            found = _of_pairs(apis["ec2"], name, params["objects"], pair_health.needs_security_groups(expected))
         told = _clusters(found, params.get("owner"), expected)
         if name and not told:
             raise _no_pair(name, apis["ec2"].region(), found, params.get("owner"))
@@ -53,11 +53,11 @@ def _clusters(found: Found, owner: Optional[str], expected: dict[str, Any]) -> l
     clusters = []
     for each in ["", *sorted({*owners.values()})] if owner is None else [owner]:
         interfaces, instances = (
-            [raw for raw in (*found[kind], *terraform[kind]) if ownership.attribute(raw, owners) == each]
+            [raw for raw in (*found[kind], *terraform[kind]) if ownership.resolve_owner(raw, owners) == each]
             for kind in ("interfaces", "instances")
         )
         for own in pair_info.by_pair(interfaces).values():
-            cluster = pair_info.judged(own, instances, found["tables"], found["groups"], expected)
+            cluster = pair_info.describe_with_troubles(own, instances, found["tables"], found["groups"], expected)
             clusters.append({**cluster, "owner": each} if each else cluster)
     return clusters
 
@@ -68,7 +68,7 @@ def _no_pair(name: str, region: str, found: Found, owner: Optional[str] = "") ->
     text = f"there is no pair {name!r} in {region}: no network interface there has the tag {tags}"
     if owners and not owner:
         text = (
-            f"{ownership.described(name, owners)}, but no cluster that site created. Use the module's output"
+            f"{ownership.describe_clusters(name, owners)}, but no cluster that site created. Use the module's output"
             " `inventory` instead of the provision variables"
         )
     return NoPair(text, code="NoSuchPair")
@@ -80,7 +80,7 @@ def _without_terraform(found: Found, *kinds: str) -> Found:
     return {**found, **own, "terraform": terraform}
 
 
-def pair(name: str, apis: Mapping[str, Any]) -> Found:
+def describe_pair(name: str, apis: Mapping[str, Any]) -> Found:
     """All that AWS tells of a pair that is there. Raises NoPair, or another Failure."""
     try:
         found = _of_pairs(apis["ec2"], name, whole=True)
@@ -91,15 +91,15 @@ def pair(name: str, apis: Mapping[str, Any]) -> Found:
         raise Failure(f"AWS could not be read: {error}", code=error.code) from error
 
 
-def place(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
+def discover_environment(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
     """All that decides what is to be made of a pair, also where there is none yet. Raises Failure.
 
     What it looks for is in the option `place`: filters by what they find, and names.
     """
-    return {"changed": False, "pairs": [], "objects": look(params["name"], params["place"], apis)}
+    return {"changed": False, "pairs": [], "objects": discover(params["name"], params["place"], apis)}
 
 
-def look(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Found:
+def discover(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Found:
     """The same by the services' names. Returns what AWS tells. Raises Failure."""
     try:
         return _of_place(name, wanted, *(apis[service] for service in ("ec2", "iam", "sts", "autoscaling")))
@@ -109,20 +109,20 @@ def look(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Found
 
 def _of_place(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api, scaling: Api) -> Found:
     def named(operation: str, kind: str) -> Callable[[], list[dict[str, Any]]]:
-        return lambda: [each for filters in wanted[kind] for each in ec2.listed(operation, kind, filters)]
+        return lambda: [each for filters in wanted[kind] for each in ec2.list_all(operation, kind, filters)]
 
     for api in (iam, sts, scaling):
         api.connect()
     own = {f"tag:{pair_info.TAG}": name}
-    found = ec2.side_by_side(
+    found = ec2.concurrently(
         {
-            "account": lambda: sts.ask("get_caller_identity"),
-            "zones": lambda: ec2.listed("describe_availability_zones", "AvailabilityZones", {}),
+            "account": lambda: sts.request("get_caller_identity"),
+            "zones": lambda: ec2.list_all("describe_availability_zones", "AvailabilityZones", {}),
             "all_interfaces": lambda: ec2.interfaces({"tag-key": pair_info.TAG}),
             "instances": lambda: ec2.instances(own),
-            "addresses": lambda: ec2.listed("describe_addresses", "Addresses", {"domain": "vpc"}),
+            "addresses": lambda: ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"}),
             "elastic_ip_quota": lambda: _elastic_ip_quota(ec2),
-            "gateways": lambda: ec2.listed("describe_internet_gateways", "InternetGateways", own),
+            "gateways": lambda: ec2.list_all("describe_internet_gateways", "InternetGateways", own),
             "host_interfaces": lambda: ec2.interfaces({f"tag:{pair_info.HOST_TAG}": name}),
             "role": lambda: iam.role(f"{name}-{ec2.region()}"),
             "named_vpcs": named("describe_vpcs", "Vpcs"),
@@ -143,7 +143,7 @@ def _of_place(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api
         of_vpcs = {"vpc-id": vpc_ids}
         taken = {**of_vpcs, "addresses.private-ip-address": wanted["private_ips"]}
         found.update(
-            ec2.side_by_side(
+            ec2.concurrently(
                 {
                     **_around(ec2, of_vpcs),
                     "encryption_controls": lambda: _optional(
@@ -165,8 +165,8 @@ def _of_pairs(ec2: Ec2, name: Optional[str], whole: bool, groups: bool = True) -
         "instances": lambda: ec2.instances(filters),
     }
     if whole:
-        first["addresses"] = lambda: ec2.listed("describe_addresses", "Addresses", {"domain": "vpc"})
-    found = {"tables": [], "groups": [], **ec2.side_by_side(first)}
+        first["addresses"] = lambda: ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"})
+    found = {"tables": [], "groups": [], **ec2.concurrently(first)}
     of_vpcs = {"vpc-id": sorted({raw["VpcId"] for raw in found["interfaces"]})}
     if ownership.owners_by_interface(found["interfaces"]):
         of_hosts = {f"tag:{pair_info.HOST_TAG}": name} if name else {"tag-key": pair_info.HOST_TAG}
@@ -177,17 +177,21 @@ def _of_pairs(ec2: Ec2, name: Optional[str], whole: bool, groups: bool = True) -
     then: Questions = _around(ec2, of_vpcs) if whole else {"tables": lambda: ec2.route_tables(of_vpcs)}
     if whole or groups:
         then["groups"] = lambda: ec2.security_groups(of_vpcs)
-    found.update(ec2.side_by_side(then))
+    found.update(ec2.concurrently(then))
     return {**_with_exclusions(ec2, found), "region": ec2.region()} if whole else found
 
 
 def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
     """The groups that replace lost hosts. If the caller may not see them, the launch templates tell their names."""
     of_pair, operation = {f"tag:{pair_info.TAG}": name}, "describe_auto_scaling_groups"
-    listed = ec2.listed("describe_launch_templates", "LaunchTemplates", of_pair)
+    listed = ec2.list_all("describe_launch_templates", "LaunchTemplates", of_pair)
     templates = [each for each in listed if not ownership.owner_of(each)]
     try:
-        groups = scaling.ask(operation, **question(operation, of_pair))["AutoScalingGroups"] if templates else []
+        groups = (
+            scaling.request(operation, **describe_parameters(operation, of_pair))["AutoScalingGroups"]
+            if templates
+            else []
+        )
         return [each for each in groups if not ownership.owner_of(each)]
     except ApiError as error:
         if error.code not in UNAUTHORIZED:
@@ -197,8 +201,8 @@ def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
 
 def _around(ec2: Ec2, of_vpcs: Mapping[str, Any]) -> Questions:
     return {
-        "vpcs": lambda: ec2.listed("describe_vpcs", "Vpcs", of_vpcs),
-        "subnets": lambda: ec2.listed("describe_subnets", "Subnets", of_vpcs),
+        "vpcs": lambda: ec2.list_all("describe_vpcs", "Vpcs", of_vpcs),
+        "subnets": lambda: ec2.list_all("describe_subnets", "Subnets", of_vpcs),
         "tables": lambda: ec2.route_tables(of_vpcs),
         "network_acls": lambda: _optional(ec2, "describe_network_acls", "NetworkAcls", of_vpcs),
     }
@@ -217,7 +221,7 @@ def _offerings(ec2: Ec2, filters: Mapping[str, Any]) -> Sequence[Any]:
     """The zones where an instance type can be had. None where EC2 does not tell."""
     asked = {"LocationType": "availability-zone"}
     try:
-        return ec2.listed("describe_instance_type_offerings", "InstanceTypeOfferings", dict(filters), **asked)
+        return ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", dict(filters), **asked)
     except ApiError:
         return []
 
@@ -230,14 +234,14 @@ def _images(ec2: Ec2, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
     wanted = dict(filters)
     is_own = wanted.get("owner-id") == "self"
     more: dict[str, Any] = {"Owners": [wanted.pop("owner-id")]} if is_own else {}
-    found = ec2.listed("describe_images", "Images", wanted, **more)
-    return found or ec2.listed("describe_images", "Images", wanted, IncludeDeprecated=True, **more)
+    found = ec2.list_all("describe_images", "Images", wanted, **more)
+    return found or ec2.list_all("describe_images", "Images", wanted, IncludeDeprecated=True, **more)
 
 
 def _optional(ec2: Ec2, operation: str, name: str, filters: Mapping[str, Any]) -> Optional[Sequence[Any]]:
     """None where the caller may not ask, or boto3 or the region is older than the question."""
     try:
-        return ec2.listed(operation, name, dict(filters))
+        return ec2.list_all(operation, name, dict(filters))
     except (ApiError, AttributeError):
         return None
 
@@ -245,7 +249,7 @@ def _optional(ec2: Ec2, operation: str, name: str, filters: Mapping[str, Any]) -
 def _elastic_ip_quota(ec2: Ec2) -> Optional[int]:
     """How many the account may have in the region; None where EC2 does not tell."""
     try:
-        told = ec2.ask("describe_account_attributes", AttributeNames=["vpc-max-elastic-ips"])
+        told = ec2.request("describe_account_attributes", AttributeNames=["vpc-max-elastic-ips"])
         return int(told["AccountAttributes"][0]["AttributeValues"][0]["AttributeValue"])
     except (ApiError, LookupError, ValueError):
         return None

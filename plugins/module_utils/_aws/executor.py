@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple, Optional, Union
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, question
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, describe_parameters
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED, ApiError
 
 Answer = Mapping[str, Any]
@@ -46,7 +46,7 @@ class Step(NamedTuple):
     unless: Any = None  # a Step: before a call is repeated, this tells whether it is done already
 
     @property
-    def right(self) -> str:
+    def permission(self) -> str:
         return f"{self.service}:{''.join(word.capitalize() for word in self.operation.split('_'))}"
 
 
@@ -66,17 +66,17 @@ class Denied(Refused):
 
     def __init__(self, message: str, right: str) -> None:
         super().__init__(message)
-        self.right = right
+        self.permission = right
 
 
-def look(
+def query(
     operation: str, filters: Mapping[str, Any], parameters: Optional[Mapping[str, Any]] = None, **more: Any
 ) -> Step:
     """A question to EC2. parameters: beside the filters. more: of the step."""
-    return Step("", "ec2", operation, {**question(operation, filters), **(parameters or {})}, **more)
+    return Step("", "ec2", operation, {**describe_parameters(operation, filters), **(parameters or {})}, **more)
 
 
-def together(plans: Iterable[Plan]) -> Plan:
+def concurrently(plans: Iterable[Plan]) -> Plan:
     """Returns what each of these plans returns. Their next calls are made side by side, again and again."""
     under_way: dict[int, tuple[Plan, Any]] = {place: (plan, None) for place, plan in enumerate(plans)}
     returned: dict[int, Any] = {}
@@ -87,7 +87,7 @@ def together(plans: Iterable[Plan]) -> Plan:
                 asked[place] = plan.send(answer)
             except StopIteration as end:
                 returned[place] = end.value
-        calls = [step for steps in asked.values() for step in listed(steps)]
+        calls = [step for steps in asked.values() for step in as_steps(steps)]
         answers = iter((yield calls) if calls else [])
         under_way = {
             place: (
@@ -99,7 +99,7 @@ def together(plans: Iterable[Plan]) -> Plan:
     return [returned[place] for place in sorted(returned)]
 
 
-def told(text: str, plan: Plan) -> Plan:
+def labeled(text: str, plan: Plan) -> Plan:
     """The same plan, told as one step."""
     answer: Any = None
     while True:
@@ -107,21 +107,21 @@ def told(text: str, plan: Plan) -> Plan:
             asked = plan.send(answer)
         except StopIteration as end:
             return end.value
-        answers = yield [step._replace(text=text) for step in listed(asked)]
+        answers = yield [step._replace(text=text) for step in as_steps(asked)]
         answer = answers[0] if isinstance(asked, Step) else answers
 
 
-def listed(asked: Union[Step, Sequence[Step]]) -> Sequence[Step]:
+def as_steps(asked: Union[Step, Sequence[Step]]) -> Sequence[Step]:
     """What a plan has yielded, as a list."""
     return [asked] if isinstance(asked, Step) else asked
 
 
-def texts(plan: Plan) -> list[str]:
+def preview(plan: Plan) -> list[str]:
     """What a plan would do."""
     return walk(plan, lambda steps: [{} for _step in steps])[0]
 
 
-def carry_out(
+def execute(
     plan: Plan, apis: Mapping[str, Api], say: Callable[[str], None] = lambda text: None
 ) -> tuple[list[str], Any]:
     """Returns the texts of the steps that were taken, and what the plan returns.
@@ -133,7 +133,7 @@ def carry_out(
         for service in {step.service for step in steps}:
             apis[service].connect()
         with ThreadPoolExecutor(max(1, len(steps))) as pool:
-            return [*pool.map(lambda step: _take(step, apis[step.service]), steps)]
+            return [*pool.map(lambda step: _run_step(step, apis[step.service]), steps)]
 
     return walk(plan, take, say)
 
@@ -149,7 +149,7 @@ def walk(
             asked = plan.send(answer)
         except StopIteration as end:
             return told, end.value
-        steps = listed(asked)
+        steps = as_steps(asked)
         for text in (step.text for step in steps):
             if text and text not in told:
                 told.append(text)
@@ -158,9 +158,9 @@ def walk(
         answer = answers[0] if isinstance(asked, Step) else answers
 
 
-def _take(step: Step, api: Api) -> Answer:
+def _run_step(step: Step, api: Api) -> Answer:
     """Make a call until its answer is right. What was made a moment ago may not be known everywhere yet."""
-    api, is_repeated = api.within(step.seconds), False
+    api, is_repeated = api.with_deadline(step.seconds), False
     while True:
         try:
             answer = _ask(step, api, is_repeated)
@@ -171,7 +171,7 @@ def _take(step: Step, api: Api) -> Answer:
             if ANY in step.tolerates or (_is_among(step.tolerates, error) and not is_denied):
                 return {"refused": error.message or error.code, "code": error.code}
             aim = f". That was to {step.text}" if step.text else ""
-            told = f"{step.right} failed: {str(error).rstrip('.')}{aim}"
+            told = f"{step.permission} failed: {str(error).rstrip('.')}{aim}"
             if is_denied:
                 raise Denied(told, _missing_right(step, error)) from error
             is_passing = _is_among(step.awaits, error) or UNSEEN.search(str(error))
@@ -192,11 +192,11 @@ def _ask(step: Step, api: Api, is_repeated: bool) -> Answer:
     def call(left: float) -> Answer:
         nonlocal is_repeated
         if is_repeated and step.unless:
-            seen: Answer = api.once(step.unless.operation, left, **step.unless.parameters)
+            seen: Answer = api.request_once(step.unless.operation, left, **step.unless.parameters)
             if step.unless.until(seen):
                 return seen
         is_repeated = True
-        return api.once(step.operation, left, **step.parameters, **token) or {}
+        return api.request_once(step.operation, left, **step.parameters, **token) or {}
 
     return api.retrying(call)
 
@@ -213,4 +213,4 @@ def _is_denied(error: ApiError) -> bool:
 def _missing_right(step: Step, error: ApiError) -> str:
     """The one that AWS names may be another one than the call's: iam:PassRole."""
     named = re.search(r"perform:? ([a-z0-9-]+:[A-Za-z]+)", error.message)
-    return named[1] if named else step.right
+    return named[1] if named else step.permission

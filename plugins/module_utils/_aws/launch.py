@@ -10,8 +10,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.common.dict_transformations import snake_dict_to_camel_dict
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import ANY, Answer, Plan, Refused, Step, look
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import LIVING, instances_in, specified
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import ANY, Answer, Plan, Refused, Step, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    LIVE_STATES,
+    instances_in,
+    tag_specifications,
+)
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED
 
 PERMITTED = "DryRunOperation"
@@ -21,18 +25,20 @@ SOLD_OUT = "InsufficientInstanceCapacity"
 def start(params: Mapping[str, Any], check_mode: bool) -> Plan:
     """What the module nat_host does. Returns its result."""
     if params["filters"]:
-        there = yield look("describe_instances", {**params["filters"], "instance-state-name": [*LIVING]})
+        there = yield query("describe_instances", {**params["filters"], "instance-state-name": [*LIVE_STATES]})
         if instances_in(there):
             return {"changed": False, "instance_ids": [each["InstanceId"] for each in instances_in(there)]}
-    step = rehearsal(params)
-    answer = yield from launched(step if check_mode else step._replace(parameters=launch(params)))
-    problem = objection(params, answer)
+    step = dry_run_step(params)
+    answer = yield from launch_with_fallback(
+        step if check_mode else step._replace(parameters=launch_parameters(params))
+    )
+    problem = launch_error(params, answer)
     if problem:
         raise Refused(problem)
     return {"changed": True, "instance_ids": [each["InstanceId"] for each in answer.get("Instances", [])]}
 
 
-def launched(step: Step) -> Plan:
+def launch_with_fallback(step: Step) -> Plan:
     """Returns the answer to a launch. If EC2 has no spot instance left, the host is none."""
     market = "InstanceMarketOptions"
     answer = yield step._replace(tolerates=[*step.tolerates, *([SOLD_OUT] if market in step.parameters else [])])
@@ -42,12 +48,12 @@ def launched(step: Step) -> Plan:
     return answer
 
 
-def rehearsal(params: Mapping[str, Any]) -> Step:
+def dry_run_step(params: Mapping[str, Any]) -> Step:
     """EC2 is asked whether it would start the instance."""
-    return Step("", "ec2", "run_instances", {**launch(params), "DryRun": True}, tolerates=[ANY])
+    return Step("", "ec2", "run_instances", {**launch_parameters(params), "DryRun": True}, tolerates=[ANY])
 
 
-def objection(params: Mapping[str, Any], answer: Answer) -> str:
+def launch_error(params: Mapping[str, Any], answer: Answer) -> str:
     """Why EC2 does not start it, or would not. Empty if it does."""
     code, told = answer.get("code", PERMITTED), answer.get("refused", "")
     # The VPC's default security group stands in for one that is yet to be made.
@@ -58,7 +64,7 @@ def objection(params: Mapping[str, Any], answer: Answer) -> str:
     return f"EC2 refuses to start {params['name']}: {code}: {told.rstrip('.') if hint else told}{hint}"
 
 
-def launch(params: Mapping[str, Any]) -> dict[str, Any]:
+def launch_parameters(params: Mapping[str, Any]) -> dict[str, Any]:
     """The parameters of RunInstances."""
     interface = {
         "DeviceIndex": 0,
@@ -87,8 +93,8 @@ def launch(params: Mapping[str, Any]) -> dict[str, Any]:
         "MaxCount": 1,
         "NetworkInterfaces": [{key: value for key, value in interface.items() if value not in (None, [])}],
         "TagSpecifications": [
-            *specified(own, "instance", "volume"),
-            *specified(of_interface, "network-interface"),
+            *tag_specifications(own, "instance", "volume"),
+            *tag_specifications(of_interface, "network-interface"),
         ],
         **{key: value for key, value in optional.items() if value},
     }

@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
     HOST_TAG,
-    LIVING,
+    LIVE_STATES,
     OWNER_TAG,
     TAG,
     primary_interface,
@@ -50,7 +50,7 @@ def owners_by_interface(resources: Iterable[Raw]) -> dict[str, str]:
     return {each["NetworkInterfaceId"]: owner for each in interfaces if (owner := owner_of(each))}
 
 
-def attribute(resource: Raw, interface_owners: Mapping[str, str]) -> str:
+def resolve_owner(resource: Raw, interface_owners: Mapping[str, str]) -> str:
     """Return the Terraform owner of a resource, or an empty string.
 
     An instance belongs to the owner of its primary ENI: it lacks the tag if it is older than an upgrade of the module.
@@ -67,7 +67,7 @@ def split(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
     terraform: Resources = {kind: [] for kind in found}
     for kind, resources in found.items():
         for each in resources:
-            (terraform if attribute(each, owners) else own)[kind].append(each)
+            (terraform if resolve_owner(each, owners) else own)[kind].append(each)
     return own, terraform
 
 
@@ -76,12 +76,12 @@ def cluster_owners(terraform: Mapping[str, Sequence[Raw]], name: str) -> list[st
     resources = [each for some in terraform.values() for each in some]
     owners = owners_by_interface(resources)
     named = [each for each in resources if name in (tags_of(each).get(TAG), tags_of(each).get(HOST_TAG))]
-    living = [each for each in named if not _is_instance(each) or each["State"]["Name"] in LIVING]
+    living = [each for each in named if not _is_instance(each) or each["State"]["Name"] in LIVE_STATES]
     # A cluster of another name may use an Elastic IP that has this name.
-    return sorted({owner_of(each) if "AllocationId" in each else attribute(each, owners) for each in living} - {""})
+    return sorted({owner_of(each) if "AllocationId" in each else resolve_owner(each, owners) for each in living} - {""})
 
 
-def described(name: str, owners: Sequence[str]) -> str:
+def describe_clusters(name: str, owners: Sequence[str]) -> str:
     """Return the start of a sentence that reports Terraform clusters with this name."""
     tagged = [f"{OWNER_TAG}={each}" for each in owners if each != UNTAGGED]
     return f"A Terraform cluster named {name} exists in this region" + (f" ({', '.join(tagged)})" if tagged else "")

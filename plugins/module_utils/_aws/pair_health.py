@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift, firewalls
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes as core_routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import led_to
 
 CUT_OFF, DRIFT, HOST_LOST, UNSERVED = drift.CUT_OFF, "drift", "host-lost", "unserved"
 
@@ -52,11 +52,11 @@ def _services(
         if address and address not in served:
             yield UNSERVED, f"nobody serves {address}: it leads to none of the hosts"
     led_here = {route["route_table_id"] for route in pair["routes"]}
-    targets = {table["RouteTableId"]: core_routes.led_to(table["Routes"]) for table in seen["tables"]}
+    targets = {table["RouteTableId"]: led_to(table["Routes"]) for table in seen["tables"]}
     for table in expected.get("route_table_ids") or ():
-        led_to = targets.get(table, "")
-        if table not in led_here or drift.leads_nowhere(led_to):
-            yield CUT_OFF, f"{drift.way_of(table, led_to)}, and should lead to one of the hosts"
+        route_target = targets.get(table, "")
+        if table not in led_here or drift.leads_nowhere(route_target):
+            yield CUT_OFF, f"{drift.describe_default_route(table, route_target)}, and should lead to one of the hosts"
 
 
 def _hosts(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
@@ -79,7 +79,7 @@ def _drift(
     wanted = drift.Expected(
         pair["eni_id"], first["private_ip"], tables=expected.get("route_table_ids") or (), elastic_ip=""
     )
-    routes = {table["RouteTableId"]: core_routes.led_to(table["Routes"]) for table in seen["tables"]}
+    routes = {table["RouteTableId"]: led_to(table["Routes"]) for table in seen["tables"]}
     holder = pair["holder"] or ""
     shown = drift.Seen(bool(pair["source_dest_check"]), "", holder, bool(pair["delete_on_termination"]), "", (), routes)
     for finding in drift.compare(wanted, shown, holder):
@@ -112,7 +112,7 @@ def _addresses(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator
             yield DRIFT, f"the Elastic IP of {address['private_ip']} is {address['public_ip']}, and should be {should}"
 
 
-def judges_groups(expected: Mapping[str, Any]) -> bool:
+def needs_security_groups(expected: Mapping[str, Any]) -> bool:
     """Whether the interface's security groups matter."""
     return bool(expected.get("client_cidrs")) or expected.get("untracked_flows") is not None
 
@@ -123,7 +123,7 @@ def _groups(groups: Sequence[Mapping[str, Any]], expected: Mapping[str, Any]) ->
     if clients:
         for gap in firewalls.groups_of_interface(groups, clients, is_of_site=True):
             yield (CUT_OFF if gap.cuts_off else DRIFT), gap.text
-        strangers = firewalls.strangers(groups, clients)
+        strangers = firewalls.non_client_networks(groups, clients)
         if strangers:
             who = ", ".join(strangers)
             yield DRIFT, f"the interface's security group also lets {who} in, for whom the pair doesn't forward"

@@ -18,9 +18,9 @@ TAG = "evernat:pair"  # by which the role provision marks all that belongs to a 
 HOST_TAG = "evernat:host"  # and the hosts' first interfaces, which are none of the clients'
 OWNER_TAG = "evernat:owner"  # only on resources of the Terraform module; its value is unique to a cluster
 # Ends the names of a host's first interface and of its own Elastic IP: no host can be called so, and no service.
-HOSTS_OWN = " host"
+HOST_SUFFIX = " host"
 GONE = "terminated"
-LIVING = ("pending", "running", "stopping", "stopped")  # of an instance that is there
+LIVE_STATES = ("pending", "running", "stopping", "stopped")  # of an instance that is there
 REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
 
 
@@ -32,7 +32,7 @@ def by_pair(interfaces: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]
     return found
 
 
-def judged(
+def describe_with_troubles(
     interfaces: list[dict[str, Any]],
     instances: list[dict[str, Any]],
     tables: list[dict[str, Any]],
@@ -162,31 +162,31 @@ def tags_of(raw: Mapping[str, Any]) -> dict[str, str]:
     return {tag["Key"]: tag["Value"] for tag in raw.get("TagSet") or raw.get("Tags") or []}
 
 
-def as_list(tags: Mapping[str, Any]) -> list[dict[str, str]]:
+def tag_list(tags: Mapping[str, Any]) -> list[dict[str, str]]:
     """Tags as AWS takes them."""
     return [{"Key": key, "Value": str(value)} for key, value in sorted(tags.items())]
 
 
-def lacking(raw: Mapping[str, Any], tags: Mapping[str, str]) -> dict[str, str]:
+def missing_tags(raw: Mapping[str, Any], tags: Mapping[str, str]) -> dict[str, str]:
     """Those of these tags that something has not."""
     return dict(tags.items() - tags_of(raw).items())
 
 
-def specified(tags: Mapping[str, Any], *kinds: str) -> list[dict[str, Any]]:
+def tag_specifications(tags: Mapping[str, Any], *kinds: str) -> list[dict[str, Any]]:
     """The tags of what a call makes, kind by kind. Some organisations demand them from the first moment."""
-    return [{"ResourceType": kind, "Tags": as_list(tags)} for kind in kinds]
+    return [{"ResourceType": kind, "Tags": tag_list(tags)} for kind in kinds]
 
 
 def name_of(raw: Mapping[str, Any]) -> str:
     return tags_of(raw).get("Name", "")
 
 
-def exactly(value: Any) -> str:
+def escape_filter(value: Any) -> str:
     """A value as EC2's filters take it: there, * and ? stand for others, and a backslash takes their meaning away."""
     return re.sub(r"([*?\\])", r"\\\1", str(value))
 
 
-def addressed(address: Mapping[str, Any]) -> dict[str, str]:
+def release_parameters(address: Mapping[str, Any]) -> dict[str, str]:
     """An Elastic IP as ReleaseAddress wants it named: it does not find one of a Local Zone by the id alone."""
     group = address.get("NetworkBorderGroup") or ""
     local = {} if not group or REGION.fullmatch(group) else {"NetworkBorderGroup": group}

@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Refused, Step, look
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Refused, Step, query
 
 
-def complete(eni_id: str, count: int, check_mode: bool) -> Plan:
+def ensure_count(eni_id: str, count: int, check_mode: bool) -> Plan:
     """What the module nat_addresses does. Returns its result."""
     seen = _seen(eni_id, count)
     before = _addresses_in((yield seen._replace(until=None)))
@@ -32,7 +32,7 @@ def assign(text: str, eni_id: str, count: int, there: int) -> Step:
 
 def _seen(eni_id: str, count: int) -> Step:
     asked = {"network-interface-id": eni_id}
-    return look("describe_network_interfaces", asked, until=lambda answer: len(_addresses_in(answer)) >= count)
+    return query("describe_network_interfaces", asked, until=lambda answer: len(_addresses_in(answer)) >= count)
 
 
 def _addresses_in(answer: Answer) -> list[str]:

@@ -158,11 +158,11 @@ def _route(expected: Expected, seen: Seen, table: str) -> list[Finding]:
     }
     # An internet gateway lets nobody out who has no public address.
     is_cut = leads_nowhere(led_to) or led_to.startswith("igw-")
-    text = f"{way_of(table, led_to)}, and should lead to the interface"
+    text = f"{describe_default_route(table, led_to)}, and should lead to the interface"
     return [Finding(ROUTE, text, repair if led_to or expected.may_create_routes else None, cuts_off=is_cut)]
 
 
-def way_of(table: str, led_to: str) -> str:
+def describe_default_route(table: str, led_to: str) -> str:
     """Where a table's default route leads, in a sentence."""
     where = f"leads to {led_to}" if led_to else "is missing"
     return f"{DEFAULT_ROUTE} of {table} {where}{', which is gone' if isinstance(led_to, Gone) else ''}"
@@ -175,7 +175,7 @@ def way_out(subnet_id: str, tables: Sequence[Raw], is_of_site: bool = True) -> I
     """
     table = _routes.table_of(subnet_id, tables)
     routes = _routes.field(table, "Routes") or ()
-    problem = _routes.keeps_off_the_internet(routes) if table else ""
+    problem = _routes.internet_route_problem(routes) if table else ""
     if problem and (is_of_site or leads_nowhere(_routes.led_to(routes))):
         name = _routes.field(table, "RouteTableId")
         yield Finding(WAY_OUT, f"{name}, the route table of the pair's {subnet_id}, {problem}", cuts_off=True)
@@ -186,7 +186,7 @@ def further_routes(tables: Iterable[Raw], clients: Sequence[str], interfaces: Se
     for table in tables:
         name = _routes.field(table, "RouteTableId")
         if name in clients:
-            for destination, interface in _routes.further(_routes.field(table, "Routes") or (), interfaces):
+            for destination, interface in _routes.non_default_routes(_routes.field(table, "Routes") or (), interfaces):
                 text = f"{destination} of {name} leads to {interface} of the pair: delete the route unless it is yours"
                 yield Finding(ROUTE, text)
 

@@ -122,7 +122,7 @@ def _beyond(acl: Raw, subnet_id: str, needed: int, why: str) -> Iterator[Gap]:
             or_else = ": let them in, or let no UDP out" if protocols == [UDP] else ""
             yield Gap(f"{name} lets no {kinds} answers in from the internet{or_else}")
         else:
-            yield Gap(f"{name} lets no {kinds} answers in to the ports {told(lacking)}: {why}")
+            yield Gap(f"{name} lets no {kinds} answers in to the ports {format_ports(lacking)}: {why}")
 
 
 def _lacking(asked: Sequence[Passing], needed: int) -> int:
@@ -196,7 +196,7 @@ def _open(entries: Sequence[_Entry], address: int) -> int:
     return allowed
 
 
-def told(mask: int) -> str:
+def format_ports(mask: int) -> str:
     """Ports as people write them: 22, 1024-32767."""
     found, start = [], 0
     while mask >> start:
@@ -298,7 +298,7 @@ def groups_of_hosts(groups: Sequence[Raw], others: Sequence[str]) -> list[Gap]:
     return [Gap(f"{name} no {' and no '.join(closed)} in from the other host", cuts_off=False)] if closed else []
 
 
-def strangers(groups: Sequence[Raw], clients: Sequence[str]) -> list[str]:
+def non_client_networks(groups: Sequence[Raw], clients: Sequence[str]) -> list[str]:
     """Networks that may send anything, and are no clients."""
     letting = [rule for rule in rules(groups) if rule.protocol == EVERY_PROTOCOL and rule.cidr is not None]
     own = [Rule(EVERY_PROTOCOL, EVERY_PORT, Cidr(cidr)) for cidr in clients]

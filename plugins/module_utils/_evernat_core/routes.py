@@ -74,7 +74,7 @@ def table_of(subnet_id: str, tables: Iterable[Raw]) -> Raw:
     return main
 
 
-def keeps_off_the_internet(routes: Collection[Raw]) -> str:
+def internet_route_problem(routes: Collection[Raw]) -> str:
     """Why a NAT behind these routes can't reach the internet, as the end of a sentence. Empty if it can."""
     led = led_to(routes)
     if not led and any(target(each).startswith("igw-") for each in routes):
@@ -87,7 +87,7 @@ def keeps_off_the_internet(routes: Collection[Raw]) -> str:
     return f"sends {EVERYWHERE} to {led}{gone}, and not to an internet gateway"
 
 
-def further(routes: Iterable[Raw], interface_ids: Collection[str]) -> list[tuple[str, str]]:
+def non_default_routes(routes: Iterable[Raw], interface_ids: Collection[str]) -> list[tuple[str, str]]:
     """Other routes than the default one that lead to these interfaces: each destination with its interface."""
     led = ((_destination(each), field(each, "NetworkInterfaceId")) for each in routes)
     return [

@@ -27,14 +27,14 @@ NOT_RUN = 127
 HINTS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
 
 
-def ask(questions: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, Answer]:
+def run_checks(questions: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, Answer]:
     """The answers by name. questions: `commands`, each with its argv, and if wanted `status` and `egress`."""
     status = questions.get("status")
     with ThreadPoolExecutor(len(questions["commands"]) + 1) as pool:
         asked = {name: pool.submit(_run, command, pause) for name, command in questions["commands"].items()}
         said = _run(status, pause) if status else {}
         egress = questions.get("egress")
-        if egress and serves(read(said), questions["host"]):
+        if egress and serves(parse_status(said), questions["host"]):
             asked["egress"] = pool.submit(_egress, egress["url"], egress["source"])
         answers = {name: each.result() for name, each in asked.items()}
     if status:
@@ -44,17 +44,19 @@ def ask(questions: Mapping[str, Any], pause: Callable[[float], None] = time.slee
 
 def _settled(said: Answer, again: Callable[[], Answer], patience: float, pause: Callable[[float], None]) -> Answer:
     """A rehearsal forgets what was put right. What passes by itself, as after a boot or a move, may do so."""
-    if faults(read(said)):
+    if faults(parse_status(said)):
         said = again()
     left = patience
-    while left > 0 and faults(read(said)) and all(each.get("passes", True) for each in faults(read(said))):
+    while (
+        left > 0 and faults(parse_status(said)) and all(each.get("passes", True) for each in faults(parse_status(said)))
+    ):
         pause(1.0)
         left -= 1.0
         said = again()
     return said
 
 
-def read(said: Answer) -> dict[str, Any]:
+def parse_status(said: Answer) -> dict[str, Any]:
     """What `evernat status --json` said. Empty where it did not answer."""
     try:
         return dict(json.loads(said.get("stdout") or "{}"))

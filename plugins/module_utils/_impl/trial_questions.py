@@ -28,7 +28,7 @@ def run(ec2: Ec2, clock: Clock, deadline: float, subnet_id: str, tags: dict[str,
     answers = [
         _answer(
             "May all interfaces be listed at once? Large accounts must say where to look.",
-            lambda: ec2.ask("describe_network_interfaces"),
+            lambda: ec2.request("describe_network_interfaces"),
         )
     ]
     ages: list[dict[str, Any]] = []
@@ -59,18 +59,18 @@ def _make(ec2: Ec2, subnet_id: str, tags: dict[str, str]) -> Things:
 
     def interface() -> dict[str, Any]:
         wanted = {"SubnetId": subnet_id, "TagSpecifications": with_tags("network-interface")}
-        return dict(ec2.ask("create_network_interface", **wanted)["NetworkInterface"])
+        return dict(ec2.request("create_network_interface", **wanted)["NetworkInterface"])
 
-    address = ec2.ask("allocate_address", Domain="vpc", TagSpecifications=with_tags("elastic-ip"))["AllocationId"]
+    address = ec2.request("allocate_address", Domain="vpc", TagSpecifications=with_tags("elastic-ip"))["AllocationId"]
     first, second = interface(), interface()
-    table = ec2.ask("create_route_table", VpcId=first["VpcId"], TagSpecifications=with_tags("route-table"))
+    table = ec2.request("create_route_table", VpcId=first["VpcId"], TagSpecifications=with_tags("route-table"))
     return Things(
         address, (first["NetworkInterfaceId"], second["NetworkInterfaceId"]), table["RouteTable"]["RouteTableId"]
     )
 
 
 def _associate(ec2: Ec2, things: Things, number: int, again: bool, dry_run: bool = False) -> str:
-    answer = ec2.ask(
+    answer = ec2.request(
         "associate_address",
         AllocationId=things.address,
         NetworkInterfaceId=things.interfaces[number % 2],
@@ -96,7 +96,7 @@ def _of_addresses(ec2: Ec2, clock: Clock, things: Things) -> list[Answer]:
     found.append(
         _answer(
             "Does an old association ID still disassociate the address?",
-            lambda: ec2.ask("disassociate_address", AssociationId=stale),
+            lambda: ec2.request("disassociate_address", AssociationId=stale),
         )
     )
     return found
@@ -108,20 +108,20 @@ def _changes(ec2: Ec2, clock: Clock, things: Things) -> list[tuple[str, Callable
 
     def address() -> dict[str, Any]:
         wanted = [{"Name": "allocation-id", "Values": [things.address]}]
-        return dict(next(iter(ec2.ask("describe_addresses", Filters=wanted)["Addresses"]), {}))
+        return dict(next(iter(ec2.request("describe_addresses", Filters=wanted)["Addresses"]), {}))
 
     def tag(number: int) -> str:
-        ec2.ask("create_tags", Resources=[things.address], Tags=[{"Key": TAG, "Value": str(number)}])
+        ec2.request("create_tags", Resources=[things.address], Tags=[{"Key": TAG, "Value": str(number)}])
         return str(number)
 
     def put_route(number: int) -> str:
         put, target = "create_route" if number == 1 else "replace_route", things.interfaces[number % 2]
-        _once_known(clock, lambda: ec2.ask(put, **route, NetworkInterfaceId=target))
+        _once_known(clock, lambda: ec2.request(put, **route, NetworkInterfaceId=target))
         return target
 
     def target() -> Any:
         wanted = [{"Name": "route-table-id", "Values": [things.table]}]
-        tables = ec2.ask("describe_route_tables", Filters=wanted)["RouteTables"]
+        tables = ec2.request("describe_route_tables", Filters=wanted)["RouteTables"]
         routes = [each for table in tables for each in table["Routes"] if each.get("DestinationCidrBlock") == NOWHERE]
         return routes[0].get("NetworkInterfaceId") if routes else None
 

@@ -14,16 +14,15 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
-from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.variables import MOST_HOSTS
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.variables import MAX_HOSTS
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars import (
-    OF_CLIENTS,
-    OF_EGRESS_IP,
-    OF_INTERFACE,
+    CLIENT_KEYS,
+    EGRESS_IP_KEYS,
+    INTERFACE_KEYS,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import MAC, lacking
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import MAC, check_required
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Raw = Mapping[str, Any]
 
@@ -49,10 +48,10 @@ FORMS = {
 }
 
 
-def cleaned(settings: Raw) -> dict[str, Any]:
+def normalize(settings: Raw) -> dict[str, Any]:
     """With ids and MAC addresses as AWS writes them, but for the capitals of a shared interface's MAC address."""
     return {
-        key: [cleaned(node) for node in value] if key == "nodes" else _cleaned(key, value)
+        key: [normalize(node) for node in value] if key == "nodes" else _cleaned(key, value)
         for key, value in settings.items()
     }
 
@@ -71,7 +70,7 @@ def problems(settings: Raw, host: str, inventory: Sequence[str]) -> list[str]:
     """A sentence for each thing that keeps the hosts from being a pair. inventory: all hosts that it has for pairs."""
     has_zones = host_vars.has_zones(settings)
     needed = ("name", "region", *(() if has_zones else OF_SHARED_INTERFACE))
-    found = [*_misnamed(settings, host, inventory), *lacking("cluster", settings, needed)]
+    found = [*_misnamed(settings, host, inventory), *check_required("cluster", settings, needed)]
     found += [f"cluster_{each}" for each in _misread(settings)]
     return [*found, *(f"cluster_nodes: {each}" for each in (_of_zones(settings) if has_zones else ()))]
 
@@ -112,8 +111,8 @@ def _others(settings: Raw) -> Iterator[str]:
 
 def _lacking(nodes: Sequence[Raw]) -> Iterator[str]:
     for node in nodes:
-        has_clients = any(node.get(key) for key in OF_CLIENTS)
-        needed = ("address", *OF_INTERFACE, *(OF_EGRESS_IP if has_clients else ()))
+        has_clients = any(node.get(key) for key in CLIENT_KEYS)
+        needed = ("address", *INTERFACE_KEYS, *(EGRESS_IP_KEYS if has_clients else ()))
         missing = [key for key in needed if not node.get(key)]
         if missing:
             yield f"{node['name']} has no {' and no '.join(missing)}. Add what EC2 shows."
@@ -141,16 +140,16 @@ def _twice(nodes: Sequence[Raw]) -> Iterator[str]:
 
 
 def _unfit(nodes: Sequence[Raw]) -> Iterator[str]:
-    if not 2 <= len(nodes) <= MOST_HOSTS:
-        yield f"there must be from two to {MOST_HOSTS} hosts, not {len(nodes)}."
+    if not 2 <= len(nodes) <= MAX_HOSTS:
+        yield f"there must be from two to {MAX_HOSTS} hosts, not {len(nodes)}."
         return
     ring = host_vars.ring_of(nodes)
     for node in nodes:
         homes = ring.homes_served_by(node["name"])
         if not homes:
             yield (
-                f"{node['name']} would serve nobody. Give {' and '.join(OF_EGRESS_IP)} to it, or to the host before it"
-                " in the list."
+                f"{node['name']} would serve nobody. Give {' and '.join(EGRESS_IP_KEYS)} to it, or to the host"
+                " before it in the list."
             )
         elif len(node["private_ips"]) < len(homes):
             yield (

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem
 
 GROUP = re.compile("sg-[0-9a-f]{8,17}")
 

@@ -13,14 +13,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
-from ansible_collections.evernat.aws.plugins.filter.public_subnet_problem import public_subnet_problem
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, reachability
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import KINDS
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_living, tagged, written
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import format_tags, is_live, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import is_public
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
@@ -31,6 +29,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     security_groups,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, public_subnet_problem
 
 SHOWN = 5  # of many subnets
 
@@ -40,7 +39,10 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     conflicts = terraform.conflicts(account.pair)
     if conflicts:
         return conflicts, []
-    refused, warned = [*_names(account), *(_kind(account) or account.pair.fixed())], account.pair.without_effect()
+    refused, warned = (
+        [*_names(account), *(_kind(account) or account.pair.immutable_setting_problems())],
+        account.pair.ignored_setting_warnings(),
+    )
     unclear = [*_zone(account)] if account.pair.wanted["network"] else [*_place(account)]
     refused += [*unclear, *_leaving(account)]
     is_placed = account.pair.subnet_id and account.pair.route_table_ids
@@ -95,22 +97,24 @@ def _names(account: Account) -> Iterator[str]:
                 " provision_name."
             )
     yield from iam_role.problems(account)
-    yield from pair.strangers()
-    living = [each for each in found["instances"] if is_living(each)]
+    yield from pair.foreign_instance_problems()
+    living = [each for each in found["instances"] if is_live(each)]
     of_hosts = [each for each in pair.interfaces if name_of(each) in (*pair.host_names, *pair.absent_names)]
     shared = len(pair.interfaces) - len(of_hosts)
-    kinds = (living, pair.own, of_hosts)
+    kinds = (living, pair.owned_elastic_ips, of_hosts)
     if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):
         yield (
             f"More than one object has the tag {pair_info.TAG}={pair.name}, so it is not clear which is the pair's."
             f" Remove the tag from the others. Instances: {', '.join(each['InstanceId'] for each in living)};"
             f" interfaces: {', '.join(pair.interface_ids)};"
-            f" Elastic IPs: {', '.join(each['PublicIp'] for each in pair.own)}."
+            f" Elastic IPs: {', '.join(each['PublicIp'] for each in pair.owned_elastic_ips)}."
         )
 
 
 def _kind(account: Account) -> list[str]:
-    strange = [each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.is_of_kind(each)]
+    strange = [
+        each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.matches_topology(each)
+    ]
     other = next(kind for kind in KINDS if not isinstance(account.pair, kind))
     return strange and [
         f"The pair {account.pair.name} exists, and {other.description} ({', '.join(strange)}). {other.advice}"
@@ -156,7 +160,7 @@ def _tagged(account: Account, option: str, ids: Sequence[str]) -> Iterator[str]:
     is_many = option == "route_table_tags"
     if not (len(ids) == 1 or (ids and is_many)):
         yield (
-            f"provision_{option}: {written(account.pair.wanted[option])} must be on"
+            f"provision_{option}: {format_tags(account.pair.wanted[option])} must be on"
             f" {'one at least' if is_many else 'exactly one'} in {account.pair.vpc_id or account.region}, and is on"
             f" {', '.join(ids) or 'none'}."
         )
@@ -166,7 +170,10 @@ def _network(account: Account) -> tuple[list[str], list[str]]:
     """Whether the pair and its clients would reach the internet."""
     pair = account.pair
     zones = {each["SubnetId"]: each["AvailabilityZone"] for each in pair.vpc["subnets"]}
-    refused = [*pair.misplaced({subnet: zones[subnet] for subnet in pair.subnet_ids}), *account.zones.problems()]
+    refused = [
+        *pair.placement_problems({subnet: zones[subnet] for subnet in pair.subnet_ids}),
+        *account.zones.problems(),
+    ]
     if not pair.client_cidrs:
         refused.append(
             f"No subnet uses {' or '.join(pair.route_table_ids)}, so nobody would use the NAT. Associate the"
@@ -182,7 +189,7 @@ def _network(account: Account) -> tuple[list[str], list[str]]:
         pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.client_cidrs, *own
     )
     refused += around["refused"]
-    left = extra_routes.still_needed(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids)
+    left = extra_routes.old_nat_warnings(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids)
     return refused, [*around["warned"], *left]
 
 
@@ -206,7 +213,7 @@ def _room(account: Account) -> Iterator[str]:
     subnets = {each["SubnetId"]: each for each in pair.vpc["subnets"]}
     for subnet in pair.subnet_ids:
         hosts = [name for name in account.missing if pair.subnets_of_hosts[name] == subnet]
-        needed = len(hosts) + pair.addresses_lacking(subnet)
+        needed = len(hosts) + pair.missing_address_count(subnet)
         free = subnets[subnet]["AvailableIpAddressCount"]
         if free < needed:
             yield f"Subnet {subnet} has {free} free addresses, and the pair needs {needed} more."

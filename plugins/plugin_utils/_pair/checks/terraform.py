@@ -15,9 +15,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import UNTAGGED, Resources
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_living
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import REVISION_TAG
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import in_words
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import join_words
 
 Raw = Mapping[str, Any]
 UPGRADE = f"Run `terraform apply` with the current module, which adds the tag {OWNER_TAG}, and try again."
@@ -27,12 +27,12 @@ def conflicts(pair: Pair) -> list[str]:
     """Return the reasons why `site` must not run. Other checks would give misleading advice in these cases."""
     terraform = pair.found.get("terraform", {})
     owners = ownership.cluster_owners(terraform, pair.name)
-    exists = ownership.described(pair.name, owners)
-    if owners and not (pair.interfaces or any(map(is_living, pair.found["instances"]))):
+    exists = ownership.describe_clusters(pair.name, owners)
+    if owners and not (pair.interfaces or any(map(is_live, pair.found["instances"]))):
         return [f"{exists}. Change it with Terraform, or choose another provision_name for a second cluster."]
-    unused = [each["PublicIp"] for each in pair.of_pair if not each.get("NetworkInterfaceId")]
+    unused = [each["PublicIp"] for each in pair.tagged_elastic_ips if not each.get("NetworkInterfaceId")]
     if UNTAGGED in owners and unused:
-        return [f"{exists}, and the Elastic IP {in_words(unused)} could belong to either cluster. {UPGRADE}"]
+        return [f"{exists}, and the Elastic IP {join_words(unused)} could belong to either cluster. {UPGRADE}"]
     return [*_routes(pair, terraform), *_elastic_ips(pair, terraform)]
 
 
@@ -58,7 +58,7 @@ def _elastic_ips(pair: Pair, terraform: Resources) -> Iterator[str]:
 def removable(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
     """Return the resources that `teardown` may remove, and those that it leaves to Terraform."""
     own, terraform = ownership.split(found)
-    instances = [each for each in terraform.get("Instances", ()) if is_living(each)]
+    instances = [each for each in terraform.get("Instances", ()) if is_live(each)]
     if instances:
         # Without its key pair, a launch template starts no instance.
         keys = {each.get("KeyName") for each in instances}
@@ -75,9 +75,9 @@ def removal_refusal(name: str, terraform: Resources) -> str:
     if UNTAGGED not in owners:
         return ""
     return (
-        f"Nothing was removed. {ownership.described(name, owners)}, and its resources cannot be told apart from those"
-        f" of an Ansible cluster for certain. To remove the Terraform cluster, run `terraform destroy`. To remove only"
-        f" an Ansible cluster: {UPGRADE}"
+        f"Nothing was removed. {ownership.describe_clusters(name, owners)}, and its resources cannot be told apart"
+        " from those of an Ansible cluster for certain. To remove the Terraform cluster, run `terraform destroy`."
+        f" To remove only an Ansible cluster: {UPGRADE}"
     )
 
 
@@ -85,6 +85,6 @@ def removal_notes(name: str, terraform: Resources) -> list[str]:
     """Return a sentence about the Terraform cluster that stays, if there is one."""
     owners = ownership.cluster_owners(terraform, name)
     addresses = [each["PublicIp"] for each in terraform.get("Addresses", ())]
-    included = f", including the Elastic IP {in_words(addresses)}" if addresses else ""
+    included = f", including the Elastic IP {join_words(addresses)}" if addresses else ""
     stays = f"teardown leaves it unchanged{included}. To remove it, run `terraform destroy`."
-    return [f"{ownership.described(name, owners)}. {stays}"] if owners else []
+    return [f"{ownership.describe_clusters(name, owners)}. {stays}"] if owners else []

@@ -14,16 +14,15 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.filter.address_problem import address_problem
-from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils import _ids
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import open_ports
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Raw = Mapping[str, Any]
-MOST_HOSTS = 8
+MAX_HOSTS = 8
 PAIR_NAME = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")
 HOST_NAME = re.compile("[a-z0-9][a-z0-9-]{0,19}")
 ONE_ADDRESS = re.compile(r"([0-9]{1,3}[.]){3}[1-9][0-9]{0,2}")
@@ -58,20 +57,20 @@ TAKEN_BY_AWS = {
         "provision_permissions_boundary is {}: it must be the ARN of a policy.",
     ),
 }
-NOTHING = (
+NO_PAIR_MESSAGE = (
     "No pair is described. Give the file that describes it with -e @pair.yml, or an inventory with the group"
     " evernat_pairs with -i. If Ansible could not read the inventory, there is a warning above."
 )
 
 
-def cleaned(wanted: Raw) -> dict[str, Any]:
+def normalize(wanted: Raw) -> dict[str, Any]:
     """With ids, regions and addresses as AWS writes them. Not all variables need be there."""
     return {key: _cleaned(key, value) for key, value in wanted.items()}
 
 
 def _cleaned(key: str, value: Any) -> Any:
     if key == "hosts":
-        return [cleaned(host) for host in value]
+        return [normalize(host) for host in value]
     if key == "region":
         return re.sub(r"[\s_]+", "-", value.strip()).lower()
     if key == "instance_type":
@@ -81,13 +80,13 @@ def _cleaned(key: str, value: Any) -> Any:
     if key in ("admin_cidrs", "monitoring_cidrs"):  # one machine; an address that ends with 0 may be a network's
         return [f"{each}/32" if ONE_ADDRESS.fullmatch(each) else each for each in value]
     if key in (*IDS, "elastic_ips"):
-        return [*map(_ids.cleaned, value)] if isinstance(value, list) else _ids.cleaned(value)
+        return [*map(_ids.normalize, value)] if isinstance(value, list) else _ids.normalize(value)
     return value
 
 
 def problems(wanted: Raw, asks_controller: bool = False) -> list[str]:
     """asks_controller: who may log in will be found out, so it need not be said."""
-    found = [*identity(wanted), *values(wanted), *open_ports.problems(wanted)]
+    found = [*identity_problems(wanted), *value_problems(wanted), *open_ports.problems(wanted)]
     if not (wanted["network"] or any(host.get("route_table_ids") for host in wanted["hosts"])):
         found += _missing(wanted)
     if not wanted["admin_cidrs"] and not asks_controller:
@@ -97,7 +96,7 @@ def problems(wanted: Raw, asks_controller: bool = False) -> list[str]:
     return list(dict.fromkeys([*found, *contradictions(wanted)]))
 
 
-def identity(wanted: Raw) -> list[str]:
+def identity_problems(wanted: Raw) -> list[str]:
     """Why no playbook could find the pair, or a place for it."""
     place = [wanted[key] for key in ("subnet_id", "subnet_tags", "network", "eni_ip") if key in wanted]
     has_place = any([*place, *(host.get("route_table_ids") for host in wanted["hosts"])])
@@ -105,7 +104,7 @@ def identity(wanted: Raw) -> list[str]:
     return [*([] if wanted.get("name") else [nameless]), *([] if has_place else _missing(wanted))]
 
 
-def values(wanted: Raw) -> list[str]:
+def value_problems(wanted: Raw) -> list[str]:
     """What each variable can't be, whatever the others are. Not all of them need be there."""
     found = [*_misplaced_ids(wanted), *_networks(wanted), *_addresses(wanted), *_refused_by_aws(wanted)]
     return [each for each in (*_name(wanted.get("name", "")), *found) if each]
@@ -114,11 +113,11 @@ def values(wanted: Raw) -> list[str]:
 def contradictions(wanted: Raw) -> list[str]:
     """What can't be meant together."""
     homes = [host for host in wanted["hosts"] if host.get("route_table_ids")]
-    found = [*_hosts(wanted["hosts"], MOST_HOSTS if homes else 2), *_counts(wanted, homes)]
+    found = [*_hosts(wanted["hosts"], MAX_HOSTS if homes else 2), *_counts(wanted, homes)]
     return [*found, *(_services(wanted, homes) if homes else _place(wanted)), *spot.problems(wanted)]
 
 
-def judgeable(wanted: Raw, doubted: Collection[str]) -> dict[str, Any]:
+def without_invalid(wanted: Raw, doubted: Collection[str]) -> dict[str, Any]:
     """The description without the `doubted` variables, so that AWS can be asked about the rest."""
     names = {each.partition(".")[0].partition("_")[2] for each in doubted}
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
@@ -146,7 +145,7 @@ def usable_name(text: str) -> str:
     return re.sub(r"^(sg-|[^a-z])+", "", name)[:20].strip("-") or "nat"
 
 
-def shared(pairs: Mapping[str, Raw]) -> list[str]:
+def conflicts_between_pairs(pairs: Mapping[str, Raw]) -> list[str]:
     """What several pairs of a run have in common: each would want it as its own. pairs: settings by inventory name."""
     found = []
     for key in ("name", "route_table_ids", "route_table_tags"):

@@ -21,7 +21,7 @@ WITHOUT_NAT64 = (
 )
 
 
-def still_needed(tables: Collection[Raw], client_table_ids: Collection[str], own: Collection[str]) -> list[str]:
+def old_nat_warnings(tables: Collection[Raw], client_table_ids: Collection[str], own: Collection[str]) -> list[str]:
     """A sentence for each NAT gateway or instance that the pair replaces, and that other routes lead to.
 
     own: the pair's interfaces.
@@ -46,7 +46,7 @@ def still_needed(tables: Collection[Raw], client_table_ids: Collection[str], own
     return found
 
 
-def lost(tables: Collection[Raw], client_table_ids: Collection[str]) -> list[str]:
+def blackhole_warnings(tables: Collection[Raw], client_table_ids: Collection[str]) -> list[str]:
     """A sentence if clients have routes to something that is gone. Their default routes are judged elsewhere."""
     gone = [
         (table["RouteTableId"], _destination(route))

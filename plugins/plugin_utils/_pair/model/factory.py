@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import ServicesPair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import InterfacePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
 
-KINDS = (InterfacePair, ServicesPair)
+KINDS = (SharedEniPair, PerZonePair)
 
 
-def read(wanted: Raw, found: Raw, asked: Collection[str] = ()) -> Pair:
+def build_pair(wanted: Raw, found: Raw, asked: Collection[str] = ()) -> Pair:
     """The pair that these variables describe, as AWS tells of it: see Pair."""
     has_services = any(host.get("route_table_ids") for host in wanted["hosts"])
     return KINDS[has_services](wanted, found, asked)

@@ -24,15 +24,15 @@ FIRST_MARK = 70  # of the packets of the first service's clients
 NODE_IDS = range(1, 33)
 # What a node has: for all hosts; and with a host per zone of its interface, and of its own clients.
 OF_HOST = ("name", "address", "second_address", "instance_id", "zone", "node_id")
-OF_INTERFACE = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
-OF_EGRESS_IP = ("public_ip", "allocation_id")
+INTERFACE_KEYS = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
+EGRESS_IP_KEYS = ("public_ip", "allocation_id")
 CLIENT_LISTS = ("route_table_ids", "client_cidrs")  # empty or missing while an egress IP has no clients
-OF_CLIENTS = (*OF_EGRESS_IP, *CLIENT_LISTS)
+CLIENT_KEYS = (*EGRESS_IP_KEYS, *CLIENT_LISTS)
 
 
 def has_zones(pair: Raw) -> bool:
     """Whether the hosts have interfaces and clients of their own."""
-    return any(node.get(key) for node in pair.get("nodes", []) for key in (*OF_INTERFACE, *OF_CLIENTS))
+    return any(node.get(key) for node in pair.get("nodes", []) for key in (*INTERFACE_KEYS, *CLIENT_KEYS))
 
 
 def variables(pair: Raw, host: str) -> dict[str, Any]:
@@ -135,7 +135,7 @@ def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
         {
             "name": home,
             "home": ring.hosts_of(home)[0],
-            **{key: by_name[home][key] for key in OF_EGRESS_IP},
+            **{key: by_name[home][key] for key in EGRESS_IP_KEYS},
             **{key: by_name[home].get(key) or [] for key in CLIENT_LISTS},
             "mark": FIRST_MARK - 1 + (by_name[home].get("node_id") or place),
             "hosts": {host: _at(host, home, ring, by_name) for host in ring.present if host in ring.hosts_of(home)},

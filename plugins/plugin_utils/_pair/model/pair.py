@@ -13,12 +13,19 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.filter.cidrs_behind import cidrs_behind
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info, vpc_info
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import HOSTS_OWN, LIVING, exactly, name_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    HOST_SUFFIX,
+    LIVE_STATES,
+    escape_filter,
+    name_of,
+)
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, host_vars
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import problems as judge_network
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import (
+    problems as reachability_problems,
+)
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidrs_behind
 
 Raw = Mapping[str, Any]
 
@@ -39,8 +46,8 @@ class Pair(ABC):
         self.iam_name = f"{self.name}-{found['region']}"  # IAM knows no regions: the same pair may exist in another one
         self.interfaces: Sequence[Raw] = found["interfaces"]
         self.present = [host for host in wanted["hosts"] if not is_absent(host)]
-        self.host_names = [self.full(host) for host in self.present]
-        self.absent_names = [self.full(host) for host in wanted["hosts"] if is_absent(host)]
+        self.host_names = [self.full_name(host) for host in self.present]
+        self.absent_names = [self.full_name(host) for host in wanted["hosts"] if is_absent(host)]
 
     # --- what each kind says for itself
 
@@ -80,23 +87,23 @@ class Pair(ABC):
     hosts_need_addresses = False  # Elastic IPs of their own, also if nobody replaces them
 
     @abstractmethod
-    def is_of_kind(self, interface: Raw) -> bool:
+    def matches_topology(self, interface: Raw) -> bool:
         """Whether a pair of this kind has such an interface."""
 
     @abstractmethod
-    def misplaced(self, zones: Mapping[str, str]) -> list[str]:
+    def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
         """Why it could not work in these subnets, each with its availability zone."""
 
     @abstractmethod
-    def fixed(self) -> list[str]:
+    def immutable_setting_problems(self) -> list[str]:
         """What the interface is said to be, and can't become."""
 
-    def without_effect(self) -> list[str]:
+    def ignored_setting_warnings(self) -> list[str]:
         """What was set, and does nothing in a pair of this kind."""
         return []
 
     @abstractmethod
-    def addresses_lacking(self, subnet: str) -> int:
+    def missing_address_count(self, subnet: str) -> int:
         """How many private addresses the interfaces still need there."""
 
     def shared_interface(self) -> dict[str, Any]:
@@ -119,22 +126,22 @@ class Pair(ABC):
             "untracked_flows": self.wanted["untracked_flows"],
         }
         found = (self.found[kind] for kind in ("instances", "tables", "groups"))
-        pair = pair_info.judged([*self.interfaces], *found, expected)
-        around = judge_network(
+        pair = pair_info.describe_with_troubles([*self.interfaces], *found, expected)
+        around = reachability_problems(
             self.network,
             list(dict.fromkeys(each["SubnetId"] for each in self.interfaces)),
-            self.led_here,
+            self.routed_table_ids,
             self.client_cidrs,
             self.interface_ids,
         )
-        refused = [problem.removesuffix(".") for problem in [*self.strangers(), *around["refused"]]]
-        warned = [*around["warned"], *extra_routes.lost(self.vpc["tables"], self.route_table_ids)]
-        troubles = [*self.unfound(), *(each["text"] for each in pair["troubles"]), *refused]
+        refused = [problem.removesuffix(".") for problem in [*self.foreign_instance_problems(), *around["refused"]]]
+        warned = [*around["warned"], *extra_routes.blackhole_warnings(self.vpc["tables"], self.route_table_ids)]
+        troubles = [*self.missing_resource_problems(), *(each["text"] for each in pair["troubles"]), *refused]
         return troubles or self._unverifiable(), [*warned, *self.unreplaced()]
 
     def _unverifiable(self) -> list[str]:
         """Why hosts() leaves some out. Nobody would look at them, and so nobody would find a trouble there."""
-        if self.is_whole():
+        if self.is_complete():
             left_out = [name for name in self.host_names if not self.address_of(name)]
             return [f"{name} has no address at which to verify it: run the playbook site" for name in left_out]
         addresses = [each["PublicIp"] for each in map(self.elastic_ip, self.elastic_ip_names) if each]
@@ -144,12 +151,12 @@ class Pair(ABC):
             f" {', '.join(addresses) or '(none)'}. The playbook site mends that, or says what to do"
         ]
 
-    def unfound(self) -> list[str]:
+    def missing_resource_problems(self) -> list[str]:
         """What the pair cannot be judged by."""
         tags = self.wanted["route_table_tags"]
         if self.route_table_ids or not tags:
             return []
-        return [f"no route table has the tags {written(tags)} (provision_route_table_tags)"]
+        return [f"no route table has the tags {format_tags(tags)} (provision_route_table_tags)"]
 
     # --- where it is
 
@@ -190,7 +197,7 @@ class Pair(ABC):
 
     @cached_property
     def subnets_of_hosts(self) -> dict[str, str]:
-        return {self.full(host): host.get("subnet_id") or self.subnet_id for host in self.present}
+        return {self.full_name(host): host.get("subnet_id") or self.subnet_id for host in self.present}
 
     @cached_property
     def subnet_ids(self) -> list[str]:
@@ -204,7 +211,7 @@ class Pair(ABC):
 
     # --- its parts
 
-    def full(self, host: Raw) -> str:
+    def full_name(self, host: Raw) -> str:
         return f"{self.name}-{host['name']}"
 
     @cached_property
@@ -212,7 +219,7 @@ class Pair(ABC):
         return [each["NetworkInterfaceId"] for each in self.interfaces]
 
     @property
-    def staying(self) -> list[Raw]:
+    def remaining_interfaces(self) -> list[Raw]:
         """The interfaces, but for those of absent hosts."""
         return [each for each in self.interfaces if name_of(each) not in self.absent_names]
 
@@ -235,13 +242,13 @@ class Pair(ABC):
 
     @cached_property
     def _living(self) -> dict[str, Raw]:
-        return {name_of(each): each for each in self.found["instances"] if is_living(each) and self._has_profile(each)}
+        return {name_of(each): each for each in self.found["instances"] if is_live(each) and self._has_profile(each)}
 
     def _has_profile(self, instance: Raw) -> bool:
         """Many people may start and tag an instance. Few may give it the hosts' role."""
         return bool(pair_info.host(instance)["instance_profile"] == self.iam_name)
 
-    def strangers(self) -> list[str]:
+    def foreign_instance_problems(self) -> list[str]:
         """A sentence for each instance that only looks like a host, or has an interface of the pair."""
         known = [each["InstanceId"] for each in self.found["instances"]]
         held = [
@@ -254,11 +261,11 @@ class Pair(ABC):
             f"{each['InstanceId']} has the tags of {name_of(each)}, but not the instance profile {self.iam_name}, so it"
             f" is no host of the pair. Take the tag {pair_info.TAG} off it, or terminate it."
             for each in self.found["instances"]
-            if is_living(each) and not self._has_profile(each)
+            if is_live(each) and not self._has_profile(each)
         ]
 
     @cached_property
-    def led_here(self) -> list[str]:
+    def routed_table_ids(self) -> list[str]:
         """The route tables whose default route leads to the pair."""
         tables = self.network["route_tables"]
         return [t["id"] for t in tables if default_route(t["routes"]).get("network_interface_id") in self.interface_ids]
@@ -268,7 +275,7 @@ class Pair(ABC):
         seen = {table["RouteTableId"] for table in self.found["tables"]}
         return [each for each in self.route_table_ids if not self.owner or (each in seen and each not in self.asked)]
 
-    def behind(self, table_ids: Sequence[str]) -> list[str]:
+    def cidrs_using(self, table_ids: Sequence[str]) -> list[str]:
         return cidrs_behind(self.network["subnets"], self.network["route_tables"], table_ids)
 
     # --- who replaces a lost host
@@ -279,14 +286,14 @@ class Pair(ABC):
         return self.host_names if replaces_hosts(self.wanted) else []
 
     @cached_property
-    def returning(self) -> dict[str, Raw]:
+    def groups_by_host(self) -> dict[str, Raw]:
         """The groups that are there, by host. If that is lost, it's for its group to start it, with all that it had."""
         return {each["AutoScalingGroupName"]: each for each in self.found.get("scaling_groups", [])}
 
     def unreplaced(self) -> Iterator[str]:
         """A sentence for each host that had a group which replaces it, and no longer has. New pairs have none yet."""
-        for name in self.groups if self.returning else []:
-            group = self.returning.get(name, {})
+        for name in self.groups if self.groups_by_host else []:
+            group = self.groups_by_host.get(name, {})
             members = [each["InstanceId"] for each in group.get("Instances", [])]
             if "Instances" in group and group.get("SuspendedProcesses"):
                 why = f"somebody has suspended its Auto Scaling group {name}"
@@ -313,21 +320,21 @@ class Pair(ABC):
         """
         if not self.wanted["public_addresses"]:
             return []
-        ours = {each["PublicIp"] for each in self.of_pair}
+        ours = {each["PublicIp"] for each in self.tagged_elastic_ips}
         served = {
             each["host"]: each["interface"].get("Association", {})
             for key, each in self.primary_interfaces.items()
             if key == self.primary_interface(each["host"])
         }
         return [
-            host + HOSTS_OWN
+            host + HOST_SUFFIX
             for host in self.host_names
             if served.get(host, {}).get("IpOwnerId", "amazon") == "amazon" or served[host]["PublicIp"] in ours
             if self.hosts_need_addresses or self.groups or served.get(host, {}).get("PublicIp") in ours
         ]
 
     @cached_property
-    def brought(self) -> list[Raw]:
+    def user_elastic_ips(self) -> list[Raw]:
         """The user's own, in the order in which they are named."""
         addresses = self.found["addresses"]
         named = self.wanted["elastic_ips"]
@@ -340,7 +347,7 @@ class Pair(ABC):
         That of a lost host waits for the next one.
         """
         kept = {
-            each["NetworkInterfaceId"]: {"interface": each, "host": name_of(each).removesuffix(HOSTS_OWN)}
+            each["NetworkInterfaceId"]: {"interface": each, "host": name_of(each).removesuffix(HOST_SUFFIX)}
             for each in self.found.get("host_interfaces", [])
         }
         return kept | {
@@ -354,14 +361,16 @@ class Pair(ABC):
         return str(pair_info.primary_interface(self.instances.get(host, {})).get("NetworkInterfaceId", ""))
 
     @cached_property
-    def of_pair(self) -> list[Raw]:
+    def tagged_elastic_ips(self) -> list[Raw]:
         """The Elastic IPs with its tag, but for the user's."""
         return [
-            each for each in tagged(self.found["addresses"], {pair_info.TAG: self.name}) if each not in self.brought
+            each
+            for each in tagged(self.found["addresses"], {pair_info.TAG: self.name})
+            if each not in self.user_elastic_ips
         ]
 
     @cached_property
-    def spare(self) -> list[Raw]:
+    def spare_elastic_ips(self) -> list[Raw]:
         """Elastic IPs that the pair has and does not need.
 
         The first release could get one twice, because EC2 did not know the first one yet. And a new host gets a new
@@ -369,26 +378,29 @@ class Pair(ABC):
         Before there was any host, a run that failed has got them.
         """
         own = {*self.interface_ids, *self.primary_interfaces}
-        used = {name_of(each) for each in self.of_pair if each.get("NetworkInterfaceId") in own}
-        there = {*self.instances, *self.returning}
+        used = {name_of(each) for each in self.tagged_elastic_ips if each.get("NetworkInterfaceId") in own}
+        there = {*self.instances, *self.groups_by_host}
         is_new = not (self.found["instances"] or self.interfaces)
-        kept = {name for name in self.host_address_names if is_new or name.removesuffix(HOSTS_OWN) in there}
+        kept = {name for name in self.host_address_names if is_new or name.removesuffix(HOST_SUFFIX) in there}
         return [
             each
-            for each in self.of_pair
+            for each in self.tagged_elastic_ips
             if (not each.get("NetworkInterfaceId") and name_of(each) in used)
-            or (name_of(each).endswith(HOSTS_OWN) and name_of(each) not in kept)
+            or (name_of(each).endswith(HOST_SUFFIX) and name_of(each) not in kept)
         ]
 
     @cached_property
-    def own(self) -> list[Raw]:
+    def owned_elastic_ips(self) -> list[Raw]:
         """Elastic IPs that were made for the pair, and are given back with it."""
-        return [each for each in self.of_pair if each not in self.spare]
+        return [each for each in self.tagged_elastic_ips if each not in self.spare_elastic_ips]
 
     @cached_property
     def elastic_ips(self) -> dict[str, Raw]:
         """By name: the pair's own, and the user's in their places."""
-        return {**{name_of(each): each for each in self.own}, **dict(zip(self.elastic_ip_names, self.brought))}
+        return {
+            **{name_of(each): each for each in self.owned_elastic_ips},
+            **dict(zip(self.elastic_ip_names, self.user_elastic_ips)),
+        }
 
     def elastic_ip(self, name: str) -> Raw:
         """Empty if there is none."""
@@ -402,7 +414,7 @@ class Pair(ABC):
         EC2 may still show the instance with the address that it had before its Elastic IP.
         """
         if self._has_own_address(host):
-            return str(self.elastic_ip(host + HOSTS_OWN)["PublicIp"])
+            return str(self.elastic_ip(host + HOST_SUFFIX)["PublicIp"])
         return (
             pair_info.host(self.instances[host])["public_ip" if self.wanted["public_addresses"] else "private_ip"] or ""
         )
@@ -415,13 +427,13 @@ class Pair(ABC):
         own = [name for name in self.host_address_names if self.hosts_need_addresses or self.elastic_ip(name)]
         return (
             {*obtained} <= {each["PublicIp"] for each in self.found["addresses"]}
-            and self.is_whole()
+            and self.is_complete()
             and all(map(self.address_of, self.host_names))
-            and all(self._has_own_address(name.removesuffix(HOSTS_OWN)) for name in own)
+            and all(self._has_own_address(name.removesuffix(HOST_SUFFIX)) for name in own)
         )
 
     def _has_own_address(self, host: str) -> bool:
-        holder = self.elastic_ip(host + HOSTS_OWN).get("NetworkInterfaceId")
+        holder = self.elastic_ip(host + HOST_SUFFIX).get("NetworkInterfaceId")
         return bool(holder) and holder == self.primary_interface(host)
 
     def next_steps(self) -> str:
@@ -444,7 +456,7 @@ class Pair(ABC):
     def subnet_of(self, interface: Raw) -> str:
         return next(each["CidrBlock"] for each in self.found["subnets"] if each["SubnetId"] == interface["SubnetId"])
 
-    def is_whole(self) -> bool:
+    def is_complete(self) -> bool:
         addresses = [self.elastic_ip(name) for name in self.elastic_ip_names]
         return (
             self.instances.keys() == {*self.host_names}
@@ -465,13 +477,13 @@ class Pair(ABC):
                 if group["GroupName"] == f"{self.name}-nat" and pair_info.pair_of(group) == self.name
             ],
             # The hosts don't wait for routes that are another account's.
-            "route_table_ids": [t for t in self.route_table_ids if not self.owner or t in self.led_here],
+            "route_table_ids": [t for t in self.route_table_ids if not self.owner or t in self.routed_table_ids],
             "nodes": [{**self._node(host), **self.zone_of(host)} for host in self.wanted["hosts"]],
             **self.shared_interface(),
         }
 
     def _node(self, host: Raw) -> dict[str, Any]:
-        name = self.full(host)
+        name = self.full_name(host)
         if is_absent(host):
             return {"name": name, "state": "absent"}
         instance = self.instances[name]
@@ -485,7 +497,7 @@ class Pair(ABC):
 
     def hosts(self) -> list[dict[str, Any]]:
         """For the inventory: each host that has an address, with its variables. None while the pair is not whole."""
-        if not self.is_whole():
+        if not self.is_complete():
             return []
         document = self.document()
         return [
@@ -500,8 +512,8 @@ class Pair(ABC):
         ]
 
 
-def is_living(instance: Raw) -> bool:
-    return instance["State"]["Name"] in LIVING
+def is_live(instance: Raw) -> bool:
+    return instance["State"]["Name"] in LIVE_STATES
 
 
 def replaces_hosts(wanted: Raw) -> bool:
@@ -514,7 +526,7 @@ def is_absent(host: Raw) -> bool:
     return host.get("state") == "absent"
 
 
-def place(wanted: Raw) -> dict[str, Any]:
+def discovery_filters(wanted: Raw) -> dict[str, Any]:
     """What nat_pair_info is to look for where this pair is to be: filters of EC2's, by what they find."""
     vpcs = [{"vpc-id": wanted["vpc_id"]}] if wanted["vpc_id"] else []
     if wanted["network"]:
@@ -528,16 +540,16 @@ def place(wanted: Raw) -> dict[str, Any]:
         "Subnets": [{"subnet-id": each} for each in dict.fromkeys(subnets) if each] + _by_tags(wanted["subnet_tags"]),
         "InstanceTypes": [{"instance-type": wanted["instance_type"]}],
         "Images": [{"image-id": wanted["image_id"]} if wanted["image_id"] else image],
-        "KeyPairs": [{"key-name": exactly(wanted["key_name"] or wanted["name"])}] if wanted["use_key"] else [],
-        "private_ips": in_a_row(wanted.get("eni_ip") or "", wanted["eni_ip_count"]),
+        "KeyPairs": [{"key-name": escape_filter(wanted["key_name"] or wanted["name"])}] if wanted["use_key"] else [],
+        "private_ips": consecutive_addresses(wanted.get("eni_ip") or "", wanted["eni_ip_count"]),
     }
 
 
 def _by_tags(tags: Mapping[str, Any]) -> list[dict[str, str]]:
-    return [{f"tag:{key}": exactly(value) for key, value in tags.items()}] if tags else []
+    return [{f"tag:{key}": escape_filter(value) for key, value in tags.items()}] if tags else []
 
 
-def in_a_row(first: str, count: int) -> list[str]:
+def consecutive_addresses(first: str, count: int) -> list[str]:
     """The first address and those that follow it. None if it is not known."""
     start, _dot, last = first.rpartition(".")
     return [f"{start}.{int(last) + more}" for more in range(count)] if first else []
@@ -549,5 +561,5 @@ def tagged(things: Iterable[Raw], tags: Mapping[str, Any]) -> list[Raw]:
     return [each for each in things if wanted <= pair_info.tags_of(each).items()]
 
 
-def written(tags: Mapping[str, Any]) -> str:
+def format_tags(tags: Mapping[str, Any]) -> str:
     return ", ".join(f"{key}={value}" for key, value in tags.items())

@@ -14,7 +14,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import hos
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw, is_absent
 
 
-class ServicesPair(Pair):
+class PerZonePair(Pair):
     description = "has a host per zone"
     advice = "Give its hosts their route_table_ids in"
     hosts_need_addresses = True  # an instance that starts with two interfaces gets none
@@ -26,20 +26,20 @@ class ServicesPair(Pair):
 
     @property
     def interfaces_wanted(self) -> int:  # type: ignore[override]
-        return len(self.host_names) + len(self.left_behind)
+        return len(self.host_names) + len(self.orphaned_interfaces)
 
     @property
-    def left_behind(self) -> list[Raw]:
+    def orphaned_interfaces(self) -> list[Raw]:
         """The interfaces of absent hosts."""
         return [each for each in self.interfaces if name_of(each) in self.absent_names]
 
     @cached_property
     def ring(self) -> host_vars.Ring:
         return host_vars.Ring(
-            [self.full(host) for host in self.wanted["hosts"]], self.elastic_ip_names, self.absent_names
+            [self.full_name(host) for host in self.wanted["hosts"]], self.elastic_ip_names, self.absent_names
         )
 
-    def unfound(self) -> list[str]:
+    def missing_resource_problems(self) -> list[str]:
         lacking = [f"{name} has no Elastic IP" for name in self.elastic_ip_names if not self.elastic_ip(name)]
         lacking += [
             f"{host} lacks {'a private address' if self.addresses_of(host) else 'its interface'} for the clients"
@@ -63,7 +63,7 @@ class ServicesPair(Pair):
     @cached_property
     def _clients(self) -> list[list[str]]:
         """Those of each home: named, or else the subnets that use its route tables."""
-        return [home.get("client_cidrs") or self.behind(home["route_table_ids"]) for home in self.homes]
+        return [home.get("client_cidrs") or self.cidrs_using(home["route_table_ids"]) for home in self.homes]
 
     @cached_property
     def client_cidrs(self) -> list[str]:
@@ -72,18 +72,18 @@ class ServicesPair(Pair):
     @cached_property
     def elastic_ip_names(self) -> list[str]:
         """A service's is called like its home."""
-        return [self.full(home) for home in self.homes]
+        return [self.full_name(home) for home in self.homes]
 
     @property
     def addresses_needed(self) -> tuple[int, str]:
         count = max(len(self.ring.homes_served_by(host)) for host in self.host_names)
         return count, f"The hosts need an address for each of {count} services"
 
-    def is_of_kind(self, interface: Raw) -> bool:
+    def matches_topology(self, interface: Raw) -> bool:
         """It is called like its host."""
         return name_of(interface) in (*self.host_names, *self.absent_names)
 
-    def misplaced(self, zones: Mapping[str, str]) -> list[str]:
+    def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
         if not self.owner:
             return []
         return [
@@ -92,10 +92,10 @@ class ServicesPair(Pair):
             " a shared interface."
         ]
 
-    def fixed(self) -> list[str]:
+    def immutable_setting_problems(self) -> list[str]:
         return []
 
-    def without_effect(self) -> list[str]:
+    def ignored_setting_warnings(self) -> list[str]:
         """A service has one address on a host."""
         count = self.wanted["eni_ip_count"]
         text = (
@@ -104,7 +104,7 @@ class ServicesPair(Pair):
         )
         return [text] if count > 1 else []
 
-    def addresses_lacking(self, subnet: str) -> int:
+    def missing_address_count(self, subnet: str) -> int:
         hosts = [host for host, place in self.subnets_of_hosts.items() if place == subnet]
         return sum(len(self.ring.homes_served_by(host)) - len(self.addresses_of(host)) for host in hosts)
 
@@ -122,15 +122,15 @@ class ServicesPair(Pair):
         more = (each["PrivateIpAddress"] for each in interface["PrivateIpAddresses"])
         return [first, *(address for address in more if address != first)]
 
-    def is_whole(self) -> bool:
-        return super().is_whole() and not self._short_of_addresses()
+    def is_complete(self) -> bool:
+        return super().is_complete() and not self._short_of_addresses()
 
     def _short_of_addresses(self) -> list[str]:
         """The hosts that don't have one for each service that they may get."""
         return [host for host in self.host_names if len(self.addresses_of(host)) < len(self.ring.homes_served_by(host))]
 
     def zone_of(self, host: Raw) -> dict[str, Any]:
-        name = self.full(host)
+        name = self.full_name(host)
         return {
             **({} if is_absent(host) else self._interface_of(name)),
             **(self._clients_of(name) if name in self.elastic_ip_names else {}),

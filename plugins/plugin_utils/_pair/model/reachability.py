@@ -12,7 +12,6 @@ import ipaddress
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.filter.client_subnet_problem import client_subnet_problem
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls, routes
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
     Raw,
@@ -20,6 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     table_of,
     target,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import client_subnet_problem
 
 Network = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network

@@ -11,10 +11,15 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw, in_a_row, tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import (
+    Pair,
+    Raw,
+    consecutive_addresses,
+    tagged,
+)
 
 
-class InterfacePair(Pair):
+class SharedEniPair(Pair):
     interfaces_wanted = 1
     description = "has a shared interface"
     advice = "Take route_table_ids out of"
@@ -41,13 +46,13 @@ class InterfacePair(Pair):
     @cached_property
     def client_cidrs(self) -> list[str]:
         of_network = self.wanted["network"].get("private_cidrs", [])
-        return self.wanted["client_cidrs"] or of_network or self.behind(self.route_table_ids)
+        return self.wanted["client_cidrs"] or of_network or self.cidrs_using(self.route_table_ids)
 
     @cached_property
     def private_ips(self) -> list[str]:  # type: ignore[override]
         """EC2 chooses the first one where none was named."""
         chosen = next((each["PrivateIpAddress"] for each in self.interfaces), "")
-        return in_a_row(self.wanted.get("eni_ip") or chosen, self.wanted["eni_ip_count"])
+        return consecutive_addresses(self.wanted.get("eni_ip") or chosen, self.wanted["eni_ip_count"])
 
     @cached_property
     def elastic_ip_names(self) -> list[str]:
@@ -58,10 +63,10 @@ class InterfacePair(Pair):
         count = self.wanted["eni_ip_count"]
         return count, f"provision_eni_ip_count is {count}"
 
-    def is_of_kind(self, interface: Raw) -> bool:
+    def matches_topology(self, interface: Raw) -> bool:
         return name_of(interface) not in self.host_names
 
-    def misplaced(self, zones: Mapping[str, str]) -> list[str]:
+    def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
         if len({*zones.values()}) <= 1:
             return []
         placed = ", ".join(f"{subnet} is in {zone}" for subnet, zone in zones.items())
@@ -70,7 +75,7 @@ class InterfacePair(Pair):
             f" {placed}. For a host per zone, give each host its clients' route_table_ids in provision_hosts."
         ]
 
-    def fixed(self) -> list[str]:
+    def immutable_setting_problems(self) -> list[str]:
         return [
             f"The pair's interface {each['NetworkInterfaceId']} has {each['PrivateIpAddress']} in {each['SubnetId']},"
             " and neither can be changed: set provision_eni_ip and provision_subnet_id to these, or run the teardown"
@@ -79,7 +84,7 @@ class InterfacePair(Pair):
             if self.private_ips[0] != each["PrivateIpAddress"] or self.subnet_id not in ("", each["SubnetId"])
         ]
 
-    def addresses_lacking(self, subnet: str) -> int:
+    def missing_address_count(self, subnet: str) -> int:
         return 0 if self.interfaces or subnet != self.subnet_id else int(self.wanted["eni_ip_count"])
 
     def shared_interface(self) -> dict[str, Any]:

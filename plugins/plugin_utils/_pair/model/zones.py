@@ -76,7 +76,7 @@ class Zones:
                 " subnet. Name one of that group in provision_elastic_ips, or release it, and site gets another one."
             )
 
-    def lacking(self, instance_type: str, hosts: Sequence[str]) -> Iterator[str]:
+    def instance_type_problems(self, instance_type: str, hosts: Sequence[str]) -> Iterator[str]:
         """A sentence if these hosts are to start where this type can't be had."""
         offered = sorted(each["Location"] for each in self._pair.found.get("offerings", []))
         subnets = [self._pair.subnets_of_hosts[host] for host in hosts]

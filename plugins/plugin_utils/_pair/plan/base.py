@@ -14,8 +14,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, Step, look, together
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import HOSTS_OWN, name_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, Step, concurrently, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import HOST_SUFFIX, name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
     iam_policy,
@@ -37,7 +37,7 @@ class PairPlan(ABC):
     """
 
     extra_rules: Sequence[security_groups.Rule] = ()  # of the hosts' security group
-    tells_public_address = True  # EC2, of a host that runs
+    reports_public_address = True  # EC2, of a host that runs
 
     def __init__(self, account: Account, user_data: str = "") -> None:
         self.account = account
@@ -47,11 +47,11 @@ class PairPlan(ABC):
             **{str(key): str(value) for key, value in self.wanted["tags"].items()},
             pair_info.TAG: self.pair.name,
         }
-        self.place = vpc.Place(self.pair.vpc_id, self.pair.subnet_id, self.pair.route_table_ids)
+        self.placement = vpc.Placement(self.pair.vpc_id, self.pair.subnet_id, self.pair.route_table_ids)
         self.elastic_ips = dict(self.pair.elastic_ips)
         self.obtained: list[str] = []  # Elastic IPs of this run, which AWS charges for
-        self.interfaces = {name_of(each): each["NetworkInterfaceId"] for each in self.pair.staying}
-        self.hosts = Hosts(account, user_data, bool(self.wanted["public_addresses"]) and self.tells_public_address)
+        self.interfaces = {name_of(each): each["NetworkInterfaceId"] for each in self.pair.remaining_interfaces}
+        self.hosts = Hosts(account, user_data, bool(self.wanted["public_addresses"]) and self.reports_public_address)
         self.instances = dict(self.pair.instances)
 
     def steps(self) -> Plan:
@@ -59,11 +59,13 @@ class PairPlan(ABC):
         # First of all: five Elastic IPs are an account's quota, and nothing else stands about when it is used up.
         yield from self._get_elastic_ips()
         if self.wanted["network"]:
-            self.place = yield from vpc.steps(self.pair, self.tags)
-        hosts_group, _role = yield from together([self._hosts_group(), iam_role.role(self.account, self.tags)])
-        profile = iam_role.profile(self.account, self.tags)
-        interface_group, *_others = yield from together(
-            [self._interface_group(hosts_group), profile, key_pair.make(self.account, self.tags)]
+            self.placement = yield from vpc.steps(self.pair, self.tags)
+        hosts_group, _role = yield from concurrently(
+            [self._hosts_group(), iam_role.ensure_role(self.account, self.tags)]
+        )
+        profile = iam_role.ensure_profile(self.account, self.tags)
+        interface_group, *_others = yield from concurrently(
+            [self._interface_group(hosts_group), profile, key_pair.create(self.account, self.tags)]
         )
         yield from self._make_interfaces(interface_group)
         yield from self._start_hosts(hosts_group)
@@ -84,13 +86,13 @@ class PairPlan(ABC):
     # --- Elastic IPs
 
     def _get_elastic_ips(self) -> Plan:
-        ours = [each for each in self.pair.brought if pair_info.pair_of(each)]
-        disowned = [elastic_ips.disown(each, f"take the pair's tag off your own {each['PublicIp']}") for each in ours]
-        yield from together([*disowned, *self.release([*self.pair.spare, *self._unused_at_once()])])
+        ours = [each for each in self.pair.user_elastic_ips if pair_info.pair_of(each)]
+        disowned = [elastic_ips.untag(each, f"take the pair's tag off your own {each['PublicIp']}") for each in ours]
+        yield from concurrently([*disowned, *self.release([*self.pair.spare_elastic_ips, *self._releasable_now()])])
         optional = [] if self.pair.hosts_need_addresses else self.pair.host_address_names
         names = [*self.pair.elastic_ip_names, *(name for name in self.pair.host_address_names if name not in optional)]
         refused = yield from self._get_missing(names)
-        if not refused and elastic_ips.has_room_for_hosts(self.account):
+        if not refused and elastic_ips.has_quota_for_hosts(self.account):
             yield from self._get_missing(optional)  # without, a lost host isn't replaced, and all else works
         if refused:
             raise Refused(
@@ -104,19 +106,19 @@ class PairPlan(ABC):
         """Returns why EC2 gives no more."""
         border_group = self.account.zones.border_group if self.account.zones.is_local else ""
         missing = [name for name in names if name not in self.elastic_ips]
-        answers = yield from together(elastic_ips.get(name, self.tags, border_group) for name in missing)
+        answers = yield from concurrently(elastic_ips.allocate(name, self.tags, border_group) for name in missing)
         given = {name: answer for name, answer in zip(missing, answers) if "refused" not in answer}
         self.elastic_ips.update({name: {"PublicIp": "", "AllocationId": "", **each} for name, each in given.items()})
         self.obtained += [each["PublicIp"] for each in given.values() if each]
         return [f"{each['code']}: {each['refused']}" for each in answers if "refused" in each]
 
-    def _unused_at_once(self) -> list[Raw]:
+    def _releasable_now(self) -> list[Raw]:
         """Those of private addresses that the interface is to lose."""
         return self.unused()
 
     def unused(self) -> list[Raw]:
         names = (*self.pair.elastic_ip_names, *self.pair.host_address_names)
-        return [each for each in self.pair.own if name_of(each) not in names]
+        return [each for each in self.pair.owned_elastic_ips if name_of(each) not in names]
 
     def release(self, released: Iterable[Raw]) -> list[Plan]:
         """Those that are in use elsewhere stay there, without the pair's tag."""
@@ -129,36 +131,37 @@ class PairPlan(ABC):
                 plans.append(elastic_ips.release(each, bool(holder) and holder not in ended))
             else:
                 text = f"take the pair's tag off {each['PublicIp']}, which stays on {holder}"
-                plans.append(elastic_ips.disown(each, text))
+                plans.append(elastic_ips.untag(each, text))
         return plans
 
-    def know_elastic_ips(self) -> Plan:
+    def wait_for_elastic_ips(self) -> Plan:
         """After a run that has failed, the next one could otherwise get others."""
         if self.obtained:
             count, asked = len(self.obtained), {"public-ip": self.obtained}
-            yield look("describe_addresses", asked, until=lambda answer: len(answer["Addresses"]) == count)
+            yield query("describe_addresses", asked, until=lambda answer: len(answer["Addresses"]) == count)
 
     # --- who may reach the hosts, and how
 
     def _hosts_group(self) -> Plan:
         name, about = f"{self.pair.name}-hosts", f"Hosts of the NAT pair {self.pair.name}"
-        rules = [*security_groups.of_hosts(self.wanted, self.account.admin_cidrs), *self.extra_rules]
+        rules = [*security_groups.host_rules(self.wanted, self.account.admin_cidrs), *self.extra_rules]
         return security_groups.plan(
-            self.account.hosts_group, security_groups.Group(name, about, self.place.vpc_id, rules), self.tags
+            self.account.hosts_group, security_groups.Group(name, about, self.placement.vpc_id, rules), self.tags
         )
 
     def _interface_group(self, hosts_group: str) -> Plan:
         name, about = f"{self.pair.name}-nat", f"Interface of the NAT pair {self.pair.name}"
-        rules = security_groups.of_interface(self.wanted, hosts_group, self.pair.client_cidrs, self.account.served)
-        wanted = security_groups.Group(name, about, self.place.vpc_id, rules, security_groups.OUT)
+        rules = security_groups.interface_rules(self.wanted, hosts_group, self.pair.client_cidrs, self.account.served)
+        wanted = security_groups.Group(name, about, self.placement.vpc_id, rules, security_groups.EGRESS_RULES)
         return security_groups.plan(self.account.interface_group, wanted, self.tags)
 
     # --- hosts
 
     def _start_hosts(self, group: str) -> Plan:
         missing = self.account.missing
-        made = yield from together(
-            self.hosts.start(name, self.pair.subnets_of_hosts[name] or self.place.subnet_id, group) for name in missing
+        made = yield from concurrently(
+            self.hosts.start(name, self.pair.subnets_of_hosts[name] or self.placement.subnet_id, group)
+            for name in missing
         )
         yield self.hosts.change()
         if missing or not all(map(self.hosts.run, self.pair.instances.values())):
@@ -172,24 +175,24 @@ class PairPlan(ABC):
     @property
     def replaced(self) -> list[Raw]:
         """The pair's own Elastic IPs where the user has brought his."""
-        names = self.pair.elastic_ip_names[: len(self.pair.brought)]
-        return [each for each in self.pair.own if name_of(each) in names]
+        names = self.pair.elastic_ip_names[: len(self.pair.user_elastic_ips)]
+        return [each for each in self.pair.owned_elastic_ips if name_of(each) in names]
 
     def host_addresses(self) -> Plan:
         """The address that a host had goes at once, and with it what the host was asking EC2."""
         steps = []
         for name in self.pair.host_address_names:
-            host, address = name.removesuffix(HOSTS_OWN), self.elastic_ips.get(name)
+            host, address = name.removesuffix(HOST_SUFFIX), self.elastic_ips.get(name)
             own = self.primary_interface(host)
             if address and (not own or address.get("NetworkInterfaceId") != own):
                 text = f"put an Elastic IP on the first interface of {host}"
                 # From the other host, if somebody has exchanged them.
-                steps.append(elastic_ips.put(text, address, own, takes=True))
+                steps.append(elastic_ips.associate(text, address, own, takes=True))
         yield steps
 
     def source_dest_check(self) -> Plan:
         """Off on every interface that forwards."""
-        known = {each["NetworkInterfaceId"]: each["SourceDestCheck"] for each in self.pair.staying}
+        known = {each["NetworkInterfaceId"]: each["SourceDestCheck"] for each in self.pair.remaining_interfaces}
         of_hosts = {
             each["NetworkInterfaceId"]: each["SourceDestCheck"]
             for instance in self.instances.values()
@@ -203,13 +206,17 @@ class PairPlan(ABC):
             if is_on
         ]
 
-    def let_hosts(self, name: str, write: Any, elastic_ips: Iterable[str], route_tables: Sequence[str]) -> Plan:
+    def grant_permissions(self, name: str, write: Any, elastic_ips: Iterable[str], route_tables: Sequence[str]) -> Plan:
         """What the hosts may do with the pair's objects. write: the policy. elastic_ips: the names of theirs."""
         allocated = [self.elastic_ips[each]["AllocationId"] for each in elastic_ips]
-        objects = iam_policy.Objects([*self.interfaces.values()], allocated, route_tables, self.pair.groups)
+        objects = iam_policy.Resources([*self.interfaces.values()], allocated, route_tables, self.pair.groups)
         start = f"arn:{self.account.partition}:ec2:{self.account.region}:{self.pair.found['account']['Account']}:"
-        return iam_role.rights(self.account, name, write(self.wanted, objects.named(start)))
+        return iam_role.ensure_policy(self.account, name, write(self.wanted, objects.as_arns(start)))
 
-    def of_owner(self) -> list[str]:
+    def tables_for_vpc_owner(self) -> list[str]:
         """The route tables that another account has to change."""
-        return [each for each in self.pair.route_table_ids if each not in self.pair.led_here] if self.pair.owner else []
+        return (
+            [each for each in self.pair.route_table_ids if each not in self.pair.routed_table_ids]
+            if self.pair.owner
+            else []
+        )

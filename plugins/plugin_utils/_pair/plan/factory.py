@@ -5,14 +5,14 @@
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import InterfacePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.per_zone import ServicesPlan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.shared_eni import InterfacePlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.per_zone import PerZonePlan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.shared_eni import SharedEniPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 
 
-def plan(account: Account, user_data: str = "") -> PairPlan:
+def build_plan(account: Account, user_data: str = "") -> PairPlan:
     """user_data: what new hosts run at their first boot."""
-    kind = InterfacePlan if isinstance(account.pair, InterfacePair) else ServicesPlan
+    kind = SharedEniPlan if isinstance(account.pair, SharedEniPair) else PerZonePlan
     return kind(account, user_data)

@@ -7,11 +7,18 @@ from __future__ import annotations
 
 import functools
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Step, look, together, told
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import LIVING, name_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
+    Answer,
+    Plan,
+    Step,
+    concurrently,
+    labeled,
+    query,
+)
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import LIVE_STATES, name_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import assign
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Raw
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import ServicesPair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
@@ -19,14 +26,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     iam_policy,
     security_groups,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import find, let_go
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import lead
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import disable_replacement, find
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 
 
-class ServicesPlan(PairPlan):
-    pair: ServicesPair
+class PerZonePlan(PairPlan):
+    pair: PerZonePair
     extra_rules = (security_groups.TUNNEL,)
-    tells_public_address = False
+    reports_public_address = False
 
     def steps(self) -> Plan:
         yield from self._end_absent_hosts()
@@ -34,17 +41,17 @@ class ServicesPlan(PairPlan):
 
     def _end_absent_hosts(self) -> Plan:
         """Pacemaker hands over what a host serves while that one shuts down. Nobody may replace it then."""
-        replaced = [name for name in self.pair.leaving if name in self.pair.returning]
+        replaced = [name for name in self.pair.leaving if name in self.pair.groups_by_host]
         if replaced:
-            yield from told(f"have nobody replace {' and '.join(replaced)}", self._let_go(replaced))
+            yield from labeled(f"have nobody replace {' and '.join(replaced)}", self._let_go(replaced))
         ids = {name: each["InstanceId"] for name, each in self.pair.leaving.items()}
         yield [
             Step(f"end the instance {name}", "ec2", "terminate_instances", {"InstanceIds": [ids[name]]}) for name in ids
         ]
         if ids:
-            yield look(
+            yield query(
                 "describe_instances",
-                {"instance-id": [*ids.values()], "instance-state-name": [*LIVING, "shutting-down"]},
+                {"instance-id": [*ids.values()], "instance-state-name": [*LIVE_STATES, "shutting-down"]},
                 until=lambda answer: not answer["Reservations"],
                 waits_for=f"EC2 to end {' and '.join(ids)}",
                 seconds=self.wanted["timeout"],
@@ -58,17 +65,17 @@ class ServicesPlan(PairPlan):
                 tolerates=["InvalidNetworkInterfaceID.NotFound"],
                 awaits=["InvalidNetworkInterface.InUse", "InvalidParameterValue"],  # its host has just gone
             )
-            for each in self.pair.left_behind
+            for each in self.pair.orphaned_interfaces
         ]
 
     def _let_go(self, hosts: list[str]) -> Plan:
-        yield from together(map(let_go, (yield from find(self.pair.name, dict.fromkeys(hosts, "")))))
+        yield from concurrently(map(disable_replacement, (yield from find(self.pair.name, dict.fromkeys(hosts, "")))))
 
     def _make_interfaces(self, group: str) -> Plan:
         """Each host has one for the clients. It stays there."""
         missing = {name: place for name, place in self.pair.subnets_of_hosts.items() if name not in self.interfaces}
         made = yield [
-            enis.make(
+            enis.create(
                 f"make the interface of {name} for its clients",
                 subnet,
                 f"Clients' interface of the NAT host {name}",
@@ -93,11 +100,11 @@ class ServicesPlan(PairPlan):
 
     def _connect(self) -> Plan:
         yield from self.host_addresses()
-        yield from together(map(self._attach, self.pair.host_names))
+        yield from concurrently(map(self._attach, self.pair.host_names))
         own, tables = self.pair.elastic_ip_names, self.pair.route_table_ids
-        rights = self.let_hosts("move-the-services", iam_policy.to_move_services, own, tables)
-        yield from together([self.source_dest_check(), rights])
-        yield from self._replace_by_brought()
+        rights = self.grant_permissions("move-the-services", iam_policy.per_zone_policy, own, tables)
+        yield from concurrently([self.source_dest_check(), rights])
+        yield from self._replace_with_user_elastic_ips()
 
     def _attach(self, name: str) -> Plan:
         """Each host keeps its interface for the clients."""
@@ -118,12 +125,12 @@ class ServicesPlan(PairPlan):
             "attach_network_interface",
             {**own, "InstanceId": host, "DeviceIndex": 1},
             awaits=["InvalidNetworkInterface.InUse", "IncorrectState", "IncorrectInstanceState"],
-            unless=look(
+            unless=query(
                 "describe_network_interfaces", {"network-interface-id": own["NetworkInterfaceId"]}, until=is_there
             ),
         )
 
-    def _replace_by_brought(self) -> Plan:
+    def _replace_with_user_elastic_ips(self) -> Plan:
         """In one call, on the host that serves: clients have NAT all the time, though the hosts learn of it later."""
         moves = []
         for each in self.replaced:
@@ -131,12 +138,12 @@ class ServicesPlan(PairPlan):
                 own = self.elastic_ips[name_of(each)]
                 text = f"put your {own['PublicIp']} in the place of {each['PublicIp']}"
                 moves.append(
-                    elastic_ips.put(text, own, each["NetworkInterfaceId"], each["PrivateIpAddress"], takes=True)
+                    elastic_ips.associate(text, own, each["NetworkInterfaceId"], each["PrivateIpAddress"], takes=True)
                 )
         yield moves
-        yield from together(self.release({**each, "NetworkInterfaceId": ""} for each in self.replaced))
+        yield from concurrently(self.release({**each, "NetworkInterfaceId": ""} for each in self.replaced))
 
-    def _unused_at_once(self) -> list[Raw]:
+    def _releasable_now(self) -> list[Raw]:
         """None: clients that have another home now use theirs until the hosts know of it."""
         return []
 
@@ -148,13 +155,13 @@ class ServicesPlan(PairPlan):
         """
         pair = self.pair
         holders = {name: pair.elastic_ip(name).get("NetworkInterfaceId") for name in pair.elastic_ip_names}
-        yield from together(
-            lead(f"lead 0.0.0.0/0 of {table} to {holder}", table, NetworkInterfaceId=holder)
+        yield from concurrently(
+            set_default_route(f"lead 0.0.0.0/0 of {table} to {holder}", table, NetworkInterfaceId=holder)
             for home in pair.homes
             for table in home["route_table_ids"]
-            if (holder := holders[pair.full(home)]) in pair.interface_ids and table not in pair.led_here
+            if (holder := holders[pair.full_name(home)]) in pair.interface_ids and table not in pair.routed_table_ids
         )
-        yield from together(self.release(self.unused()))
+        yield from concurrently(self.release(self.unused()))
 
 
 def _is_held_by(instance_id: str, answer: Answer) -> bool:

@@ -20,8 +20,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     Plan,
     Refused,
     Unfinished,
-    carry_out,
-    texts,
+    execute,
+    preview,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import primary_interface
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
@@ -30,10 +30,10 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
     Host,
     Wanted,
+    disable_replacement,
+    enable_replacement,
     find,
-    keep,
-    larger,
-    let_go,
+    larger_types,
 )
 
 
@@ -53,19 +53,19 @@ def run(
     is_wanted = replaces_hosts(wanted)
     asked = {name: revisions.get(name, "") for name in names} if is_wanted else {}
     try:
-        _steps, hosts = carry_out(find(wanted["name"], asked), apis)
+        _steps, hosts = execute(find(wanted["name"], asked), apis)
         if is_wanted:
             plans, warnings = _plans(wanted, hosts, apis["ec2"], check_mode)
         else:
-            plans, warnings = {host.name: partial(let_go, host) for host in hosts}, []
+            plans, warnings = {host.name: partial(disable_replacement, host) for host in hosts}, []
     except Denied as denied:
-        return {"changed": False, "steps": [], "warnings": [_lacking(wanted["name"], [denied.right])]}
+        return {"changed": False, "steps": [], "warnings": [_lacking(wanted["name"], [denied.permission])]}
     except (Refused, ApiError) as error:
         raise Refused(f"AWS does not tell who would replace the hosts of {wanted['name']}: {error}") from error
-    steps = [text for plan in plans.values() for text in texts(plan())]
+    steps = [text for plan in plans.values() for text in preview(plan())]
     say(steps)
     if not check_mode:
-        steps, problems, rights, unfinished = _carry_out(plans, apis)
+        steps, problems, rights, unfinished = _execute_all(plans, apis)
         warnings += [*unfinished, *([_lacking(wanted["name"], rights)] if rights else [])]
         if problems:
             raise Refused(f"{'. '.join(problems)}.")
@@ -94,7 +94,7 @@ def _plans(
     ]
     architectures = _architectures(ec2, pair["instance_type"])
     plans: dict[str, Callable[[], Plan]] = {
-        host.name: partial(keep, _of_its_kind(wanted, host, architectures), host)
+        host.name: partial(enable_replacement, _of_its_kind(wanted, host, architectures), host)
         for host in there
         if host.name not in cut_off
     }
@@ -107,7 +107,7 @@ def _has_elastic_ip(host: Host) -> bool:
 
 
 def _architectures(ec2: Ec2, instance_type: str) -> list[str]:
-    found = ec2.listed("describe_instance_types", "InstanceTypes", {"instance-type": instance_type})
+    found = ec2.list_all("describe_instance_types", "InstanceTypes", {"instance-type": instance_type})
     return [each for one in found for each in one["ProcessorInfo"]["SupportedArchitectures"]]
 
 
@@ -120,17 +120,17 @@ def _of_its_kind(wanted: Wanted, host: Host, architectures: Sequence[str]) -> Wa
 
 def _next_size(ec2: Ec2, instance_type: str) -> list[str]:
     """The next larger type of the same family that can be had here. None where EC2 does not tell."""
-    wanted = larger(instance_type)
+    wanted = larger_types(instance_type)
     try:
         asked = {"instance-type": wanted}
-        found = ec2.listed("describe_instance_type_offerings", "InstanceTypeOfferings", asked) if wanted else []
+        found = ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", asked) if wanted else []
     except ApiError:
         return []
     offered = {each["InstanceType"] for each in found}
     return [each for each in wanted if each in offered][:1]
 
 
-def _carry_out(
+def _execute_all(
     plans: Mapping[str, Callable[[], Plan]], apis: Mapping[str, Api]
 ) -> tuple[list[str], list[str], list[str], list[str]]:
     """All hosts side by side. Returns what was done, what went wrong, the rights that are missing, and warnings."""
@@ -141,9 +141,9 @@ def _carry_out(
 
     def of_host(plan: Callable[[], Plan]) -> None:
         try:
-            done.extend(carry_out(plan(), apis)[0])
+            done.extend(execute(plan(), apis)[0])
         except Denied as denied:
-            rights.append(denied.right)
+            rights.append(denied.permission)
         except Unfinished as unfinished:
             warnings.append(str(unfinished))
         except (Refused, ApiError) as error:

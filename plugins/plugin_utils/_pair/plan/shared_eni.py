@@ -5,15 +5,15 @@
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, together
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, lacking
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, concurrently
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Raw
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips, enis, iam_policy
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import lead
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 
 
-class InterfacePlan(PairPlan):
+class SharedEniPlan(PairPlan):
     def _make_interfaces(self, group: str) -> Plan:
         """The attachment is the cluster's business: no call here names an instance."""
         name, ips = self.pair.name, self.pair.private_ips
@@ -24,7 +24,7 @@ class InterfacePlan(PairPlan):
         if found:
             yield from self._change(text, found, about, group, tags)
         else:
-            made = yield enis.make(text, self.place.subnet_id, about, group, tags, ips)
+            made = yield enis.create(text, self.placement.subnet_id, about, group, tags, ips)
             found = made.get("NetworkInterface", {})
         self.interfaces = {name: found.get("NetworkInterfaceId", "")}
         self.private_ips = ips or [found.get("PrivateIpAddress", "")]
@@ -42,15 +42,15 @@ class InterfacePlan(PairPlan):
             yield Step(text, "ec2", "unassign_private_ip_addresses", {**own, "PrivateIpAddresses": surplus})
         if missing:
             yield Step(text, "ec2", "assign_private_ip_addresses", {**own, "PrivateIpAddresses": missing})
-        if lacking(found, tags):
-            wanted = {"Resources": [found["NetworkInterfaceId"]], "Tags": as_list(lacking(found, tags))}
+        if missing_tags(found, tags):
+            wanted = {"Resources": [found["NetworkInterfaceId"]], "Tags": tag_list(missing_tags(found, tags))}
             yield Step(text, "ec2", "create_tags", wanted)
 
     def _connect(self) -> Plan:
-        yield from together([*self.release(self.replaced), self.host_addresses()])
-        own, tables = [self.pair.name], self.place.route_table_ids
-        rights = self.let_hosts("move-the-interface", iam_policy.to_move_interface, own, tables)
-        yield from together([self._associations(), self.source_dest_check(), rights])
+        yield from concurrently([*self.release(self.replaced), self.host_addresses()])
+        own, tables = [self.pair.name], self.placement.route_table_ids
+        rights = self.grant_permissions("move-the-interface", iam_policy.shared_eni_policy, own, tables)
+        yield from concurrently([self._associations(), self.source_dest_check(), rights])
 
     def _associations(self) -> Plan:
         """Of the interface that the hosts share."""
@@ -59,18 +59,18 @@ class InterfacePlan(PairPlan):
             address = self.elastic_ips[name]
             if not eni or (address.get("NetworkInterfaceId"), address.get("PrivateIpAddress")) != (eni, private_ip):
                 text = f"put the Elastic IP {address['PublicIp'] or name} on the interface"
-                steps.append(elastic_ips.put(text, address, eni, private_ip))
+                steps.append(elastic_ips.associate(text, address, eni, private_ip))
         yield steps
 
     def routes(self) -> Plan:
         eni = next(iter(self.interfaces.values()), "")
-        tables = [] if self.pair.owner else self.place.route_table_ids or [""]
-        yield from together(
-            lead(
+        tables = [] if self.pair.owner else self.placement.route_table_ids or [""]
+        yield from concurrently(
+            set_default_route(
                 f"lead 0.0.0.0/0 of {table or 'the private route table'} to {eni or 'the interface'}",
                 table,
                 NetworkInterfaceId=eni,
             )
             for table in tables
-            if table not in self.pair.led_here
+            if table not in self.pair.routed_table_ids
         )

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ansible_collections.evernat.aws.plugins.filter.cidr_problem import cidr_problem
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.zones import Zones
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import security_groups
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem
 
 Raw = Mapping[str, Any]
 

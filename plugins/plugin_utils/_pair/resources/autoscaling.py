@@ -14,22 +14,22 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import question
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, Step, Unfinished, look
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import describe_parameters
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, Step, Unfinished, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import split
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    HOST_SUFFIX,
     HOST_TAG,
-    HOSTS_OWN,
-    LIVING,
+    LIVE_STATES,
     TAG,
-    as_list,
     instances_in,
     name_of,
     primary_interface,
-    specified,
+    tag_list,
+    tag_specifications,
     tags_of,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, call, ec2
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, call, ec2
 
 Raw = Mapping[str, Any]
 
@@ -41,7 +41,7 @@ SIZES = ("nano", "micro", "small", "medium", "large", "xlarge", "2xlarge", "3xla
 SPOT = {"MarketType": "spot"}
 PATIENCE = 1800.0  # seconds, for what AWS does in its own time: images, and changes of a group
 GRACE = 300  # seconds, for which a new host may boot before its status counts
-KEPT = "NetworkInterfaces"  # the hosts' first ones
+RETAINED_ENIS = "NetworkInterfaces"  # the hosts' first ones
 GONE_IMAGES = ("failed", "error", "invalid")
 BUSY_GROUP = ("ScalingActivityInProgress", "ResourceInUse", "ResourceContention")
 EXISTS = "AlreadyExists"  # a group, if the answer to the first call was lost
@@ -81,7 +81,7 @@ class Host:
         return [each for each in self.images if each["ImageId"] != self.instance.get("ImageId")]
 
 
-def larger(instance_type: str) -> list[str]:
+def larger_types(instance_type: str) -> list[str]:
     """What the larger types of the same family would be called, the next one first."""
     family, _dot, size = instance_type.partition(".")
     return [f"{family}.{each}" for each in SIZES[SIZES.index(size) + 1 :]] if size in SIZES else []
@@ -90,32 +90,34 @@ def larger(instance_type: str) -> list[str]:
 # --- what is there -------------------------------------------------------------------------------------------------
 
 
-def objects(pair: str) -> Plan:
+def find_resources(pair: str) -> Plan:
     """Returns what AWS has to start lost hosts of a pair anew, by AWS's names. Without a template there is no group.
 
     The result includes the resources of a Terraform cluster with the same name.
     """
     of_pair = {f"tag:{TAG}": pair}
     asked = {
-        KEPT: look("describe_network_interfaces", {f"tag:{HOST_TAG}": pair}),
-        "Images": look("describe_images", of_pair, {"Owners": ["self"]}),
-        "Snapshots": look("describe_snapshots", of_pair, {"OwnerIds": ["self"]}),
-        "LaunchTemplates": look("describe_launch_templates", of_pair),
+        RETAINED_ENIS: query("describe_network_interfaces", {f"tag:{HOST_TAG}": pair}),
+        "Images": query("describe_images", of_pair, {"Owners": ["self"]}),
+        "Snapshots": query("describe_snapshots", of_pair, {"OwnerIds": ["self"]}),
+        "LaunchTemplates": query("describe_launch_templates", of_pair),
     }
     answers = yield [*asked.values()]
     found = {kind: answer.get(kind, []) for kind, answer in zip(asked, answers)}
     operation = "describe_auto_scaling_groups"
     groups = (
-        (yield Step("", "autoscaling", operation, question(operation, of_pair))) if found["LaunchTemplates"] else {}
+        (yield Step("", "autoscaling", operation, describe_parameters(operation, of_pair)))
+        if found["LaunchTemplates"]
+        else {}
     )
     return {**found, "AutoScalingGroups": groups.get("AutoScalingGroups", [])}
 
 
 def find(pair: str, revisions: Mapping[str, str]) -> Plan:
     """Returns the hosts of these names, each with what is on its disk. Without names: all that AWS would replace."""
-    found = yield from objects(pair)
-    living = {f"tag:{TAG}": pair, "instance-state-name": [*LIVING]}
-    found, _terraform = split({**found, "Instances": instances_in((yield look("describe_instances", living)))})
+    found = yield from find_resources(pair)
+    living = {f"tag:{TAG}": pair, "instance-state-name": [*LIVE_STATES]}
+    found, _terraform = split({**found, "Instances": instances_in((yield query("describe_instances", living)))})
     known = {each["LaunchTemplateName"] for each in found["LaunchTemplates"]}
     known |= {name_of(each) for each in (*found["Images"], *found["AutoScalingGroups"])}
     hosts = []
@@ -130,7 +132,7 @@ def find(pair: str, revisions: Mapping[str, str]) -> Plan:
             template=template,
             template_data=(yield from _data_of(template)) if template else {},
             group=next((each for each in found["AutoScalingGroups"] if each["AutoScalingGroupName"] == name), {}),
-            interfaces=[each for each in found[KEPT] if name_of(each) == name + HOSTS_OWN],
+            interfaces=[each for each in found[RETAINED_ENIS] if name_of(each) == name + HOST_SUFFIX],
         )
         hosts.append(host)
     return hosts
@@ -145,7 +147,7 @@ def _data_of(template: Raw) -> Plan:
 # --- to have a host replaced ----------------------------------------------------------------------------------------
 
 
-def keep(wanted: Wanted, host: Host) -> Plan:
+def enable_replacement(wanted: Wanted, host: Host) -> Plan:
     """Have AWS start this host anew if it is lost."""
     image = yield from _image(wanted, host)
     if image is None:
@@ -182,7 +184,7 @@ def _image(wanted: Wanted, host: Host) -> Plan:
             "Name": name,
             "Description": f"The NAT host {host.name}, for the next one if it is lost",
             "NoReboot": True,
-            "TagSpecifications": specified(tags, "image", "snapshot"),
+            "TagSpecifications": tag_specifications(tags, "image", "snapshot"),
         }
         # It is there already if the answer to the first call was lost.
         known = ("InvalidAMIName.Duplicate",)
@@ -210,13 +212,13 @@ def _image(wanted: Wanted, host: Host) -> Plan:
 def _keep_interface(wanted: Wanted, host: Host, interface: Raw) -> Plan:
     """A lost host's successor gets it, with its addresses."""
     attachment, own = interface.get("Attachment", {}), interface.get("NetworkInterfaceId", "")
-    tags = {HOST_TAG: wanted.pair, "Name": host.name + HOSTS_OWN}
+    tags = {HOST_TAG: wanted.pair, "Name": host.name + HOST_SUFFIX}
     text = f"keep the first interface of {host.name} for the next host of this name"
     found: Mapping[str, str] = next(
         (tags_of(each) for each in host.interfaces if each["NetworkInterfaceId"] == own), {}
     )
     if not tags.items() <= found.items():
-        yield Step(text, "ec2", "create_tags", {"Resources": [own], "Tags": as_list(tags)})
+        yield Step(text, "ec2", "create_tags", {"Resources": [own], "Tags": tag_list(tags)})
         text = ""
     if attachment.get("DeleteOnTermination", True):
         yield _on_termination(text, interface, deletes=False)
@@ -235,7 +237,7 @@ def _template(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> Plan:
     data = _launch(wanted, host, interface, image)
     name = {"LaunchTemplateName": host.name}
     if not host.template:
-        more = {"TagSpecifications": specified(_tags(wanted, host), "launch-template")}
+        more = {"TagSpecifications": tag_specifications(_tags(wanted, host), "launch-template")}
         yield Step(
             f"make the launch template {host.name}",
             "ec2",
@@ -266,7 +268,7 @@ def _launch(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> dict[str,
                 "DeleteOnTermination": False,
             }
         ],
-        "TagSpecifications": specified(_tags(wanted, host), "instance", "volume"),
+        "TagSpecifications": tag_specifications(_tags(wanted, host), "instance", "volume"),
         **({"InstanceMarketOptions": SPOT} if host.name in wanted.spot and _changes_kind(wanted, host) else {}),
     }
 
@@ -290,7 +292,7 @@ def _group(wanted: Wanted, host: Host) -> Plan:
     tags = {**_tags(wanted, host), TYPES_TAG: " ".join([*types, *["spot"] * is_spot])}
     listed = [
         {**each, "PropagateAtLaunch": False, "ResourceId": host.name, "ResourceType": "auto-scaling-group"}
-        for each in as_list(tags)
+        for each in tag_list(tags)
     ]
     place = {"AvailabilityZones": [zone]}
     if not host.group:
@@ -361,7 +363,7 @@ def _member(host: Host) -> Raw:
 # --- to leave that to people ---------------------------------------------------------------------------------------
 
 
-def let_go(host: Host) -> Plan:
+def disable_replacement(host: Host) -> Plan:
     """Nobody replaces the host from now on. It goes on running."""
     name = {"AutoScalingGroupName": host.name}
     if host.group:
@@ -424,13 +426,13 @@ def _as_text(value: Any) -> str:
 # --- to remove it with its pair
 
 
-def calm(found: Found) -> Iterator[Step]:
+def suspend_launches(found: TeardownScope) -> Iterator[Step]:
     """Nobody starts hosts that are ended."""
     for each in found.of("AutoScalingGroups"):
         yield _of_group("suspend_processes", each, ScalingProcesses=["Launch"])
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     yield from (
         _of_group("delete_auto_scaling_group", each, ForceDelete=True) for each in found.of("AutoScalingGroups")
     )
@@ -438,7 +440,7 @@ def remove(found: Found, before: Found) -> Iterator[Step]:
         yield ec2("delete_launch_template", LaunchTemplateId=each["LaunchTemplateId"])
     yield from (ec2("deregister_image", ImageId=each["ImageId"]) for each in found.of("Images"))
     yield from (ec2("delete_snapshot", SnapshotId=each["SnapshotId"]) for each in found.of("Snapshots"))
-    for each in found.kept:
+    for each in found.retained_interfaces:
         if not (each.get("Attachment") or {}).get("DeleteOnTermination"):  # else it goes with its host
             yield ec2("delete_network_interface", NetworkInterfaceId=each["NetworkInterfaceId"])
 
@@ -447,7 +449,7 @@ def _of_group(operation: str, group: Raw, **parameters: Any) -> Step:
     return call("autoscaling", operation, {"AutoScalingGroupName": group["AutoScalingGroupName"], **parameters})
 
 
-def goes(found: Found) -> Iterator[str]:
+def removal_summary(found: TeardownScope) -> Iterator[str]:
     yield from (f"Auto Scaling group {each['AutoScalingGroupName']}" for each in found.of("AutoScalingGroups"))
     yield from (f"launch template {each['LaunchTemplateName']}" for each in found.of("LaunchTemplates"))
     yield from (f"{each['ImageId']} ({each['Name']})" for each in found.of("Images"))

@@ -8,36 +8,36 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Step, look
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Step, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import owner_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
     TAG,
-    addressed,
-    as_list,
-    exactly,
+    escape_filter,
     pair_of,
     primary_interface,
-    specified,
+    release_parameters,
+    tag_list,
+    tag_specifications,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
 Raw = Mapping[str, Any]
 TAGGED = {"Addresses": "describe_addresses"}
 QUOTA = "AddressLimitExceeded"
 
 
-def get(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
+def allocate(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
     """Returns the new one, or why EC2 gives none: {"refused": ...}. border_group: of a Local Zone."""
-    named = {f"tag:{TAG}": exactly(tags[TAG]), "tag:Name": exactly(name)}
-    wanted = {"Domain": "vpc", "TagSpecifications": specified({**tags, "Name": name}, "elastic-ip")}
+    named = {f"tag:{TAG}": escape_filter(tags[TAG]), "tag:Name": escape_filter(name)}
+    wanted = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
     answer = yield Step(
         f"get an Elastic IP for {name}",
         "ec2",
         "allocate_address",
         {**wanted, **({"NetworkBorderGroup": border_group} if border_group else {})},
         tolerates=[QUOTA],
-        unless=look("describe_addresses", named, until=lambda answer: bool(_free(answer))),
+        unless=query("describe_addresses", named, until=lambda answer: bool(_free(answer))),
     )
     return _free(answer) or answer
 
@@ -46,7 +46,7 @@ def _free(answer: Answer) -> Raw:
     return next((each for each in answer.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {})
 
 
-def put(text: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
+def associate(text: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
     """takes: also from another interface."""
     place = {"AllocationId": address["AllocationId"], "NetworkInterfaceId": interface, "AllowReassociation": takes}
     return Step(text, "ec2", "associate_address", {**place, **({"PrivateIpAddress": private_ip} if private_ip else {})})
@@ -58,12 +58,12 @@ def release(address: Raw, is_in_use: bool) -> Plan:
         association = {"AssociationId": address["AssociationId"]}
         yield Step(text, "ec2", "disassociate_address", association, tolerates=["InvalidAssociationID.NotFound"])
     gone, in_use = ["InvalidAllocationID.NotFound"], ["InvalidIPAddress.InUse"]
-    yield Step(text, "ec2", "release_address", addressed(address), tolerates=gone, awaits=in_use)
+    yield Step(text, "ec2", "release_address", release_parameters(address), tolerates=gone, awaits=in_use)
 
 
-def disown(address: Raw, text: str) -> Plan:
+def untag(address: Raw, text: str) -> Plan:
     """It stays where it is, without the pair's tag."""
-    tag = as_list({TAG: pair_of(address)})
+    tag = tag_list({TAG: pair_of(address)})
     yield Step(text, "ec2", "delete_tags", {"Resources": [address["AllocationId"]], "Tags": tag})
 
 
@@ -72,7 +72,7 @@ def disown(address: Raw, text: str) -> Plan:
 
 def problems(account: Account) -> Iterator[str]:
     pair = account.pair
-    known = {text for each in pair.brought for text in (each["PublicIp"], each["AllocationId"])}
+    known = {text for each in pair.user_elastic_ips for text in (each["PublicIp"], each["AllocationId"])}
     unknown = [each for each in pair.wanted["elastic_ips"] if each not in known]
     if unknown:
         yield (
@@ -86,7 +86,7 @@ def problems(account: Account) -> Iterator[str]:
             f' release some, or have AWS raise the quota "EC2-VPC Elastic IPs", which is {quota}.'
         )
     yield from account.zones.unusable([*pair.elastic_ips.values()])
-    ours = {each["PublicIp"] for each in (*pair.own, *pair.brought)}
+    ours = {each["PublicIp"] for each in (*pair.owned_elastic_ips, *pair.user_elastic_ips)}
     places = (each for interface in pair.interfaces for each in interface["PrivateIpAddresses"])
     foreign = [
         public for each in places if (public := each.get("Association", {}).get("PublicIp")) not in (None, *ours)
@@ -114,7 +114,7 @@ def _quota(account: Account) -> int:
 def _room(account: Account) -> int:
     found = account.pair.found
     used = [each for each in (*found["addresses"], *found.get("terraform", {}).get("addresses", ())) if _counts(each)]
-    return max(0, _quota(account) - len(used) + len(account.pair.spare))
+    return max(0, _quota(account) - len(used) + len(account.pair.spare_elastic_ips))
 
 
 def _missing(account: Account, with_hosts: bool) -> int:
@@ -123,7 +123,7 @@ def _missing(account: Account, with_hosts: bool) -> int:
     return len(names - pair.elastic_ips.keys())
 
 
-def has_room_for_hosts(account: Account) -> bool:
+def has_quota_for_hosts(account: Account) -> bool:
     """Whether each host can have one of its own."""
     return not _quota(account) or _missing(account, with_hosts=True) <= _room(account)
 
@@ -136,15 +136,15 @@ def _counts(address: Raw) -> bool:
 # --- to remove them
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     """Last of all, because nobody gets one back."""
     released, kept = to_release(found, before)
     tags = [{"Key": tag, "Value": found.name} for tag in found.tags]
     yield from (ec2("delete_tags", Resources=[each["AllocationId"]], Tags=tags) for each in kept)
-    yield from (ec2("release_address", **addressed(each)) for each in released)
+    yield from (ec2("release_address", **release_parameters(each)) for each in released)
 
 
-def to_release(found: Found, before: Found) -> tuple[list[Raw], list[Raw]]:
+def to_release(found: TeardownScope, before: TeardownScope) -> tuple[list[Raw], list[Raw]]:
     """Those that go, and those that stay without the tag: the user's own, and those in use elsewhere."""
     released: list[Raw] = []
     kept: list[Raw] = []
@@ -155,13 +155,13 @@ def to_release(found: Found, before: Found) -> tuple[list[Raw], list[Raw]]:
     return released, kept
 
 
-def _first_interface_ids(found: Found) -> set[str]:
+def _first_interface_ids(found: TeardownScope) -> set[str]:
     """Of the hosts. They don't have the pair's own tag."""
-    firsts = [*found.kept, *map(primary_interface, found.of("Instances"))]
+    firsts = [*found.retained_interfaces, *map(primary_interface, found.of("Instances"))]
     return {each["NetworkInterfaceId"] for each in firsts if each}
 
 
-def obstacles(found: Found) -> Iterator[str]:
+def blockers(found: TeardownScope) -> Iterator[str]:
     """EC2 does not release one that has a reverse DNS name."""
     for address in to_release(found, found)[0]:
         name = found.reverse_names.get(address["AllocationId"], "").rstrip(".")

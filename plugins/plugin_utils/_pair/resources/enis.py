@@ -9,19 +9,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import specified
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2, placed
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tag_specifications
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
+    TeardownScope,
+    describe_interface,
+    ec2,
+)
 
 TAGGED = {"NetworkInterfaces": "describe_network_interfaces"}
 
 
-def make(
+def create(
     text: str, subnet: str, about: str, group: str, tags: Mapping[str, str], private_ips: Sequence[str] = ()
 ) -> Step:
     """private_ips: the primary one first. Without them, EC2 chooses one."""
     place: dict[str, Any] = {"SubnetId": subnet, "Description": about, "Groups": [group]}
     chosen = [{"PrivateIpAddress": each, "Primary": each == private_ips[0]} for each in private_ips]
-    more = {"TagSpecifications": specified(tags, "network-interface")}
+    more = {"TagSpecifications": tag_specifications(tags, "network-interface")}
     wanted = {**place, **more, **({"PrivateIpAddresses": chosen} if chosen else {})}
     return Step(text, "ec2", "create_network_interface", wanted)
 
@@ -29,7 +33,7 @@ def make(
 # --- to remove them
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     hosts = {each["InstanceId"] for each in found.of("Instances")}
     for interface in found.of("NetworkInterfaces"):
         held = interface.get("Attachment") or {}
@@ -40,9 +44,9 @@ def remove(found: Found, before: Found) -> Iterator[Step]:
         yield ec2("delete_network_interface", NetworkInterfaceId=interface["NetworkInterfaceId"])
 
 
-def obstacles(found: Found) -> Iterator[str]:
+def blockers(found: TeardownScope) -> Iterator[str]:
     hosts = {each["InstanceId"] for each in found.of("Instances")}
     for interface in found.of("NetworkInterfaces"):
         held = interface.get("Attachment") or {}
         if held.get("DeviceIndex") == 0 and held.get("InstanceId") not in hosts:
-            yield f"{placed(interface)} is the first one there, which EC2 does not detach"
+            yield f"{describe_interface(interface)} is the first one there, which EC2 does not detach"

@@ -22,11 +22,11 @@ Document = dict[str, Any]
 
 
 # Of the interface, which the slow check looks at.
-SURROUNDINGS = ("RouteTables", "NetworkAcls", "SecurityGroups", "Subnets", "VpcBlockPublicAccessExclusions")
+VPC_PATH_KINDS = ("RouteTables", "NetworkAcls", "SecurityGroups", "Subnets", "VpcBlockPublicAccessExclusions")
 NOT_TERRAFORMS = {"Null": {f"aws:ResourceTag/{OWNER_TAG}": "true"}}
 
 
-class Objects(NamedTuple):
+class Resources(NamedTuple):
     """What the policy names: ids, or ARNs. groups: the Auto Scaling groups that replace lost hosts, by their names."""
 
     interfaces: Sequence[str]
@@ -35,7 +35,7 @@ class Objects(NamedTuple):
     groups: Sequence[str] = ()
     instances: str = ""  # all of the region
 
-    def named(self, start: str) -> Objects:
+    def as_arns(self, start: str) -> Resources:
         """By their ARNs. start: of EC2's in the region."""
         kinds = {
             f"{start}network-interface/": self.interfaces,
@@ -43,18 +43,18 @@ class Objects(NamedTuple):
             f"{start}route-table/": self.route_tables,
             f"{start.replace(':ec2:', ':autoscaling:')}autoScalingGroup:*:autoScalingGroupName/": self.groups,
         }
-        return Objects(
+        return Resources(
             *([f"{kind}{each}" for each in sorted(ids)] for kind, ids in kinds.items()), f"{start}instance/*"
         )
 
 
-def trust(partition: str) -> Document:
+def trust_policy(partition: str) -> Document:
     service = "ec2.amazonaws.com" + (".cn" if partition == "aws-cn" else "")
     allowed = {"Effect": "Allow", "Principal": {"Service": service}, "Action": "sts:AssumeRole"}
     return {"Version": "2012-10-17", "Statement": [allowed]}
 
 
-def to_move_interface(wanted: Raw, objects: Objects) -> Document:
+def shared_eni_policy(wanted: Raw, objects: Resources) -> Document:
     repairs = wanted["repair_drift"]
     moves = ["ec2:AttachNetworkInterface", "ec2:DetachNetworkInterface"]
     statements, on_hosts = [_allow("MoveTheInterface", moves, [*objects.interfaces])], [*moves]
@@ -65,11 +65,11 @@ def to_move_interface(wanted: Raw, objects: Objects) -> Document:
     if "route" in repairs and objects.route_tables:
         routes = ["ec2:CreateRoute", "ec2:ReplaceRoute"]
         statements.append(_allow("RepairTheRoutes", routes, [*objects.route_tables]))
-    looks = ["NetworkInterfaces", "InstanceStatus", *(SURROUNDINGS if wanted["drift_check"] else [])]
+    looks = ["NetworkInterfaces", "InstanceStatus", *(VPC_PATH_KINDS if wanted["drift_check"] else [])]
     return _document(wanted, objects, looks, statements, on_hosts)
 
 
-def to_move_services(wanted: Raw, objects: Objects) -> Document:
+def per_zone_policy(wanted: Raw, objects: Resources) -> Document:
     moves = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
     places = [*objects.elastic_ips, *objects.interfaces]
     keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **NOT_TERRAFORMS}
@@ -84,11 +84,13 @@ def to_move_services(wanted: Raw, objects: Objects) -> Document:
         attach = "ec2:AttachNetworkInterface"
         statements.append(_allow("TakeTheClientsInterface", attach, [*objects.interfaces]))
         on_hosts.append(attach)
-    looks = ["Addresses", *(["NetworkInterfaces", *SURROUNDINGS] if wanted["drift_check"] else [])]
+    looks = ["Addresses", *(["NetworkInterfaces", *VPC_PATH_KINDS] if wanted["drift_check"] else [])]
     return _document(wanted, objects, looks, statements, on_hosts)
 
 
-def _document(wanted: Raw, objects: Objects, looks: list[str], moves: list[Document], on_hosts: list[str]) -> Document:
+def _document(
+    wanted: Raw, objects: Resources, looks: list[str], moves: list[Document], on_hosts: list[str]
+) -> Document:
     """With what hosts of both kinds may be told to do. on_hosts: the actions that concern an instance, too."""
     fences, is_replaced = wanted["fencing"] == "aws", bool(objects.groups)
     looks += ["Instances", "InstanceAttribute"] if fences else []

@@ -13,24 +13,27 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, lacking
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, managed_policies
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
-    ENDED,
-    Found,
+    TERMINATED_STATES,
+    TeardownScope,
     call,
-    named,
+    describe_instance,
 )
 
 EXISTS = "EntityAlreadyExists"  # if the answer to a first call was lost
 
 
-def role(account: Account, tags: Mapping[str, str]) -> Plan:
+def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
     """Make the role, or change what differs."""
     pair, wanted, found = account.pair, account.pair.wanted, account.pair.found["role"]
     there, name, about = found["role"], pair.iam_name, f"The hosts of the NAT pair {pair.name}"
-    managed, trust = managed_policies.plan(wanted["managed_policies"], found), iam_policy.trust(account.partition)
+    managed, trust = (
+        managed_policies.plan(wanted["managed_policies"], found),
+        iam_policy.trust_policy(account.partition),
+    )
     boundary, tags = wanted["permissions_boundary"], {**tags, **managed.tags}
 
     def ask(operation: str, **parameters: Any) -> Step:
@@ -39,7 +42,7 @@ def role(account: Account, tags: Mapping[str, str]) -> Plan:
         return Step(text, "iam", operation, {"RoleName": name, **given}, tolerates=[EXISTS])
 
     if not there:
-        more = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": as_list(tags)}
+        more = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": tag_list(tags)}
         yield ask("create_role", Description=about, AssumeRolePolicyDocument=json.dumps(trust), **more)
     else:
         if there.get("Description") != about:
@@ -48,14 +51,14 @@ def role(account: Account, tags: Mapping[str, str]) -> Plan:
             yield ask("update_assume_role_policy", PolicyDocument=json.dumps(trust))
         if boundary not in ("", there.get("PermissionsBoundary", {}).get("PermissionsBoundaryArn")):
             yield ask("put_role_permissions_boundary", PermissionsBoundary=boundary)
-        if lacking(there, tags):
-            yield ask("tag_role", Tags=as_list(lacking(there, tags)))
+        if missing_tags(there, tags):
+            yield ask("tag_role", Tags=tag_list(missing_tags(there, tags)))
     before = found.get("managed", [])
     yield [ask("attach_role_policy", PolicyArn=arn) for arn in managed.attached if arn not in before]
     yield [ask("detach_role_policy", PolicyArn=arn) for arn in before if arn not in managed.attached]
 
 
-def profile(account: Account, tags: Mapping[str, str]) -> Plan:
+def ensure_profile(account: Account, tags: Mapping[str, str]) -> Plan:
     """By it, the hosts get the role."""
     name, found = account.pair.iam_name, account.pair.found["role"]["profile"]
     roles = [each["RoleName"] for each in found.get("Roles", [])]
@@ -64,14 +67,14 @@ def profile(account: Account, tags: Mapping[str, str]) -> Plan:
         return
     if not found:
         path = {"Path": account.role_path} if account.role_path else {}
-        yield Step(text, "iam", "create_instance_profile", {**own, **path, "Tags": as_list(tags)}, tolerates=[EXISTS])
+        yield Step(text, "iam", "create_instance_profile", {**own, **path, "Tags": tag_list(tags)}, tolerates=[EXISTS])
     for other in roles:  # it takes one
         yield Step(text, "iam", "remove_role_from_instance_profile", {**own, "RoleName": other})
     full = ["LimitExceeded"]  # of this very role, if the answer to a first call was lost
     yield Step(text, "iam", "add_role_to_instance_profile", {**own, "RoleName": name}, tolerates=full)
 
 
-def rights(account: Account, name: str, document: iam_policy.Document) -> Plan:
+def ensure_policy(account: Account, name: str, document: iam_policy.Document) -> Plan:
     """What the hosts may do with the pair's objects, and with no others. name: of the policy."""
     pair = account.pair
     if not iam_policy.is_same(pair.found["role"].get("policies", {}).get(name), document):
@@ -91,12 +94,12 @@ def problems(account: Account) -> Iterator[str]:
 # --- to remove them
 
 
-def take_rights(found: Found) -> Iterator[Step]:
+def revoke_permissions(found: TeardownScope) -> Iterator[Step]:
     for policy_name in found.role.get("Policies", ()):
         yield call("iam", "delete_role_policy", {"RoleName": found.role["RoleName"], "PolicyName": policy_name})
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     if found.profile:
         own = {"InstanceProfileName": found.profile["InstanceProfileName"]}
         for each in found.profile["Roles"]:
@@ -104,18 +107,18 @@ def remove(found: Found, before: Found) -> Iterator[Step]:
         yield call("iam", "delete_instance_profile", own)
     if found.role:
         own = {"RoleName": found.role["RoleName"]}
-        yield from take_rights(found)
+        yield from revoke_permissions(found)
         for arn in found.role["AttachedPolicies"]:
             yield call("iam", "detach_role_policy", {**own, "PolicyArn": arn})
         yield call("iam", "delete_role", own)
 
 
-def obstacles(found: Found) -> Iterator[str]:
+def blockers(found: TeardownScope) -> Iterator[str]:
     for instance in found.profile_users:
-        if instance["State"]["Name"] not in ENDED and not found.owns(instance):
-            yield f"{named(instance)} has the pair's instance profile"
+        if instance["State"]["Name"] not in TERMINATED_STATES and not found.owns(instance):
+            yield f"{describe_instance(instance)} has the pair's instance profile"
 
 
-def goes(found: Found) -> Iterator[str]:
+def removal_summary(found: TeardownScope) -> Iterator[str]:
     yield from (f"IAM role {each['RoleName']}" for each in [found.role] if each)
     yield from (f"instance profile {each['InstanceProfileName']}" for each in [found.profile] if each)

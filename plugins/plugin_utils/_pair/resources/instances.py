@@ -14,22 +14,31 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     Plan,
     Refused,
     Step,
-    look,
-    together,
+    concurrently,
+    query,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import launch, launched, objection, rehearsal
+from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import (
+    dry_run_step,
+    launch_error,
+    launch_parameters,
+    launch_with_fallback,
+)
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    HOST_SUFFIX,
     HOST_TAG,
-    HOSTS_OWN,
-    LIVING,
+    LIVE_STATES,
     TAG,
     instances_in,
     name_of,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_living
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2, named
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
+    TeardownScope,
+    describe_instance,
+    ec2,
+)
 
 Raw = Mapping[str, Any]
 TAGGED = {"Instances": "describe_instances"}
@@ -54,31 +63,31 @@ class Hosts:
 
     # --- to start them
 
-    def rehearse(self) -> Plan:
+    def dry_run(self) -> Plan:
         """EC2 is asked whether it would start a host in each subnet. That also tells an organisation's policies.
 
         Returns why it would not.
         """
         group = self.account.hosts_group.get("GroupId", "")
         by_subnet = {self.pair.subnets_of_hosts[name]: name for name in reversed(self.account.missing)}
-        wanted = [self._options(name, subnet, group, is_rehearsal=True) for subnet, name in by_subnet.items()]
-        answers = yield from together(launched(rehearsal(each)) for each in wanted)
-        return [problem for problem in map(objection, wanted, answers) if problem]
+        wanted = [self._options(name, subnet, group, is_dry_run=True) for subnet, name in by_subnet.items()]
+        answers = yield from concurrently(launch_with_fallback(dry_run_step(each)) for each in wanted)
+        return [problem for problem in map(launch_error, wanted, answers) if problem]
 
     def start(self, name: str, subnet: str, group: str) -> Plan:
         """Returns the ids of what was started. group: the id of the hosts' security group."""
         text = f"start the instance {name}"
-        if name in self.pair.returning:
+        if name in self.pair.groups_by_host:
             started = yield from self._by_group(text, name)
             if started:
                 return started
         # Another run may have started it since this one looked.
         own = {f"tag:{TAG}": self.pair.name, "tag:Name": name, "iam-instance-profile.arn": self.profile_arn}
-        there = yield look("describe_instances", {**own, "instance-state-name": [*LIVING]})
+        there = yield query("describe_instances", {**own, "instance-state-name": [*LIVE_STATES]})
         if instances_in(there):
             return []
-        wanted = launch(self._options(name, subnet, group, is_rehearsal=False))
-        made = yield from launched(Step(text, "ec2", "run_instances", wanted, seconds=PROFILE_SECONDS))
+        wanted = launch_parameters(self._options(name, subnet, group, is_dry_run=False))
+        made = yield from launch_with_fallback(Step(text, "ec2", "run_instances", wanted, seconds=PROFILE_SECONDS))
         return [each["InstanceId"] for each in made.get("Instances", [])]
 
     def _by_group(self, text: str, name: str) -> Plan:
@@ -106,10 +115,10 @@ class Hosts:
             " again."
         )
 
-    def _options(self, name: str, subnet: str, group: str, is_rehearsal: bool) -> dict[str, Any]:
+    def _options(self, name: str, subnet: str, group: str, is_dry_run: bool) -> dict[str, Any]:
         """Those of the module nat_host. At a rehearsal, the profile, the group and a new key pair may not exist."""
         wanted, image = self.wanted, self.account.image
-        has_key = wanted["use_key"] and not (is_rehearsal and self.account.public_key)
+        has_key = wanted["use_key"] and not (is_dry_run and self.account.public_key)
         return {
             "name": name,
             "image_id": image["ImageId"],
@@ -118,7 +127,7 @@ class Hosts:
             "subnet_id": subnet,
             "security_group_ids": [group] if group else [],
             "public_address": wanted["public_addresses"],
-            "instance_profile": None if is_rehearsal else self.pair.iam_name,
+            "instance_profile": None if is_dry_run else self.pair.iam_name,
             "key_name": self.account.key_name if has_key else None,
             "user_data": self._user_data,
             "encrypted_device": image["RootDeviceName"] if wanted["encrypt_volumes"] else None,
@@ -126,7 +135,7 @@ class Hosts:
             "tags": wanted["tags"],
             # By it the interfaces for the clients are found, and the host's own is none.
             "instance_tags": {TAG: self.pair.name},
-            "interface_tags": {HOST_TAG: self.pair.name, "Name": name + HOSTS_OWN},
+            "interface_tags": {HOST_TAG: self.pair.name, "Name": name + HOST_SUFFIX},
         }
 
     @property
@@ -161,10 +170,10 @@ class Hosts:
 
         def ended(answer: Answer) -> list[Raw]:
             """New ones that are no more: EC2 takes an instance in before it knows whether it can start it."""
-            return [each for each in instances_in(answer) if each["InstanceId"] in made and not is_living(each)]
+            return [each for each in instances_in(answer) if each["InstanceId"] in made and not is_live(each)]
 
         def living(answer: Answer) -> dict[str, Raw]:
-            own = [each for each in instances_in(answer) if is_living(each)]
+            own = [each for each in instances_in(answer) if is_live(each)]
             return {
                 name_of(each): each for each in own if each.get("IamInstanceProfile", {}).get("Arn") == self.profile_arn
             }
@@ -172,7 +181,7 @@ class Hosts:
         def are_all_running(answer: Answer) -> bool:
             return len([*filter(self.run, living(answer).values())]) == len(self.pair.host_names)
 
-        answer = yield look(
+        answer = yield query(
             "describe_instances",
             {f"tag:{TAG}": self.pair.name},
             until=lambda answer: bool(ended(answer)) or are_all_running(answer),
@@ -246,7 +255,7 @@ def problems(account: Account) -> Iterator[str]:
             " because it may serve that host's clients. Run this first with all hosts present."
         )
     if _other_type(account) and not _is_type_changed_by_groups(account):
-        end = "end one host with its Auto Scaling group" if pair.returning else "terminate one host"
+        end = "end one host with its Auto Scaling group" if pair.groups_by_host else "terminate one host"
         yield (
             f"{_other_type(account)}, and a change of type stops a host: set the variable back, or {end} after the"
             " other and run this again each time."
@@ -254,7 +263,7 @@ def problems(account: Account) -> Iterator[str]:
     if not account.instance_type:
         yield f"There is no instance type {wanted} (provision_instance_type) in {account.region}."
         return
-    yield from account.zones.lacking(wanted, account.missing)
+    yield from account.zones.instance_type_problems(wanted, account.missing)
     network = account.instance_type["NetworkInfo"]
     (needed, reason), most = pair.addresses_needed, network["Ipv4AddressesPerInterface"]
     if needed > most:  # with one more, EC2 attaches the interface to none of them
@@ -310,15 +319,15 @@ def warnings(account: Account) -> Iterator[str]:
 # --- to remove them
 
 
-def end(found: Found) -> Iterator[Step]:
-    if found.living():
-        yield ec2("terminate_instances", InstanceIds=[each["InstanceId"] for each in found.living()])
+def terminate(found: TeardownScope) -> Iterator[Step]:
+    if found.live_instances():
+        yield ec2("terminate_instances", InstanceIds=[each["InstanceId"] for each in found.live_instances()])
 
 
-def obstacles(found: Found) -> Iterator[str]:
-    for instance in found.living():
+def blockers(found: TeardownScope) -> Iterator[str]:
+    for instance in found.live_instances():
         for attribute in found.protected.get(instance["InstanceId"], ()):
             command = (
                 f"aws ec2 modify-instance-attribute --instance-id {instance['InstanceId']} {PROTECTION[attribute]}"
             )
-            yield f"{named(instance)} is protected by {attribute}, which `{command}` ends"
+            yield f"{describe_instance(instance)} is protected by {attribute}, which `{command}` ends"

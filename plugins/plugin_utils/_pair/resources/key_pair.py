@@ -8,18 +8,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import pair_of, specified
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import pair_of, tag_specifications
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
 TAGGED = {"KeyPairs": "describe_key_pairs"}
 
 
-def make(account: Account, tags: Mapping[str, str]) -> Plan:
+def create(account: Account, tags: Mapping[str, str]) -> Plan:
     """Only for new hosts, and if none was named that is there."""
     if account.pair.wanted["use_key"] and account.missing and account.public_key and not account.pair.found["keys"]:
         key = {"KeyName": account.key_name, "PublicKeyMaterial": account.public_key.encode()}
-        more = {"TagSpecifications": specified(tags, "key-pair")}
+        more = {"TagSpecifications": tag_specifications(tags, "key-pair")}
         known = ["InvalidKeyPair.Duplicate"]  # if the answer to a first call was lost
         yield Step(f"make the key pair {account.key_name}", "ec2", "import_key_pair", {**key, **more}, known)
 
@@ -42,9 +42,9 @@ def problems(account: Account) -> Iterator[str]:
         )
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     yield from (ec2("delete_key_pair", KeyName=each["KeyName"]) for each in found.of("KeyPairs"))
 
 
-def goes(found: Found) -> Iterator[str]:
+def removal_summary(found: TeardownScope) -> Iterator[str]:
     yield from (f"key pair {each['KeyName']}" for each in found.of("KeyPairs"))

@@ -13,9 +13,17 @@ import ipaddress
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, look
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import as_list, lacking, specified
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import Found, ec2, placed
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    missing_tags,
+    tag_list,
+    tag_specifications,
+)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
+    TeardownScope,
+    describe_interface,
+    ec2,
+)
 
 Raw = Mapping[str, Any]
 TAGGED = {"SecurityGroups": "describe_security_groups"}
@@ -63,7 +71,7 @@ SYNC_PORT = 3780  # of the first two hosts. Each further two neighbours have the
 TUNNEL = Rule("packets of clients that the other host serves", "udp", 4789, 4789, OWN_GROUP)
 MONITORED_PORTS = (9100, 9664)
 SSH, USERS = "ssh", "provision_open_ports"  # descriptions of rules
-OUT = [Rule("", "-1", None, None, EVERYWHERE)]
+EGRESS_RULES = [Rule("", "-1", None, None, EVERYWHERE)]
 
 
 def _between_hosts(wanted: Raw) -> tuple[Rule, ...]:
@@ -76,7 +84,7 @@ def _between_hosts(wanted: Raw) -> tuple[Rule, ...]:
     )
 
 
-def of_hosts(wanted: Raw, admin_cidrs: Sequence[str]) -> list[Rule]:
+def host_rules(wanted: Raw, admin_cidrs: Sequence[str]) -> list[Rule]:
     monitors, ssh = wanted["monitoring_cidrs"], wanted["ssh_port"]
     return [
         Rule(SSH, "tcp", ssh, ssh, merged_cidrs(admin_cidrs, _room_for_admins(wanted))),
@@ -108,7 +116,7 @@ def admin_cidrs(group: Raw) -> list[str]:
     ]
 
 
-def of_interface(wanted: Raw, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]) -> list[Rule]:
+def interface_rules(wanted: Raw, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]) -> list[Rule]:
     """served: the clients that the group lets in already."""
     about_echo = "echo from the hosts, by which the other one knows that the interface is served"
     return [
@@ -183,15 +191,15 @@ def plan(found: Raw, wanted: Group, tags: Mapping[str, str]) -> Plan:
     text = f"{'change' if found else 'make'} the security group {wanted.name}{closed}"
     tags = {**tags, "Name": wanted.name}
     if found:
-        missing = {"Resources": [found["GroupId"]], "Tags": as_list(lacking(found, tags))}
+        missing = {"Resources": [found["GroupId"]], "Tags": tag_list(missing_tags(found, tags))}
         yield [Step(text, "ec2", "create_tags", missing)] if missing["Tags"] else []
     else:
         made = {"GroupName": wanted.name, "Description": wanted.about, "VpcId": wanted.vpc_id}
-        more = {"TagSpecifications": specified(tags, "security-group")}
+        more = {"TagSpecifications": tag_specifications(tags, "security-group")}
         # It is there already if the answer to a first call was lost.
         yield Step(text, "ec2", "create_security_group", {**made, **more}, tolerates=["InvalidGroup.Duplicate"])
         named = {"group-name": wanted.name, "vpc-id": wanted.vpc_id}
-        answer = yield look("describe_security_groups", named, until=lambda answer: bool(answer["SecurityGroups"]))
+        answer = yield query("describe_security_groups", named, until=lambda answer: bool(answer["SecurityGroups"]))
         found = next(iter(answer.get("SecurityGroups", [])), {})
     group_id = found.get("GroupId", "")
     yield from _let(text, group_id, "ingress", found.get("IpPermissions", []), wanted.rules)
@@ -268,23 +276,23 @@ def _written(key: Key) -> str:
 # --- to remove them
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     """The interface's first: a rule of it names the other."""
     groups = sorted(found.of("SecurityGroups"), key=lambda each: str(each["GroupName"]), reverse=True)
     yield from (ec2("delete_security_group", GroupId=each["GroupId"]) for each in groups)
 
 
-def obstacles(found: Found) -> Iterator[str]:
+def blockers(found: TeardownScope) -> Iterator[str]:
     """What others use of them."""
     own = {each["GroupId"]: each["GroupName"] for each in found.of("SecurityGroups")}
-    for interface in found.of_others():
+    for interface in found.foreign_interfaces():
         used = [f"{each['GroupId']} ({own[each['GroupId']]})" for each in interface["Groups"] if each["GroupId"] in own]
         if used:
-            yield f"{placed(interface)} has the pair's security group {' and '.join(used)}"
-    for group in found.referring:
+            yield f"{describe_interface(interface)} has the pair's security group {' and '.join(used)}"
+    for group in found.referring_groups:
         if group["GroupId"] not in own:
             yield f"a rule of {group['GroupId']} ({group['GroupName']}) names one of the pair's security groups"
 
 
-def goes(found: Found) -> Iterator[str]:
+def removal_summary(found: TeardownScope) -> Iterator[str]:
     yield from (f"security group {each['GroupName']}" for each in found.of("SecurityGroups"))

@@ -15,7 +15,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 
 Raw = Mapping[str, Any]
 
-ENDED = ("shutting-down", "terminated")  # the states of an instance that is going, or gone
+TERMINATED_STATES = ("shutting-down", "terminated")  # the states of an instance that is going, or gone
 # Errors. Auto Scaling has one code for all that it refuses.
 ALREADY_GONE = (
     "*.NotFound", "*.NotFoundException", "*.NotAttached", "*.Unavailable", "NoSuchEntity",
@@ -28,7 +28,7 @@ IN_USE = (
 
 
 @dataclass(frozen=True)
-class Found:
+class TeardownScope:
     """What AWS showed of a pair, or of a trial of it, in AWS's own form.
 
     tags: by which something belongs to it, with the pair's name as their value.
@@ -41,12 +41,12 @@ class Found:
     users_addresses: Sequence[str] = ()  # which the user has named as his: addresses or allocation ids
     role: Raw = field(default_factory=dict)
     profile: Raw = field(default_factory=dict)
-    kept: Sequence[Raw] = ()  # the hosts' first interfaces, which wait for the next host
+    retained_interfaces: Sequence[Raw] = ()  # the hosts' first interfaces, which wait for the next host
     protected: Mapping[str, Sequence[str]] = field(default_factory=dict)  # instances, each with what protects it
     all_tables: Sequence[Raw] = ()  # of the VPCs where the pair has interfaces
-    referring: Sequence[Raw] = ()  # security groups with a rule that names one of the pair's
+    referring_groups: Sequence[Raw] = ()  # security groups with a rule that names one of the pair's
     near: Sequence[Raw] = ()  # interfaces that have one of the pair's groups, or are in a VPC that was made for it
-    inmates: Sequence[tuple[str, Raw]] = ()  # what else is in such a VPC, each with its id
+    vpc_dependents: Sequence[tuple[str, Raw]] = ()  # what else is in such a VPC, each with its id
     profile_users: Sequence[Raw] = ()  # instances that have the pair's instance profile
     reverse_names: Mapping[str, str] = field(default_factory=dict)  # of Elastic IPs, by allocation id
     terraform: Resources = field(default_factory=dict)  # has the same tags, but belongs to a Terraform cluster
@@ -57,16 +57,16 @@ class Found:
     def owns(self, raw: Raw) -> bool:
         return any(tags_of(raw).get(tag) == self.name for tag in self.tags) and not owner_of(raw)
 
-    def living(self) -> list[Raw]:
-        return [each for each in self.of("Instances") if each["State"]["Name"] not in ENDED]
+    def live_instances(self) -> list[Raw]:
+        return [each for each in self.of("Instances") if each["State"]["Name"] not in TERMINATED_STATES]
 
     def interface_ids(self) -> set[str]:
         return {each["NetworkInterfaceId"] for each in self.of("NetworkInterfaces")}
 
-    def of_others(self) -> list[Raw]:
+    def foreign_interfaces(self) -> list[Raw]:
         """Interfaces near the pair that neither belong to it nor go with one of its hosts."""
         hosts = {each["InstanceId"] for each in self.of("Instances")}
-        kept = {each["NetworkInterfaceId"] for each in self.kept}
+        kept = {each["NetworkInterfaceId"] for each in self.retained_interfaces}
         found = []
         for interface in self.near:
             held = interface.get("Attachment") or {}
@@ -95,18 +95,18 @@ def target(step: Step) -> str:
 # --- names for the user
 
 
-def in_words(items: Iterable[str]) -> str:
+def join_words(items: Iterable[str]) -> str:
     """As in "a, b and c"."""
     *others, last = [str(item) for item in items]
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def named(instance: Raw) -> str:
+def describe_instance(instance: Raw) -> str:
     name = name_of(instance)
     return f"{name} ({instance['InstanceId']})" if name else str(instance["InstanceId"])
 
 
-def placed(interface: Raw) -> str:
+def describe_interface(interface: Raw) -> str:
     """An interface by who has it, as far as that is told."""
     owner = (interface.get("Attachment") or {}).get("InstanceId") or interface.get("Description")
     return f"{interface['NetworkInterfaceId']} of {owner}" if owner else str(interface["NetworkInterfaceId"])

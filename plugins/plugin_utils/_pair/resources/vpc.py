@@ -8,15 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, look
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import TAG, specified
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import TAG, tag_specifications
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import lead
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
-    Found,
+    TeardownScope,
+    describe_interface,
     ec2,
-    in_words,
-    placed,
+    join_words,
 )
 
 Raw = Mapping[str, Any]
@@ -29,7 +29,7 @@ TAGGED = {
     "Vpcs": "describe_vpcs",
 }
 # What may be in a VPC: DeleteVpc wants all of it gone. Each with its list's name, its id's, and the filter for the VPC.
-INMATES = (
+DEPENDENT_KINDS = (
     ("describe_subnets", "Subnets", "SubnetId", "vpc-id"),
     ("describe_route_tables", "RouteTables", "RouteTableId", "vpc-id"),
     ("describe_security_groups", "SecurityGroups", "GroupId", "vpc-id"),
@@ -41,7 +41,7 @@ INMATES = (
 SHOWN = 5  # of many
 
 
-class Place(NamedTuple):
+class Placement(NamedTuple):
     """Where the pair is, and its clients. Empty where that is yet to be made."""
 
     vpc_id: str
@@ -60,7 +60,7 @@ def steps(pair: Pair, tags: Mapping[str, str]) -> Plan:
         private.append((yield from _subnet(pair, vpc_id, cidr, "private", tags)))
     yield from _table(pair, vpc_id, "public", [public], tags, gateway)
     table = yield from _table(pair, vpc_id, "private", private, tags)
-    return Place(vpc_id, public, [table] if table else [])
+    return Placement(vpc_id, public, [table] if table else [])
 
 
 def _vpc(pair: Pair, tags: Mapping[str, str]) -> Plan:
@@ -108,7 +108,7 @@ def _table(
     text = f"{'change' if found else 'make'} the {kind} route table"
     table = found.get("RouteTableId") or (yield from _make(text, "route-table", {"VpcId": vpc_id}, named))
     if gateway and not any(each.get("GatewayId", "").startswith("igw-") for each in found.get("Routes", [])):
-        yield from lead(text, table, GatewayId=gateway)
+        yield from set_default_route(text, table, GatewayId=gateway)
     used = {each.get("SubnetId") for each in found.get("Associations", [])}
     for subnet in (each for each in subnets if each not in used):
         for other in _associations(pair, subnet):
@@ -126,12 +126,12 @@ def _associations(pair: Pair, subnet: str) -> Iterator[str]:
 def _make(text: str, kind: str, place: Raw, tags: Mapping[str, str], filters: Mapping[str, str] | None = None) -> Plan:
     """Returns the id of a new object. kind: as in "route-table"."""
     name = kind.title().replace("-", "")
-    known = look(
+    known = query(
         f"describe_{kind.replace('-', '_')}s",
         {f"tag:{TAG}": tags[TAG], "tag:Name": tags["Name"], **(filters or {})},
         until=lambda answer: bool(answer[f"{name}s"]),
     )
-    wanted = {**place, "TagSpecifications": specified(tags, kind)}
+    wanted = {**place, "TagSpecifications": tag_specifications(tags, kind)}
     answer = yield Step(text, "ec2", f"create_{kind.replace('-', '_')}", wanted, unless=known)
     made: Raw = answer.get(name) or next(iter(answer.get(f"{name}s", [])), {})
     return made.get(f"{name}Id", "")
@@ -140,7 +140,7 @@ def _make(text: str, kind: str, place: Raw, tags: Mapping[str, str], filters: Ma
 # --- to remove it
 
 
-def remove(found: Found, before: Found) -> Iterator[Step]:
+def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     yield from (ec2("delete_subnet", SubnetId=each["SubnetId"]) for each in found.of("Subnets"))
     yield from (ec2("delete_route_table", RouteTableId=each["RouteTableId"]) for each in found.of("RouteTables"))
     for gateway in found.of("InternetGateways"):
@@ -151,14 +151,16 @@ def remove(found: Found, before: Found) -> Iterator[Step]:
     yield from (ec2("delete_vpc", VpcId=each["VpcId"]) for each in found.of("Vpcs"))
 
 
-def obstacles(found: Found) -> Iterator[str]:
+def blockers(found: TeardownScope) -> Iterator[str]:
     """Who else is in it."""
     own = {each["VpcId"] for each in found.of("Vpcs")}
-    seen = {placed(each) for each in found.of_others() if each["VpcId"] in own}
-    others = sorted(seen | {name for name, raw in found.inmates if not found.owns(raw) and not _is_vpcs_own(raw)})
+    seen = {describe_interface(each) for each in found.foreign_interfaces() if each["VpcId"] in own}
+    others = sorted(
+        seen | {name for name, raw in found.vpc_dependents if not found.owns(raw) and not _is_vpcs_own(raw)}
+    )
     if others:
         more = [f"{len(others) - SHOWN} more"] if len(others) > SHOWN else []
-        yield f"{in_words(sorted(own))}, which goes with the pair, has {in_words(others[:SHOWN] + more)} of others"
+        yield f"{join_words(sorted(own))}, which goes with the pair, has {join_words(others[:SHOWN] + more)} of others"
 
 
 def _is_vpcs_own(raw: Raw) -> bool:
@@ -167,7 +169,7 @@ def _is_vpcs_own(raw: Raw) -> bool:
     return is_main or raw.get("GroupName") == "default" or bool(raw.get("IsDefault"))
 
 
-def goes(found: Found) -> Iterator[str]:
+def removal_summary(found: TeardownScope) -> Iterator[str]:
     ids = {
         "Subnets": "SubnetId",
         "RouteTables": "RouteTableId",

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from ansible_collections.evernat.aws.plugins.action.host_state import ActionModule
-from on_a_host import action
+from fake_host import action
 
 
 def test_a_package_alone_is_a_change() -> None:

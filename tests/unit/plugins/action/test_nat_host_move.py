@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_host_move import ActionModule
-from on_a_host import action, said
+from fake_host import action, said
 
 
 def report(moves: int, refused: str = "") -> str:

@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a task makes of a host's verdict. test_host_answers.py has the verdict itself."""
+"""What a task makes of a host's verdict. test_host_health.py has the verdict itself."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.action.nat_host_verify import ActionModule
-from on_a_host import action, said
+from fake_host import action, said
 
 QUESTIONS = {"host": "nat-a", "commands": {}, "closing": "The routes are as they were."}
 VARIABLES = {

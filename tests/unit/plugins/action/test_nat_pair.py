@@ -12,12 +12,12 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_pair
-from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, agents_key, unserved
+from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, ssh_agent_key, unconfigured_message
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from settings_of_a_user import inside, module
+from role_variables import inside, module
 
 PAIR = {"name": "nat", "hosts": [{"name": "a"}, {"name": "b"}]}
 ADMINS = ["10.8.0.0/16"]
@@ -37,7 +37,7 @@ ED25519, RSA = "ssh-ed25519 AAAAC3Nz me@laptop", "ssh-rsa AAAAB3Nz me@laptop"
 )
 def test_advice_on_limit_is_for_who_gave_one(limit: str | None, advice: str) -> None:
     given = {"ansible_limit": limit} if limit else {}
-    said = unserved(PAIR, {"inventory_hostname": "localhost", **given})
+    said = unconfigured_message(PAIR, {"inventory_hostname": "localhost", **given})
     assert said.startswith(f"No route was put, because this run has configured none of the hosts of nat. {advice}")
 
 
@@ -65,17 +65,17 @@ def test_the_agents_key_is_one_that_ec2_takes(
     program.write_text('#!/bin/sh\n[ "$*" = -L ] && cat <<END\n' + "\n".join(keys) + "\nEND\n")
     program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
-    assert agents_key() == taken
+    assert ssh_agent_key() == taken
 
 
 def test_without_ssh_add_there_is_no_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
-    assert agents_key() == ""
+    assert ssh_agent_key() == ""
 
 
 def test_an_agent_that_does_not_answer_leaves_no_ssh_add_behind(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(nat_pair.subprocess, "run", run := Mock(**{"return_value.stdout": RSA}))
-    assert (agents_key(), run.call_args.kwargs["timeout"]) == (RSA, 5.0)
+    assert (ssh_agent_key(), run.call_args.kwargs["timeout"]) == (RSA, 5.0)
 
 
 TABLES = ["rtb-1", "rtb-2"]
@@ -112,7 +112,7 @@ def test_the_controllers_address_is_asked_without_a_proxy(
     """Because ssh takes none."""
     asked: list[Any] = []
     monkeypatch.setattr(nat_pair, "open_url", lambda url, **how: asked.append(how) or io.BytesIO(said))
-    assert nat_pair.seen_address("https://checkip.example.com") == address
+    assert nat_pair.controller_public_ip("https://checkip.example.com") == address
     assert asked == [{"timeout": 5.0, "use_proxy": False}]
 
 
@@ -124,10 +124,10 @@ def test_the_ssh_agent_is_asked_only_if_there_is_no_other_key(
     in_file: str, in_aws: list[Any], typed: str, taken: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("SSH_AUTH_SOCK", "there")
-    monkeypatch.setattr(nat_pair, "agents_key", lambda: ED25519)
+    monkeypatch.setattr(nat_pair, "ssh_agent_key", lambda: ED25519)
     monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
     action = module(ActionModule)
-    action._look = lambda wanted, looks: SimpleNamespace(found={"keys": in_aws})
+    action._discover = lambda wanted, looks: SimpleNamespace(found={"keys": in_aws})
     options = {"routes": "only", "asks": False, "egress_url": "", "has_own_way": False}
     controller = action._account({"public_key": typed}, {**options, "public_key": in_file, "key_files": ["id.pub"]})
     assert controller.public_key == taken
@@ -135,19 +135,19 @@ def test_the_ssh_agent_is_asked_only_if_there_is_no_other_key(
 
 
 @pytest.mark.parametrize(
-    ("asks", "admins", "is_whole", "is_asked"),
+    ("asks", "admins", "is_complete", "is_asked"),
     [(True, [], True, True), (True, ADMINS, False, True), (True, ADMINS, True, False), (False, [], False, False)],
 )
 def test_the_controllers_address_is_asked_only_if_it_is_needed(
-    asks: bool, admins: list[str], is_whole: bool, is_asked: bool, monkeypatch: pytest.MonkeyPatch
+    asks: bool, admins: list[str], is_complete: bool, is_asked: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """And no ssh agent where there is none."""
     monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
-    monkeypatch.setattr(nat_pair, "seen_address", lambda url: "192.0.2.50")
-    monkeypatch.setattr(nat_pair, "agents_key", lambda: ED25519)
+    monkeypatch.setattr(nat_pair, "controller_public_ip", lambda url: "192.0.2.50")
+    monkeypatch.setattr(nat_pair, "ssh_agent_key", lambda: ED25519)
     monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
     action = module(ActionModule)
-    action._look = lambda wanted, looks: SimpleNamespace(found={"keys": []}, is_whole=lambda: is_whole)
+    action._discover = lambda wanted, looks: SimpleNamespace(found={"keys": []}, is_complete=lambda: is_complete)
     options = {
         "routes": "with",
         "asks": asks,

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule
-from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES, Judged
-from on_a_host import action
-from settings_of_a_user import loaded, module
+from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES, Validated
+from fake_host import action
+from role_variables import loaded, module
 
 SHARED, ZONES = "existing.yml", "existing-zones.yml"
 
@@ -21,9 +21,9 @@ def variables(example: str, changes: dict[str, Any]) -> dict[str, Any]:
     return {**given, **magic, **changes}
 
 
-def judged(example: str, changes: dict[str, Any]) -> Judged:
+def judged(example: str, changes: dict[str, Any]) -> Validated:
     """What the first task of `configure` finds in an example with these changes."""
-    return module(ActionModule).parts(variables(example, changes))
+    return module(ActionModule).derive_variables(variables(example, changes))
 
 
 def test_the_task_fails_with_a_mistake_and_warns_with_and_without_one() -> None:

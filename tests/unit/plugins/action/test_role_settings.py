@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.role_settings import (
-    HOST_JUDGES,
+    HOST_CHECKS,
     ROLES,
     ActionModule,
     trust_as_template,
 )
-from on_a_host import action
-from settings_of_a_user import inside, judged, loaded, module
+from fake_host import action
+from role_variables import inside, judged, loaded, module
 
 SUBNET, TABLE = "subnet-0123456789abcdef0", "rtb-0123456789abcdef0"
 PAIR = {"provision_name": "nat", "provision_subnet_id": SUBNET, "provision_route_table_ids": [TABLE]}
@@ -146,7 +146,7 @@ def test_no_secret_is_in_a_message(name: str, secret: Any) -> None:
 
 def test_a_secret_that_is_a_template_with_a_mistake_is_in_no_message() -> None:
     given = inside("monitoring", {"monitoring_webhook_token": trust_as_template("{{ SECRET }}")})
-    problems = module().judged(given, "monitoring", (), is_inside=True).problems
+    problems = module().validate_role(given, "monitoring", (), is_inside=True).problems
     assert problems == ["monitoring_webhook_token cannot be read: it is a template with a mistake"]
 
 
@@ -180,7 +180,7 @@ def test_a_task_for_several_roles_compares_them() -> None:
 def test_the_first_task_of_teardown_judges_the_same_values() -> None:
     """It is outside of the role provision, whose defaults it doesn't know."""
     given = {"inventory_hostname": "localhost", "groups": {}, "provision_name": "My NAT", "provision_timout": 5}
-    problems = module().judged(given, "provision", tuple(HOST_JUDGES), is_inside=False).problems
+    problems = module().validate_role(given, "provision", tuple(HOST_CHECKS), is_inside=False).problems
     assert [problem.split()[4 if problem.startswith("There") else 0] for problem in problems] == [
         "provision_timout.",
         "provision_name",
@@ -205,7 +205,7 @@ def test_both_roles_have_the_same_routing_table(name: str) -> None:
 def test_a_role_by_itself_has_any_routing_table() -> None:
     known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"], "table": 150}
     given = inside("router", {f"router_{name}": value for name, value in known.items()})
-    assert module().judged({**given, "router_replication": False}, "router", (), is_inside=True).problems == []
+    assert module().validate_role({**given, "router_replication": False}, "router", (), is_inside=True).problems == []
 
 
 def test_a_role_is_judged_with_the_facts_of_its_host() -> None:
@@ -213,7 +213,7 @@ def test_a_role_is_judged_with_the_facts_of_its_host() -> None:
     known.update(replication=True, sync_address="10.0.1.11", sync_peer="10.0.1.12")
     given = inside("router", {f"router_{name}": value for name, value in known.items()})
     given.update(ansible_facts={"ens5": {"device": "ens5"}}, router_host=["10.0.0.1"])
-    problems = module().judged(given, "router", (), is_inside=True).problems
+    problems = module().validate_role(given, "router", (), is_inside=True).problems
     assert problems == ["router_sync_address: no link of this host has the address 10.0.1.11."]
 
 
@@ -224,12 +224,12 @@ def test_a_routing_table_that_is_none_is_told_once() -> None:
 def test_the_settings_of_a_host_are_compared_before_it_is_changed() -> None:
     """By configure, and by site, where a host may have variables of its own."""
     given = {**inside("router", {}), **inside("cluster", {"router_table": 150}), "router_table": 150}
-    assert "cluster_route_table is 100" in " ".join(module().of_host(given))
+    assert "cluster_route_table is 100" in " ".join(module().host_problems(given))
 
 
 def test_a_mistake_in_the_settings_of_a_host_is_named_unless_it_comes_of_a_missing_fact() -> None:
     given = {"inventory_hostname": "nat-a", "router_eni_ip": trust_as_template("{{ a_fact }}"), "cluster_token": 5}
-    assert [each.split()[0] for each in module().of_host({**given, "router_client_cidrs": []})] == [
+    assert [each.split()[0] for each in module().host_problems({**given, "router_client_cidrs": []})] == [
         "router_eni_mac",
         "cluster_token",
     ]

@@ -15,7 +15,7 @@ from unittest import mock
 import pytest
 from ansible_collections.evernat.aws.plugins.modules import host_state
 from ansible_collections.evernat.aws.plugins.modules.host_state import State, Unit, present_state, put, verbs
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.stand_in import Module
+from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
 
 RUNNING = Unit(runs=True, is_enabled=True, is_outdated=False, since=1000.0)
 STOPPED = Unit(runs=False, is_enabled=False, is_outdated=False, since=0.0)

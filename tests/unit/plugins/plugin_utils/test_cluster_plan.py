@@ -12,7 +12,7 @@ import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _cluster_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import order, plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
-from test_pair import in_a_ring, look
+from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.model.test_pair import in_a_ring, look
 
 DEFAULTS = Path(_cluster_plan.__file__).parents[2] / "roles" / "cluster" / "defaults" / "main.yml"
 

@@ -56,7 +56,7 @@ def test_without_a_list_aws_is_the_judge() -> None:
 
 def test_where_calls_go_elsewhere_no_name_is_asked_for(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:1")
-    assert _regions.answers("eu-west-4")
+    assert _regions.has_endpoint("eu-west-4")
 
 
 @pytest.mark.parametrize(("environment", "answers"), [({}, False), ({"https_proxy": "http://127.0.0.1:1"}, True)])
@@ -65,20 +65,20 @@ def test_a_region_without_a_name_does_not_answer_but_by_a_proxy(
 ) -> None:
     monkeypatch.setattr(os, "environ", environment)
     monkeypatch.setattr(_regions, "socket", mock.Mock(**{"getaddrinfo.side_effect": OSError}))
-    assert _regions.answers("eu-west-4") is answers
+    assert _regions.has_endpoint("eu-west-4") is answers
 
 
 def test_a_name_server_that_hangs_keeps_no_process_from_ending() -> None:
-    assert _regions.within(60, lambda: threading.current_thread().daemon)
+    assert _regions.call_with_timeout(60, lambda: threading.current_thread().daemon)
 
 
 def test_only_regions_are_listed() -> None:
-    assert [name in _regions.listed() for name in ("eu-west-1", "aws-global")] == [True, False]
+    assert [name in _regions.known_regions() for name in ("eu-west-1", "aws-global")] == [True, False]
 
 
 def test_a_region_that_is_right_stays_and_one_that_is_like_none_is_unclear(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("AWS_REGION", "eu-west-1")
-    assert [_regions.judge(text)[0] for text in ("", "moon")] == ["", None]
+    assert [_regions.validate(text)[0] for text in ("", "moon")] == ["", None]
 
 
 def test_the_region_is_taken_from_where_boto3_takes_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

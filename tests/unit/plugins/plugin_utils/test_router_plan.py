@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
-from test_pair import in_a_ring, look
+from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.model.test_pair import in_a_ring, look
 
 SHARED: dict[str, Any] = {
     "eni_ip": "10.0.1.100",

@@ -1,0 +1,151 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Validate addresses, CIDRs, subnets and default routes. Each public function is also a filter of the same name."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    Raw,
+    default_route,
+    internet_route_problem,
+    table_of,
+    target,
+)
+
+Network = ipaddress.IPv4Network
+
+PAIR_TAG = "evernat:pair"
+# EC2 reserves the first four addresses of a subnet (network, router, DNS, future use) and the last one.
+RESERVED_AT_START = 4
+
+
+def address_problem(address: Any, subnet: str = "") -> str:
+    """One sentence on why `address` cannot be an interface's in `subnet` (a CIDR), or ''."""
+    try:
+        wanted = ipaddress.IPv4Address(str(address))
+    except ValueError:
+        return f"{address} is no IPv4 address."
+    if not subnet:
+        return ""
+    network = ipaddress.IPv4Network(subnet)
+    if wanted not in network:
+        return f"{wanted} is outside the subnet {network}."
+    if int(wanted) - int(network.network_address) < RESERVED_AT_START or wanted == network.broadcast_address:
+        return f"{wanted} is reserved by AWS: the first four addresses and the last one of {network} cannot be used."
+    return ""
+
+
+def cidr_problem(text: Any, within: str = "", apart_from: Iterable[str] = ()) -> str:
+    """One sentence on why `text` is no IPv4 network, or outside of `within`, or overlaps one of `apart_from`; or ''."""
+    return _form_problem(text) or _place_problem(ipaddress.IPv4Network(str(text)), within, apart_from)
+
+
+def _form_problem(text: Any) -> str:
+    if "/" not in str(text):
+        return f"{text} is no CIDR: it has no prefix length, as in 10.0.2.0/24."
+    try:
+        ipaddress.IPv4Network(str(text))
+    except ValueError:
+        pass
+    else:
+        return ""
+    try:
+        network = ipaddress.IPv4Network(str(text), strict=False)
+    except ValueError:
+        return f"{text} is no CIDR of an IPv4 network."
+    return f"{text} is no CIDR: it has bits behind its prefix length; the network is {network}."
+
+
+def _place_problem(network: ipaddress.IPv4Network, within: str, apart_from: Iterable[str]) -> str:
+    if within and not network.subnet_of(ipaddress.IPv4Network(within)):
+        return f"{network} is outside of {within}: give a part of {within}."
+    for other in apart_from:
+        if network.overlaps(ipaddress.IPv4Network(other)):
+            return f"{network} overlaps {other}: give a CIDR of its own to each."
+    return ""
+
+
+def cidrs_behind(
+    subnets: Iterable[Mapping[str, Any]], route_tables: Sequence[Raw], table_ids: Iterable[str]
+) -> list[str]:
+    """The CIDRs of the subnets that use one of these tables."""
+    vpcs = {table.get("vpc_id") for table in route_tables}
+    wanted = set(table_ids)
+    return [
+        str(subnet["cidr_block"])
+        for subnet in subnets
+        if subnet.get("vpc_id") in vpcs
+        and subnet.get("cidr_block")
+        and table_of(subnet["subnet_id"], route_tables).get("id") in wanted
+    ]
+
+
+def client_subnet_problem(
+    subnet: Mapping[str, Any],
+    route_tables: Sequence[Raw],
+    client_table_ids: Iterable[str],
+    client_cidrs: Iterable[str],
+) -> str:
+    """One sentence on why the machines of this subnet would have no internet, or ''."""
+    table = table_of(subnet["subnet_id"], route_tables).get("id")
+    if table not in client_table_ids or not subnet.get("cidr_block"):
+        return ""
+    network, clients = ipaddress.IPv4Network(subnet["cidr_block"]), list(client_cidrs)
+    missing = _left_out(network, map(ipaddress.IPv4Network, clients))
+    if not missing:
+        return ""
+    start = f"{subnet['subnet_id']} ({network}) gets its default route from {table}, and"
+    named = f"provision_client_cidrs ({', '.join(clients)})"
+    if missing == [network]:
+        return f"{start} is in none of {named}: its machines would have no internet."
+    parts = ", ".join(map(str, missing))
+    return f"{start} {named} leaves out {parts}: the machines there would have no internet."
+
+
+def _left_out(network: Network, cidrs: Iterable[Network]) -> list[Network]:
+    """The parts of a network that are in none of the others."""
+    missing = [network]
+    for cidr in cidrs:
+        missing = [part for each in missing for part in _without(each, cidr)]
+    return sorted(missing)
+
+
+def _without(network: Network, cidr: Network) -> Iterable[Network]:
+    if network.subnet_of(cidr):
+        return []
+    return network.address_exclude(cidr) if cidr.subnet_of(network) else [network]
+
+
+def default_route_problem(
+    table: Raw, interface_id: str = "", pairs_interfaces: Iterable[Mapping[str, Any]] = ()
+) -> str:
+    """One sentence on who would lose this table's default route, or ''."""
+    route = default_route(table["routes"])
+    to_interface = route.get("network_interface_id") or ""
+    if route.get("state", "blackhole") == "blackhole" or (interface_id and to_interface == interface_id):
+        return ""
+    pair = next((each["tags"][PAIR_TAG] for each in pairs_interfaces if each["id"] == to_interface), "")
+    whose = f", the interface of the pair {pair} (a pair cannot be renamed)" if pair else ""
+    return f"Route table {table['id']} sends 0.0.0.0/0 to {target(route) or 'another target'}{whose}."
+
+
+def public_subnet_problem(subnet_id: str, route_tables: Sequence[Raw], client_table_ids: Iterable[str] = ()) -> str:
+    """One sentence on why a NAT in this subnet would not reach the internet, or ''."""
+    table = table_of(subnet_id, route_tables)
+    if not table:
+        return ""
+    table_id = table["id"]
+    problem = internet_route_problem(table["routes"])
+    if problem:
+        return f"{subnet_id} is no public subnet: its route table {table_id} {problem}."
+    if table_id in client_table_ids:
+        return (
+            f"{table_id} is the route table of {subnet_id}, the pair's own subnet. If its 0.0.0.0/0 led to the"
+            " interface, the hosts could not reach the internet. Remove it from the clients' route tables."
+        )
+    return ""

@@ -1,0 +1,27 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An action whose host gives prepared answers."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any
+from unittest import mock
+
+from ansible.playbook.task import Task
+from ansible.template import Templar
+from role_variables import LOADER
+
+
+def said(stdout: str = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:
+    return {"rc": rc, "stdout": stdout, "stderr": stderr}
+
+
+def action(kind: Any, answers: Any, is_check: bool = False, **options: Any) -> Any:
+    """answers: of commands and modules, in turn. Its `host` is a mock that has been asked for each."""
+    task = Task()
+    task.args, task.check_mode, task.async_val = options, is_check, 0
+    connection = mock.Mock(_shell=SimpleNamespace(tmpdir="none"))
+    made = kind(task, connection, None, LOADER, Templar(LOADER, variables={}), None)
+    made.host = made._low_level_execute_command = made._execute_module = mock.Mock(side_effect=answers)
+    return made

@@ -1,0 +1,47 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A user's file beside the role's defaults, as a task of the role provision finds them, and without a playbook."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar
+from ansible_collections.evernat.aws.plugins.action import role_settings
+
+LOADER = DataLoader()
+
+
+def loaded(path: Path) -> dict[str, Any]:
+    """As Ansible reads a file of variables."""
+    try:
+        return LOADER.load_from_file(str(path), cache="none", trusted_as_template=True) or {}
+    except TypeError:  # before ansible-core 2.19 all of them are templates
+        return LOADER.load_from_file(str(path), cache="none") or {}
+
+
+def module(kind: type[role_settings.ActionModule] = role_settings.ActionModule) -> role_settings.ActionModule:
+    """One that can judge settings, and run nothing."""
+    made = kind.__new__(kind)
+    made._templar = Templar(LOADER, variables={})
+    return made
+
+
+def inside(role: str, given: Mapping[str, Any], host: str = "localhost") -> dict[str, Any]:
+    """The variables of a task in the role."""
+    magic = {"inventory_hostname": host, "groups": {}}
+    return {**_of_role(role, "defaults"), **magic, **given, **_of_role(role, "vars")}
+
+
+@functools.cache
+def _of_role(role: str, folder: str) -> dict[str, Any]:
+    return loaded(role_settings.ROLES / role / folder / "main.yml")
+
+
+def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.Validated:
+    """What `site`, `verify` and the others make of a user's variables."""
+    return module().pair_settings(inside("provision", given, host))

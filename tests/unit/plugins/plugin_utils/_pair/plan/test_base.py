@@ -1,0 +1,142 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A pair beside an account: what keeps it from being made, and the steps to make it. tests/roles carries them out."""
+
+from __future__ import annotations
+
+import copy
+from typing import Any
+
+import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, preview
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.preflight import problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
+from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import (
+    ACCOUNT,
+    FOUND,
+    PLACE,
+    WANTED,
+    address,
+    tags,
+)
+
+FIRST_RUN = [
+    "get an Elastic IP for nat",
+    "make the security group nat-hosts",
+    "make the IAM role nat-eu-west-1",
+    "make the security group nat-nat",
+    "make the instance profile nat-eu-west-1",
+    "make the interface with 10.0.1.100",
+    "start the instance nat-a",
+    "start the instance nat-b",
+    "put the Elastic IP nat on the interface",
+    "switch the source/dest check off",
+    "let the hosts move the interface",
+]
+
+
+NOBODY = Controller()
+
+
+def account(controller: Controller = NOBODY, place: dict[str, Any] | None = None, **wanted: Any) -> Account:
+    return Account(build_pair({**WANTED, **wanted}, {**copy.deepcopy(PLACE), **(place or {})}), controller)
+
+
+def test_what_can_be_made_is_planned() -> None:
+    found = account()
+    assert problems(found) == ([], [])
+    plan = build_plan(found)
+    assert preview(plan.steps()) == FIRST_RUN
+    assert preview(plan.routes()) == ["lead 0.0.0.0/0 of rtb-clients to the interface"]
+
+
+def test_the_newest_image_for_the_type_is_taken() -> None:
+    assert account().image["ImageId"] == "ami-2026-11-01"
+
+
+def test_a_used_up_quota_ends_the_plan_at_its_first_step() -> None:
+    steps = build_plan(account()).steps()
+    assert [step.text for step in next(steps)] == FIRST_RUN[:1]
+    with pytest.raises(Refused, match="the pair lacks 1 of 1"):
+        steps.send([{"code": "AddressLimitExceeded", "refused": "Too many addresses allocated"}])
+
+
+HOSTS_ADDRESSES = ["get an Elastic IP for nat-a host", "get an Elastic IP for nat-b host"]
+
+
+@pytest.mark.parametrize(("quota", "expected"), [(None, HOSTS_ADDRESSES), (3, HOSTS_ADDRESSES), (2, [])])
+def test_hosts_that_are_replaced_get_addresses_if_there_are_enough(quota: int | None, expected: list[str]) -> None:
+    found = account(place={"elastic_ip_quota": quota}, replace_hosts=True)
+    assert problems(found) == ([], [])
+    assert preview(build_plan(found).steps())[1:3] == (expected or FIRST_RUN[1:3])
+
+
+def test_a_host_keeps_its_address_if_nobody_replaces_it_any_more() -> None:
+    own = address("nat-a host", "198.51.100.8", NetworkInterfaceId="eni-a")
+    addresses = [*FOUND["addresses"], own]
+    hosts = copy.deepcopy(FOUND["instances"])
+    hosts[0]["NetworkInterfaces"][0]["Association"] = {"PublicIp": own["PublicIp"], "IpOwnerId": ACCOUNT}
+    pair = build_pair(WANTED, {**FOUND, "instances": hosts, "addresses": addresses})
+    assert pair.host_address_names == ["nat-a host"]
+    assert pair.spare_elastic_ips == []
+
+
+def test_a_lost_host_that_has_a_group_keeps_its_address() -> None:
+    own = address("nat-b host", "198.51.100.8", NetworkInterfaceId="eni-b")
+    kept = {"NetworkInterfaceId": "eni-b", "TagSet": tags("nat-b host")}
+    lost = {
+        **FOUND,
+        "instances": FOUND["instances"][:1],
+        "addresses": [*FOUND["addresses"], own],
+        "host_interfaces": [kept],
+    }
+    wanted = {**WANTED, "replace_hosts": True}
+    assert build_pair(wanted, {**lost, "scaling_groups": [{"AutoScalingGroupName": "nat-b"}]}).spare_elastic_ips == []
+    assert build_pair(wanted, lost).spare_elastic_ips == [own]
+
+
+def test_it_is_told_whom_nobody_replaces_any_more() -> None:
+    group = {"AutoScalingGroupName": "nat-a", "Instances": [{"InstanceId": "i-a"}]}
+    wanted = {**WANTED, "replace_hosts": True}
+    (told,) = build_pair(wanted, {**FOUND, "scaling_groups": [group]}).unreplaced()
+    assert told.startswith("nat-b would not be replaced if it were lost, because no Auto Scaling group has it.")
+    paused = {**group, "SuspendedProcesses": [{"ProcessName": "Launch"}]}
+    told, _other = build_pair(wanted, {**FOUND, "scaling_groups": [paused]}).unreplaced()
+    assert "somebody has suspended its Auto Scaling group nat-a" in told
+    assert [*build_pair(wanted, FOUND).unreplaced()] == []  # a pair of an earlier release
+
+
+def test_all_problems_are_told_together() -> None:
+    few = {**PLACE["types"][0], "NetworkInfo": {**PLACE["types"][0]["NetworkInfo"], "MaximumNetworkInterfaces": 1}}
+    place = {"types": [few], "keys": [], "subnets": PLACE["subnets"][1:]}
+    refused, _warned = problems(account(place=place, vpc_id="vpc-7"))
+    for sentence in (
+        "There is no VPC vpc-7 (provision_vpc_id) in eu-west-1.",
+        "There is no subnet subnet-public (provision_subnet_id) in eu-west-1.",
+        "t3.small (provision_instance_type) takes 1 network interfaces; a NAT host needs 2.",
+        "There is no key pair me (provision_key_name) in eu-west-1.",
+    ):
+        assert sentence in " ".join(refused)
+
+
+@pytest.mark.parametrize(
+    ("controller", "cidrs", "problem"),
+    [
+        (Controller("192.0.2.50"), [], ""),
+        (Controller("", "https://example.com"), [], "https://example.com (verify_egress_url) did not tell the address"),
+        (Controller("192.0.2.50", has_bastion=True), [], "ssh reaches the hosts as your settings of ssh say"),
+        (Controller("192.0.2.51"), ["192.0.2.50/32"], "Add 192.0.2.51/32 to it."),
+    ],
+)
+def test_somebody_must_be_able_to_log_in(controller: Controller, cidrs: list[str], problem: str) -> None:
+    refused, _warned = problems(account(controller, admin_cidrs=cidrs))
+    assert [each for each in refused if problem in each] == refused
+    assert bool(refused) is bool(problem)
+
+
+def test_more_clients_than_a_group_takes_are_told() -> None:
+    clients = ["10.0.2.0/24", *(f"10.0.{number}.0/24" for number in range(21, 200, 2))]
+    refused, _warned = problems(account(client_cidrs=clients, untracked_flows=True))
+    assert [each for each in refused if "The clients are 91 networks, after neighbours were merged" in each]

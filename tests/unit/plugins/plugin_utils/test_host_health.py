@@ -1,0 +1,261 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a host's answers mean, and how it is asked."""
+
+from __future__ import annotations
+
+import json
+import sys
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._impl import host_verify
+from ansible_collections.evernat.aws.plugins.plugin_utils._host_health import (
+    Verdict,
+    dry_run_command,
+    evaluate,
+    summary,
+)
+
+URL = "https://checkip.example.com"
+QUESTIONS: dict[str, Any] = {
+    "host": "nat-a",
+    "agents": [{"what": "move", "instance": "eni"}, {"what": "check", "instance": "watch"}],
+    "egress": {"url": URL, "source": "10.0.1.100", "address": "198.51.100.7"},
+}
+
+
+def trouble(kind: str, host: str, **more: Any) -> dict[str, Any]:
+    return {"kind": kind, "host": host, "text": f"{host} is {kind}", "remedy": f"mend {kind}", **more}
+
+
+def answer(stdout: Any = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:
+    return {"rc": rc, "stdout": stdout if isinstance(stdout, str) else json.dumps(stdout), "stderr": stderr}
+
+
+def status(*troubles: dict[str, Any], **more: Any) -> dict[str, Any]:
+    return answer({"holder": "nat-a", "hosts": [{}, {}], "troubles": troubles, **more})
+
+
+SOUND = {
+    "status": status(),
+    "eni": answer(),
+    "watch": answer(),
+    "data_path": answer(),
+    "fencing": answer(),
+    "clients": answer([{"service": None, "passes": True, "text": "", "remedy": ""}]),
+    "egress": answer("198.51.100.7"),
+}
+BLOCKED = {"service": None, "passes": False, "text": "a chain drops them", "remedy": "remove it"}
+
+
+def judged(**answers: Any) -> Verdict:
+    return evaluate(QUESTIONS, {**SOUND, **answers}, ["nat-b"])
+
+
+def test_a_sound_host_has_no_findings() -> None:
+    assert judged() == Verdict(
+        passed=[
+            "serves the interface.",
+            "reaches EC2, and may attach and detach the interface.",
+            "reaches EC2, and may check the interface there.",
+            "may fence the other host.",
+            "rules, routes and kernel switches are as the files say.",
+            "forwards what clients ask, and the answers.",
+            "the internet sees 198.51.100.7, the Elastic IP.",
+        ]
+    )
+
+
+@pytest.mark.parametrize(
+    ("answers", "findings"),
+    [
+        ({"status": answer(rc=127, stderr="no such file")}, ["`evernat status` does not know the pair. no such file"]),
+        ({"status": status(trouble("failed", "nat-a"))}, ["nat-a is failed. To end that: mend failed."]),
+        ({"status": status(trouble("ec2", "nat-b"), trouble("updates", "nat-a"))}, []),
+        ({"status": status(trouble("reboot", "nat-a"), trouble("rights", "nat-a"))}, []),
+        ({"status": status(trouble("throttled", "nat-a"))}, []),
+        ({"status": status(trouble("host-lost", "nat-b"))}, ["nat-b is host-lost. To end that: mend host-lost."]),
+        ({"eni": answer(rc=1, stderr="denied")}, ["may not, or cannot, attach and detach the interface: denied"]),
+        ({"watch": answer(rc=1, stderr="denied")}, ["may not, or cannot, check the interface in EC2: denied"]),
+        (
+            {"fencing": answer(rc=1, stderr="denied")},
+            ["may not, or cannot, fence the other host, so a failover from it would never end: denied"],
+        ),
+        ({"data_path": answer("rule 1\nrule 2", rc=1)}, ["the data path: rule 1; rule 2"]),
+        ({"data_path": answer(rc=1, stderr="nft failed")}, ["the data path: nft failed"]),
+        ({"data_path": answer("rule 1", rc=1, stderr="a warning")}, ["the data path: rule 1"]),
+        (
+            {"data_path": answer(rc=127, stderr="evernat-router: Permission denied")},
+            ["the data path: evernat-router: Permission denied. Run the playbook site to have it again."],
+        ),
+        ({"clients": answer([BLOCKED], rc=2)}, ["a chain drops them. To end that: remove it."]),
+        (
+            {"clients": answer([{**BLOCKED, "passes": True}, BLOCKED, {**BLOCKED, "text": "no route"}], rc=2)},
+            ["a chain drops them; no route. To end that: remove it."],
+        ),
+        (
+            {
+                "clients": answer([BLOCKED], rc=2),
+                "status": status(trouble("failed", "nat-a"), trouble("not-forwarding", "nat-a")),
+            },
+            [f"nat-a is {kind}. To end that: mend {kind}." for kind in ("failed", "not-forwarding")],
+        ),
+        (
+            {"clients": answer([BLOCKED], rc=2), "status": status(trouble("not-forwarding", "nat-a"))},
+            ["nat-a is not-forwarding. To end that: mend not-forwarding."],
+        ),
+        (
+            {"egress": answer("192.0.2.1")},
+            [f"the internet should see 198.51.100.7, the Elastic IP. {URL} answered: 192.0.2.1"],
+        ),
+    ],
+)
+def test_each_trouble_is_a_finding(answers: dict[str, Any], findings: list[str]) -> None:
+    assert judged(**answers).findings == findings
+
+
+def test_a_standby_says_so_and_nothing_of_what_it_was_not_asked() -> None:
+    assert evaluate({"host": "nat-b"}, {"status": status()}, []).passed == ["could take the interface from nat-a."]
+
+
+def test_what_was_not_verified_is_told() -> None:
+    """An earlier release does not know `evernat trace`."""
+    answers = {"status": status(), "clients": answer(rc=3, stderr="usage: evernat\n...")}
+    verdict = evaluate({"host": "nat-a", "egress": {}}, answers, [])
+    assert verdict.unverified == [
+        "whether this host forwards what clients ask was NOT verified: usage: evernat",
+        "verify_egress_url is empty: whether the internet sees the Elastic IP was NOT verified.",
+    ]
+    assert [text for text in verdict.passed if "forwards" in text] == []
+    assert evaluate({"host": "nat-b", "egress": {}}, {"status": status()}, []).unverified == []
+
+
+@pytest.mark.parametrize(("holder", "part"), [("nat-a", "the clients of nat-a and nat-b"), ("nat-b", "nobody")])
+def test_in_two_zones_it_says_whose_clients_it_serves(holder: str, part: str) -> None:
+    services = [{"name": name, "holder": holder} for name in ("nat-a", "nat-b")]
+    verdict = judged(status=status(services=services, holder=None))
+    assert verdict.passed[0] == f"serves {part}, and could take over the others."
+    assert host_verify.serves({"services": services}, "nat-a") is (holder == "nat-a")
+
+
+def test_an_agent_is_asked_as_by_pacemaker() -> None:
+    agent = {"agent": "eni", "instance": "eni", "parameters": {"region": "eu-west-1", "holddown": 3, "endpoint": ""}}
+    command = dry_run_command(agent, "/usr/lib/ocf")
+    assert command["argv"] == ["/usr/lib/ocf/resource.d/evernat/eni", "validate-all"]
+    assert command["environment"]["OCF_RESKEY_holddown"] == "3"
+    assert "OCF_RESKEY_endpoint" not in command["environment"]
+
+
+# --- asking
+
+
+def shell(line: str, **more: Any) -> dict[str, Any]:
+    return {"argv": ["sh", "-c", line], **more}
+
+
+def ask(**questions: Any) -> tuple[dict[str, Any], list[float]]:
+    pauses: list[float] = []
+    return host_verify.run_checks(
+        {"commands": {}, "host": "nat-a", "patience": 3.0, **questions}, pauses.append
+    ), pauses
+
+
+def test_all_commands_are_asked_and_a_missing_one_is_an_answer() -> None:
+    answers, _pauses = ask(
+        commands={
+            "one": shell("cat; echo $MORE >&2; exit 1", stdin="told", environment={"MORE": "more"}),
+            "gone": {"argv": ["/nowhere/evernat"]},
+        }
+    )
+    assert answers["one"] == {"rc": 1, "stdout": "told", "stderr": "more"}
+    assert answers["gone"] == {"rc": 127, "stdout": "", "stderr": "/nowhere/evernat: No such file or directory"}
+
+
+def test_a_client_that_was_blocked_is_tried_again() -> None:
+    answers, pauses = ask(commands={"clients": shell("exit 2", is_repeated=True), "other": shell("exit 2")})
+    assert answers["clients"]["rc"] == 2
+    assert pauses == [2.0] * 3
+    assert ask(commands={"clients": shell("exit 0", is_repeated=True), "other": shell("exit 2")})[1] == []
+
+
+@pytest.mark.parametrize(("more", "waits"), [({"passes": True}, 3), ({"passes": False}, 0), ({}, 3)])
+def test_what_passes_by_itself_is_given_the_time_to(more: dict[str, bool], waits: int) -> None:
+    said = json.dumps({"troubles": [trouble("unready", "nat-b", **more), trouble("unready", "nat-a", passes=True)]})
+    answers, pauses = ask(status=shell(f"echo '{said}'"))
+    assert json.loads(answers["status"]["stdout"])["troubles"]
+    assert pauses == [1.0] * waits
+
+
+def test_a_finding_that_a_rehearsal_forgets_is_none(tmp_path: Any) -> None:
+    said = json.dumps({"troubles": [trouble("drift", "nat-a", passes=False)]})
+    line = f"if [ -e {tmp_path}/forgotten ]; then echo '{{}}'; else echo '{said}'; fi"
+    answers, _pauses = ask(commands={"watch": shell(f"sleep 0.5; touch {tmp_path}/forgotten")}, status=shell(line))
+    assert answers["status"]["stdout"] == "{}"
+
+
+def test_only_who_serves_asks_the_internet() -> None:
+    egress = {"url": "http://127.0.0.1:1", "source": "127.0.0.1", "address": ""}
+    answers, _pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress=egress)
+    assert answers["egress"]["stderr"].startswith("no answer from http://127.0.0.1:1 to 127.0.0.1: ")
+    assert "egress" not in ask(status=shell("""echo '{"holder": "nat-b"}'"""), egress=egress)[0]
+
+
+def test_a_sound_host_without_a_url_to_ask_answers_at_once() -> None:
+    answers, pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress={})
+    assert ([*answers], pauses) == (["status"], [])
+
+
+@pytest.mark.parametrize(
+    ("code", "told"), [(200, answer("198.51.100.7")), (503, answer(rc=1, stderr=f"{URL} answered 503"))]
+)
+def test_the_url_is_asked_from_the_pairs_address(code: int, told: dict[str, Any]) -> None:
+    with mock.patch.multiple("http.client", HTTPSConnection=mock.DEFAULT, HTTPConnection=mock.DEFAULT) as kinds:
+        connect = kinds["HTTPSConnection"]
+        connect().getresponse.return_value = mock.Mock(status=code, read=lambda most: b"198.51.100.7\n")
+        answers, _pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress=QUESTIONS["egress"])
+    assert answers["egress"] == told
+    assert connect.call_args.kwargs["source_address"] == ("10.0.1.100", 0)
+    connect().request.assert_called_once_with("GET", "/")
+
+
+def test_it_runs_with_what_a_host_has() -> None:
+    """Python's standard library alone."""
+    lines = Path(host_verify.__file__).read_text(encoding="utf-8").splitlines()
+    named = {line.split()[1].partition(".")[0] for line in lines if line.startswith(("import ", "from "))}
+    assert named - {"__future__"} <= set(sys.stdlib_module_names)
+
+
+HOSTS = [{"cluster_name": "nat", "cluster_egress_ip": "198.51.100.7", "ansible_host": f"203.0.113.{n}"} for n in (8, 9)]
+
+
+def test_a_sound_pair_takes_one_line() -> None:
+    assert summary({"holder": "nat-a"}, HOSTS) == (
+        "nat is healthy: 198.51.100.7 is served by nat-a, and the other host could take over. To log in: ssh"
+        " admin@203.0.113.8 or ssh admin@203.0.113.9"
+    )
+
+
+def test_who_serves_which_zone_is_told_and_what_another_account_has_to_do() -> None:
+    served = [{"elastic_ip": f"198.51.100.{n}", "holder": f"nat-{n}"} for n in (1, 2)]
+    part = {"ansible_port": 2222, "ansible_user": "ubuntu", "evernat_owners_part": "Ask its owner."}
+    told = summary({"services": served}, [{**HOSTS[0], **part}, *HOSTS])
+    assert "healthy: 198.51.100.1 is served by nat-1, 198.51.100.2 is served by nat-2, and another host" in told
+    assert "To log in: ssh -p 2222 ubuntu@203.0.113.8 or " in told
+    assert told.endswith(". Ask its owner.")
+
+
+@pytest.mark.parametrize("kind", ["change-failed", "not-syncing"])
+def test_a_problem_of_terraforms_rollout_is_only_a_warning(kind: str) -> None:
+    verdict = evaluate(QUESTIONS, {**SOUND, "status": status(trouble(kind, "nat-a"))}, [])
+    assert (verdict.findings, verdict.unverified) == ([], [f"nat-a is {kind}. To end that: mend {kind}."])
+
+
+@pytest.mark.parametrize(
+    ("tool", "fix"), [("site", "playbook site"), ("configure", "playbook configure"), ("terraform", "Auto Scaling")]
+)
+def test_the_fix_for_a_missing_data_path_applies_to_the_tool(tool: str, fix: str) -> None:
+    verdict = evaluate({**QUESTIONS, "managed_by": tool}, {**SOUND, "data_path": answer(rc=127, stderr="missing")}, [])
+    assert [fix in finding for finding in verdict.findings] == [True]

@@ -1,0 +1,259 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the settings of the roles router, monitoring and cluster are refused for."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import (
+    _nodes,
+    check_cluster,
+    check_monitoring,
+    check_router,
+    check_without_host,
+    monitoring_warnings,
+)
+
+ROUTER = {
+    "eni_ip": "10.0.1.100",
+    "eni_last_ip": "10.0.1.100",
+    "eni_mac": "06:00:00:00:00:01",
+    "client_cidrs": ["10.0.2.0/24"],
+    "mark": 69,
+    "replication": True,
+    "sync_address": "10.0.1.11",
+    "sync_peer": "10.0.1.12",
+}
+MONITORING = {"cloudwatch_namespace": "", "region": "eu-west-1", "webhook": "", "topic_arn": "", "interval": 15}
+FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "10.0.1.11"}}}
+
+
+@pytest.mark.parametrize(
+    ("changed", "said"),
+    [
+        ({}, []),
+        (
+            {"eni_ip": "10.0.1", "eni_last_ip": "10.0.1"},
+            [f"router_{name}: 10.0.1 is no IPv4 address." for name in ("eni_ip", "eni_last_ip")],
+        ),
+        ({"eni_mac": "06:00"}, ["router_eni_mac: 06:00 is no MAC address."]),
+        ({"client_cidrs": []}, ["router_client_cidrs is empty: nobody could use the NAT."]),
+        ({"mark": 256}, ["router_mark: 256 is not in 1 to 255."]),
+        *(
+            ({"table": table}, [f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."])
+            for table in (0, 254)
+        ),
+        (
+            {"sync_address": "10.0.1.13"},
+            ["router_sync_address: no link of this host has the address 10.0.1.13."],
+        ),
+        ({"sync_address": "", "replication": False}, []),
+        ({"sync_peer": "10.0.1"}, ["router_sync_peer: 10.0.1 is no IPv4 address."]),
+        ({"hosts": ["10.0.1.11"]}, ["router_hosts has 10.0.1.11, and not router_sync_peer (10.0.1.12)."]),
+        ({"hosts": ["10.0.1.12", "10.0.1.11"]}, []),
+        ({"hosts": ["10.0.1.12", "10.0.1.11"], "node_ids": [32, 1]}, []),
+        *(
+            (
+                {"hosts": ["10.0.1.12", "10.0.1.11"], "node_ids": ids},
+                [
+                    f"router_node_ids has the node IDs {ids} for 2 nodes. Give each node a different ID from 1 to 32,"
+                    " or set none."
+                ],
+            )
+            for ids in ([2], [2, 2], [0, 1], [1, 33], [1, 2, 2])
+        ),
+        (
+            {"hosts": ["10.0.1.12", "10.0.1.13"]},
+            ["router_hosts has 10.0.1.12, 10.0.1.13, and not router_sync_address (10.0.1.11)."],
+        ),
+    ],
+)
+def test_a_router(changed: dict[str, Any], said: list[str]) -> None:
+    assert check_router({**ROUTER, **changed}, "nat-a", FACTS) == said
+
+
+def test_what_a_router_cannot_do_without_is_named() -> None:
+    given = {name: value for name, value in ROUTER.items() if name not in ("eni_mac", "client_cidrs")}
+    assert check_router(given, "nat-a", {}) == ["router_eni_mac is missing.", "router_client_cidrs is missing."]
+    assert check_router({}, "nat-a", {})[0] == "router_eni_ip is missing."
+
+
+def test_without_facts_of_links_only_the_form_of_the_own_address_is_judged() -> None:
+    said = check_router({**ROUTER, "sync_address": "10.0.1"}, "nat-a", {"python": {"version": 3}})
+    assert said == ["router_sync_address: 10.0.1 is no IPv4 address."]
+
+
+@pytest.mark.parametrize(
+    ("changed", "said"),
+    [
+        ({}, []),
+        ({"webhook": "https://hooks.example/nat", "topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat"}, []),
+        ({"webhook": "hooks.example/T0/SECRET"}, ["monitoring_webhook is no URL: it must begin with https://."]),
+        ({"topic_arn": "nat"}, ["monitoring_topic_arn: nat is not the ARN of an SNS topic."]),
+        ({"cloudwatch_namespace": "Company/NAT"}, []),
+        ({"region": ""}, []),
+        (
+            {"cloudwatch_namespace": "NAT", "region": ""},
+            ["monitoring_region is missing: CloudWatch has a server in each region."],
+        ),
+        (
+            {"cloudwatch_namespace": "AWS/NATGateway"},
+            [
+                "monitoring_cloudwatch_namespace: AWS/NATGateway is none of yours. It must have up to 255 letters,"
+                " digits and ._/#-, and must not begin with AWS/."
+            ],
+        ),
+        ({"interval": 4}, ["monitoring_interval is 4: it must be 5 seconds or more."]),
+    ],
+)
+def test_monitoring(changed: dict[str, Any], said: list[str]) -> None:
+    assert check_monitoring({**MONITORING, **changed}, "nat-a", {"distribution": "Debian"}) == said
+
+
+def test_monitoring_needs_no_region_before_there_is_a_host() -> None:
+    assert check_without_host("monitoring", {**MONITORING, "cloudwatch_namespace": "NAT", "region": ""}) == []
+
+
+@pytest.mark.parametrize(
+    ("webhook", "is_warned"),
+    [("http://hooks.example/nat", True), ("http://127.0.0.1:9000/nat", False), ("https://hooks.example/nat", False)],
+)
+def test_a_token_in_clear_text_is_warned_of(webhook: str, is_warned: bool) -> None:
+    warnings = monitoring_warnings({"webhook": webhook, "webhook_token": "SECRET"})
+    assert bool(warnings) is is_warned
+    assert "SECRET" not in "".join(warnings)
+    assert monitoring_warnings({"webhook": webhook}) == []
+
+
+PARTLY = {"token": 1000, "consensus": 500, "knet_ping": {}, "check_interval": 300, "path_targets": [], "authkey": ""}
+CLUSTER_ALONE = {**PARTLY, "path_holddown": 600, "stickiness": 1000, "fencing": "none"}
+
+
+@pytest.mark.parametrize(
+    "name", ["nat", "Prod NAT", "nat_1.eu (west)", "R&D <NAT>", "O'Brien NAT", 'a"b', "a$(id)", "a\nb", ""]
+)
+def test_a_clusters_name_is_free_text_that_no_shell_reads(name: str) -> None:
+    problems = check_without_host("cluster", {**CLUSTER_ALONE, "name": name})
+    assert bool(problems) == any(sign in name for sign in "'\"$\n") or (not name and problems)
+    assert all(each.startswith(f"cluster_name is {name}") for each in problems)
+
+
+def test_what_a_cluster_cannot_do_without_is_named() -> None:
+    needed = ("name", "region", "eni_id", "eni_mac", "eni_ip", "subnet_cidr")
+    said = check_cluster({**CLUSTER_ALONE, "nodes": []}, "nat-a", {})
+    assert said == [f"cluster_{name} is missing." for name in needed]
+
+
+@pytest.mark.parametrize(
+    ("key", "said"),
+    [
+        ("", ""),
+        ("Key7" * 64, ""),
+        ("Key7" * 32, "cluster_authkey has 128 characters, 0 of them not printable ASCII"),
+        ("Key7" * 63 + "Key\n", "cluster_authkey has 256 characters, 1 of them not printable ASCII"),
+        ("Key7" * 63 + "äöüß", "cluster_authkey has 256 characters, 4 of them not printable ASCII"),
+    ],
+)
+def test_an_authkey_is_not_shown(key: str, said: str) -> None:
+    found = " ".join(check_without_host("cluster", {**CLUSTER_ALONE, "authkey": key}))
+    assert found.startswith(said)
+    assert bool(found) == bool(said)
+    assert "Key7" not in found
+
+
+NODES = [{"name": f"nat-{name}", "address": f"10.0.{place}.4"} for place, name in enumerate("abc", 1)]
+CLUSTER = {"nodes": NODES, "services": [{}], "fencing": "none", "subnet_cidr": "10.0.1.0/24", "eni_ip": "10.0.1.5"}
+
+
+@pytest.mark.parametrize(
+    ("changed", "said"),
+    [
+        ({}, ""),
+        ({"eni_ip": "10.0.2.5"}, "10.0.2.5"),
+        ({"subnet_cidr": "10.0.1.0"}, "10.0.1.0 is no CIDR"),
+        ({"services": []}, "must name exactly two hosts (more only with cluster_services)"),
+        ({"fencing": "aws"}, "there are 3 hosts: only two can fence each other. Set it to none."),
+        ({"nodes": [{**NODES[0], "second_address": "10.0.9.4"}, *NODES[1:]]}, "all hosts need a second_address"),
+    ],
+)
+def test_a_cluster_of_three(changed: dict[str, Any], said: str) -> None:
+    found = " ".join(filter(None, _nodes({**CLUSTER, **changed}, "nat-a", [])))
+    assert said in found
+    assert bool(said) == bool(found)
+    assert "instance_id" not in found
+
+
+FENCED = {"fencing": "aws", "fencing_delay": 5, "fencing_timeout": 120, "endpoint": "", "wait_for_all": True}
+
+
+@pytest.mark.parametrize(
+    ("name", "good", "bad", "more"),
+    [
+        ("token", [200], [199], {"knet_ping": {"interval": 200, "timeout": 400}}),
+        ("token", [1000], [999], {}),
+        ("token", [1000], [999], {"knet_ping": {"interval": 200}}),
+        ("token", [1000], [999], {"knet_ping": {"timeout": 400}}),
+        ("consensus", [0, 200], [1, 199], {}),
+        ("check_interval", [0, 10, 86400], [9, 86401], {}),
+        ("stickiness", [1], [0], {}),
+        ("device_index", [1, 31], [0, 32], {}),
+        ("detach_grace", [0, 600], [-1, 601], {}),
+        ("holddown", [0, 3600], [-1, 3601], {}),
+        ("path_targets", [["example.com:443"]], [["example.com"]], {}),
+        ("knet_ping", [{"interval": 200, "timeout": 400}], [{"interval": 199}, {"interval": 200, "timeout": 399}], {}),
+        ("fencing_delay", [3, 60], [2, 61], FENCED),
+        ("fencing_timeout", [60, 3600], [59, 3601], FENCED),
+        ("wait_for_all", [True], [False], FENCED),
+        ("endpoint", [""], ["https://ec2.example.com"], FENCED),
+    ],
+)
+def test_a_clusters_setting_at_its_limits(name: str, good: list[Any], bad: list[Any], more: dict[str, Any]) -> None:
+    def said(value: Any) -> list[str]:
+        return check_cluster({**CLUSTER_ALONE, **more, name: value}, "nat-a", {})
+
+    assert [said(value) for value in good] == [[]] * len(good)
+    for value in bad:
+        (problem,) = said(value)
+        assert problem.startswith(f"cluster_{name}")
+
+
+def test_one_mistake_hides_no_other() -> None:
+    timers = {"consensus": 1, "knet_ping": {"interval": 100, "timeout": 100}, "check_interval": 1}
+    fencing = {"endpoint": "x", "wait_for_all": False, "fencing_delay": 1, "fencing_timeout": 1}
+    given = {**CLUSTER_ALONE, **FENCED, **timers, **fencing, "path_targets": ["a", "b"], "name": "$"}
+    said = check_cluster(given, "nat-a", {})
+    assert len(said) == 10
+    assert "cluster_path_targets: each must be NAME:PORT, and a, b is not." in said
+    wrong = {"webhook": "x", "topic_arn": "x", "cloudwatch_namespace": "AWS/x", "region": "", "interval": 1}
+    assert len(check_monitoring(wrong, "nat-a", FACTS)) == 5
+    assert len(check_router({**ROUTER, "eni_mac": "06:00", "client_cidrs": []}, "nat-a", FACTS)) == 2
+    nodes = [{**NODES[0], "second_address": "10.0.9.4"}, NODES[1]]
+    assert len([*filter(None, _nodes({**CLUSTER, **FENCED, "nodes": nodes}, "nat-a", ["10.0.1.4"]))]) == 3
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "said"),
+    [
+        ({}, {}, ""),
+        ({"name": "nat-c"}, {}, "one of them must be nat-a"),
+        ({}, None, "must name exactly two hosts"),
+        ({"address": "10.0.1"}, {}, "10.0.1 is no IPv4 address"),
+        ({}, {"instance_id": "i-00000001"}, "need an instance_id (i-...) of their own"),
+        ({}, {"instance_id": ""}, "they have i-00000001 and none."),
+        ({}, {"address": "10.0.1.4"}, "all addresses must be different"),
+        ({"second_address": "10.0.9.4"}, {"second_address": "10.0.9.5"}, ""),
+        ({"second_address": "10.0.9.5"}, {"second_address": "10.0.9.4"}, "nat-a has no interface with"),
+        ({"second_address": "10.0.9.4"}, {"second_address": "10.0.9.4"}, "all addresses must be different"),
+    ],
+)
+def test_a_cluster_of_two(first: dict[str, str], second: dict[str, str] | None, said: str) -> None:
+    changes = [each for each in (first, second) if each is not None]
+    nodes = [{**NODES[at], "instance_id": f"i-0000000{at + 1}", **each} for at, each in enumerate(changes)]
+    given = {**CLUSTER_ALONE, **CLUSTER, **FENCED, "nodes": nodes, "name": "nat", "eni_id": "eni-1", "eni_mac": ""}
+    assert check_cluster(given, "nat-a", {}) == ["cluster_region is missing."]
+    found = check_cluster({**given, "region": "eu-west-1"}, "nat-a", {"all_ipv4_addresses": ["10.0.1.4", "10.0.9.4"]})
+    assert [said in each for each in found] == [True] * bool(said), found
+    without_facts = check_cluster({**given, "region": "eu-west-1"}, "nat-a", {})
+    assert without_facts == [each for each in found if "has no interface" not in each]

@@ -1,0 +1,160 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Slips in names, and names that are the user's own."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._typos import (
+    additional_problems,
+    check_groups,
+    check_names,
+    misspelled,
+)
+
+ROLES = Path(_typos.__file__).parents[2] / "roles"
+
+KNOWN = {
+    "provision_instance_type": {"type": "str"},
+    "provision_tags": {"type": "dict"},
+    "cluster_fencing": {"type": "str"},
+    "cluster_nodes": {"type": "list", "elements": "dict"},
+    "cluster_knet_ping": {"type": "dict"},
+    "router_hosts": {"type": "list", "elements": "str"},
+    "router_mark": {"type": "int"},
+    "monitoring_interval": {"type": "int"},
+    "evernat_pairs": {},
+}
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"),
+    [
+        ("provision_instance_typ", "provision_instance_type"),
+        ("provision_instancetype", "provision_instance_type"),
+        ("provision_tag", "provision_tags"),
+        ("provision_tegs", "provision_tags"),
+        ("evernat_pears", "evernat_pairs"),
+        ("cluster_fencng", "cluster_fencing"),
+        ("Cluster_Fencing", "cluster_fencing"),
+        ("cluster-fencing", "cluster_fencing"),
+        ("evernat_pair", "evernat_pairs"),
+        ("cluster_size", ""),  # somebody's own
+        ("router_tags", ""),
+    ],
+)
+def test_a_slip_is_told_from_a_variable_of_ones_own(name: str, meant: str) -> None:
+    assert misspelled(name, KNOWN) == meant
+
+
+def test_a_slip_is_told_with_what_is_meant_and_a_variable_of_ones_own_with_a_warning() -> None:
+    given = {"provision_tag": {"a": "b"}, "cluster_size": 3, "nodes": 2, "provision_tags": {}}
+    slips, strangers = check_names(given, KNOWN)
+    assert slips == {"provision_tag": "provision_tags"}
+    assert strangers == ["cluster_size is no variable of evernat.aws, and has no effect on the pair."]
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("router_host", "10.0.0.1"),  # router_hosts is handed over, and written by nobody
+        ("router_mask", "255.255.255.0"),
+        ("monitoring_intervals", [15, 60]),
+        ("cluster_node", "node-7"),
+        ("provisioning_tags", {"a": "b"}),
+    ],
+)
+def test_what_only_looks_like_ours_is_left_alone(name: str, value: Any) -> None:
+    slips, warnings = check_names({name: value}, KNOWN, _typos.DERIVED_VARIABLES)
+    assert slips == {}
+    assert all(each.startswith(f"{name} is no variable of evernat.aws") for each in warnings)
+
+
+def test_a_slip_in_the_first_word_is_seen() -> None:
+    slips, warnings = check_names({"provison_tags": {}, "cluser_fencing": "aws", "routes_hosts": "x"}, KNOWN)
+    assert slips == {"provison_tags": "provision_tags"}
+    (warning,) = warnings
+    assert warning.startswith("cluser_fencing is no variable of")
+    assert warning.endswith("Did you mean cluster_fencing?")
+
+
+def test_a_longer_first_word_is_not_ours() -> None:
+    assert check_names({"provisioner": "x", "clusters_size": 3}, KNOWN) == ({}, [])
+
+
+def test_what_the_hosts_are_told_is_declared() -> None:
+    """Once, by the role that reads it."""
+    specs = [
+        yaml.safe_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
+        for role in ("router", "cluster")
+    ]
+    declared = {name for spec in specs for entry in spec.values() for name in entry["options"]}
+    assert declared | {*_typos.PLAYBOOKS} >= _typos.DERIVED_VARIABLES
+
+
+def test_a_variable_is_complained_of_once() -> None:
+    problems = ["There is no variable provision_tag. Did you mean provision_tags?", "provision_name is NAT: no."]
+    more = ["Choose another provision_name.", "provision_tags: x is odd.", "provision_tags: x is odd.", ""]
+    assert additional_problems(problems, more) == ["provision_tags: x is odd."]
+    assert additional_problems(problems, ["There is no subnet for provision_name."]) == [
+        "There is no subnet for provision_name."
+    ]
+
+
+@pytest.mark.parametrize(
+    ("variables", "groups", "said"),
+    [
+        ([], {"evernat_pairs": ["nat-1a"], "evernat_pair": ["pair-a"]}, ""),
+        ([], {"evernat_nat": ["nat-a"], "web": []}, ""),
+        ([], {"evernat_pairs": []}, ""),
+        ([], {"evernat_pair": ["pair-a"]}, ""),  # the hosts of the pair that is called so
+        (
+            [],
+            {"evernat_pars": ["nat-1a"]},
+            "The inventory has a group evernat_pars. Did you mean evernat_pairs?",
+        ),
+        (["evernat_hosts"], {}, "evernat_hosts is a group, not a variable."),
+        (["evernat_pairs"], {}, "evernat_pairs is a group, not a variable. Describe it in an inventory, and give that"),
+    ],
+)
+def test_pairs_in_no_group_that_the_playbooks_know_are_named(
+    variables: list[str], groups: dict[str, list[str]], said: str
+) -> None:
+    problems = check_groups(variables, groups, "pair")
+    assert [problem[: len(said)] for problem in problems] == [said] * bool(said)
+
+
+def test_each_group_that_is_amiss_is_named_unless_the_pairs_have_theirs() -> None:
+    groups = {"evernat_pars": ["a"], "evernat_pears": ["b"]}
+    assert len(check_groups(["evernat_hosts", "evernat_pairs"], groups, "nat")) == 4
+    assert check_groups([], {**groups, "evernat_pairs": ["c"]}, "nat") == []
+
+
+def test_no_slip_is_seen_of_what_has_its_value() -> None:
+    slips, strangers = check_names({"provision_tag": {}}, KNOWN, ["provision_tags"])
+    assert (slips, strangers) == ({}, ["provision_tag is no variable of evernat.aws, and has no effect on the pair."])
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "is_slip"),
+    [
+        ("cluster_fencng", "aws", True),
+        ("cluster_fencng", ["aws"], True),
+        ("cluster_fencng", [], False),
+        ("cluster_fencng", {"a": "b"}, False),
+        ("cluster_node", {"name": "a"}, True),
+        ("cluster_node", [{"name": "a"}, {"name": "b"}], True),
+        ("cluster_node", "name=a", True),
+        ("cluster_node", 7, False),
+        ("cluster_node", "node-7", False),
+        ("cluster_knet_pin", {"interval": 200}, True),
+        ("provison_other", "x", False),
+    ],
+)
+def test_a_value_that_would_fit_our_variable_makes_a_slip_certain(name: str, value: Any, is_slip: bool) -> None:
+    assert bool(check_names({name: value}, KNOWN)[0]) == is_slip
