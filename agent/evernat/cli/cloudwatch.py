@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat cloudwatch`: tells CloudWatch once a minute what a NAT gateway tells it of itself, by the same names.
+"""`evernat cloudwatch`: publish a NAT gateway's metrics to CloudWatch once a minute, under the same names.
 
-A service of its own runs it, on each host. The NAT depends on nothing here.
+A separate systemd unit runs this command on each node. The NAT does not depend on it. Metrics are reported per service,
+which is an egress IP with its routes.
 """
 
 from __future__ import annotations
@@ -28,25 +29,25 @@ if TYPE_CHECKING:
     from evernat.kernel.conntrack import Connection
     from evernat.resources.settings import Settings
 
-    Row = tuple[str, str, float, str, float]  # the gateway's name, the metric's, its value, its unit, when
+    Row = tuple[str, str, float, str, float]  # gateway name, metric name, value, unit, Unix time
 
 
-SETTINGS = "/etc/evernat/cloudwatch.json"  # written by the role monitoring
-CURRENT = "/usr/lib/ocf/lib/evernat-current"  # the library that new programs load
-MINUTE, PEAK_SECONDS = 60.0, 10.0
-SEND_SECONDS = 20.0
-KEPT = 900  # rows that wait for an answer: CloudWatch takes 1000 at once, and an hour of one service has fewer
-# How CloudWatch's codes begin for what it will never take.
-NEVER = ("InvalidParameter", "ValidationError", "InvalidFormat", "MissingParameter")
-TCP, PROTOCOL_PLACE = 6, 32  # within a connection's key
-BYTES, COUNT, NONE = "Bytes", "Count", "None"  # units
+SETTINGS = "/etc/evernat/cloudwatch.json"  # written by the monitoring role
+CURRENT = "/usr/lib/ocf/lib/evernat-current"  # symlink to the installed release of this package
+MINUTE, PEAK_SECONDS = 60.0, 10.0  # seconds: the reporting period, and the window for peak rates
+SEND_TIMEOUT = 20.0  # seconds
+MAX_QUEUED_ROWS = 900  # CloudWatch accepts 1000 rows per call; one service produces fewer in an hour
+# Prefixes of the CloudWatch error codes for which a retry cannot succeed.
+PERMANENT_ERRORS = ("InvalidParameter", "ValidationError", "InvalidFormat", "MissingParameter")
+TCP, PROTOCOL_OFFSET = 6, 32  # TCP's protocol number, and its offset in a conntrack key
+BYTES, COUNT, NONE = "Bytes", "Count", "None"  # CloudWatch units
 ACTIVE = "ActiveConnectionCount"
 
 
 class Meter:
-    """What each service's clients have sent and received since it began: packets and bytes of each way.
+    """Packet and byte totals per service and direction, since the service became active on this node.
 
-    That is what the open connections have carried, and what ended ones had. So no connection has to be remembered.
+    A total is the sum over open and closed connections, so no per-connection history is needed.
     """
 
     def __init__(self) -> None:
@@ -56,36 +57,36 @@ class Meter:
         self._gone: dict[bytes, bytes] = {}
 
     def serve(self, networks: list[tuple[int, int, str]]) -> None:
-        """Whose clients count from now on. A service that leaves begins anew when it comes back."""
+        """Set the client networks to count. A service that leaves this node restarts at zero when it returns."""
         if networks != self._networks:
             self._networks, self._services = networks, {}
         names = {name for _unused, _unused, name in networks}
         self._ended = {name: self._ended.get(name, [0, 0, 0, 0]) for name in names}
 
     def end(self, ended: Iterable[Connection]) -> None:
-        for key, which, client, _unused, carried in ended:
+        for key, entry_id, client, _unused, counts in ended:
             name = self._service_of(client)
-            if name is not None and carried is not None:
-                self._ended[name] = [had + more for had, more in zip(self._ended[name], carried)]
-                self._gone[key] = which
+            if name is not None and counts is not None:
+                self._ended[name] = [totals + more for totals, more in zip(self._ended[name], counts)]
+                self._gone[key] = entry_id
 
     def total(self, table: Iterable[Connection]) -> dict[str, dict[str, int]]:
-        """By service and metric. One that has ended while the table was read is in both."""
-        sums = {name: list(had) for name, had in self._ended.items()}
+        """Return the totals by service and metric. A connection that closed during the dump counts once."""
+        sums = {name: list(totals) for name, totals in self._ended.items()}
         active = dict.fromkeys(sums, 0)
-        for key, which, client, _unused, carried in table:
+        for key, entry_id, client, _unused, counts in table:
             name = self._service_of(client)
-            if name is None or self._gone.get(key) == which:
+            if name is None or self._gone.get(key) == entry_id:
                 continue
-            active[name] += key[PROTOCOL_PLACE] == TCP
-            if carried is not None:
+            active[name] += key[PROTOCOL_OFFSET] == TCP
+            if counts is not None:
                 mine = sums[name]
-                mine[0] += carried[0]
-                mine[1] += carried[1]
-                mine[2] += carried[2]
-                mine[3] += carried[3]
+                mine[0] += counts[0]
+                mine[1] += counts[1]
+                mine[2] += counts[2]
+                mine[3] += counts[3]
         self._gone, self._services = {}, {}
-        return {name: {ACTIVE: active[name], **_by_metric(*had)} for name, had in sums.items()}
+        return {name: {ACTIVE: active[name], **_by_metric(*totals)} for name, totals in sums.items()}
 
     def _service_of(self, client: bytes) -> str | None:
         if client not in self._services:
@@ -94,7 +95,7 @@ class Meter:
 
 
 def _by_metric(packets_up: int, up: int, packets_down: int, down: int) -> dict[str, int]:
-    """What comes in goes out: what is lost between is in PacketsDropCount."""
+    """Map totals to metric names. In and out are reported as equal; losses appear in PacketsDropCount."""
     return {
         "BytesInFromSource": up,
         "BytesOutToDestination": up,
@@ -110,7 +111,7 @@ def _by_metric(packets_up: int, up: int, packets_down: int, down: int) -> dict[s
 def rows(
     gateway: str, before: Mapping[str, int], now: Mapping[str, int], peaks: Mapping[str, float], at: float
 ) -> list[Row]:
-    """A service's minute. Counters that have begun anew, as when rules are loaded, have nothing to tell."""
+    """Return one minute's rows for a service. A counter that was reset, e.g. by a rule reload, reports 0."""
     found: list[Row] = [(gateway, ACTIVE, now[ACTIVE], COUNT, at)]
     for name in now:
         if name != ACTIVE:
@@ -120,7 +121,7 @@ def rows(
 
 
 def parameters_of(namespace: str, waiting: Sequence[Row]) -> dict[str, str]:
-    """Of PutMetricData."""
+    """Return the request parameters for PutMetricData."""
     parameters = {"Action": "PutMetricData", "Namespace": namespace}
     for number, (gateway, name, value, unit, at) in enumerate(waiting, 1):
         member = f"MetricData.member.{number}"
@@ -134,90 +135,93 @@ def parameters_of(namespace: str, waiting: Sequence[Row]) -> dict[str, str]:
 
 
 class Sender:
-    """Keeps what could not be sent, and says once why."""
+    """A CloudWatch sender that queues unsent rows and logs a repeated error only once."""
 
     def __init__(self, settings: Mapping[str, Any], log: Log) -> None:
         self.waiting: list[Row] = []
         self._settings = settings
         self._log = log
-        self._told = ""
+        self._last_error = ""
 
     def send(self, new: Iterable[Row]) -> None:
         from _evernat_core.api import ApiError
 
-        self.waiting = [*self.waiting, *new][-KEPT:]
-        trouble = ""
+        self.waiting = [*self.waiting, *new][-MAX_QUEUED_ROWS:]
+        reason = ""
         if self.waiting:
             try:
-                _ask(parameters_of(self._settings["namespace"], self.waiting), self._settings["region"])
+                _put_metric_data(parameters_of(self._settings["namespace"], self.waiting), self._settings["region"])
                 self.waiting = []
             except ApiError as error:
-                trouble = str(error)
-                if error.code.startswith(NEVER):
+                reason = str(error)
+                if error.code.startswith(PERMANENT_ERRORS):
                     self.waiting = []
-        if trouble and trouble != self._told:
-            self._log("warning", action="cloudwatch", reason=trouble)
-        self._told = trouble
+        if reason and reason != self._last_error:
+            self._log("warning", action="cloudwatch", reason=reason)
+        self._last_error = reason
 
 
-def _ask(parameters: Mapping[str, str], region: str) -> None:
-    """Raises ApiError. A connection would not live for a minute, nor credentials for ever: each call has its own."""
+def _put_metric_data(parameters: Mapping[str, str], region: str) -> None:
+    """Send one request. Raises ApiError.
+
+    Each call uses a new client, because an idle connection does not last a minute and credentials expire.
+    """
     from evernat.aws import session
 
     client = session.service_client("monitoring", region)
     try:
-        client.ask(parameters, SEND_SECONDS)
+        client.ask(parameters, SEND_TIMEOUT)
     finally:
         client.server.close()
 
 
 class Host:
-    """What this host counts for all that it serves, since it booted."""
+    """Node-wide counters since boot, shared by all services that are active on this node."""
 
     def __init__(self, settings: Settings) -> None:
         self._path = data_path.DataPath(settings.data_path, settings.service_id)
         self._mac = settings.mac_address
 
     def counters(self) -> dict[str, int]:
-        """Raises OSError. A link that has just left has counted nothing."""
-        told = dict(each.split("=") for each in " ".join(self._path.query("counters")).split() if "=" in each)
+        """Return the counters by metric name. A link that was just detached counts as 0. Raises OSError."""
+        counts = dict(each.split("=") for each in " ".join(self._path.query("counters")).split() if "=" in each)
         state = throttling.load()
         lost = self.link("rx_dropped") + self.link("tx_dropped") + (sum(state.totals.values()) if state else 0)
         return {
-            "ConnectionAttemptCount": int(told.get("asked", 0)),
-            "ConnectionEstablishedCount": int(told.get("answered", 0)),
+            "ConnectionAttemptCount": int(counts.get("asked", 0)),
+            "ConnectionEstablishedCount": int(counts.get("answered", 0)),
             "ErrorPortAllocation": conntrack_stats.dropped().get("insert_failed", 0),
             "PacketsDropCount": lost,
         }
 
     def link(self, name: str) -> int:
-        """One of the counters of the clients' link. Raises OSError."""
+        """Return one counter of the link that carries client traffic. Raises OSError."""
         with Netlink() as kernel:
             link = find_link(self._mac, kernel.links())
         return procfs.link_counter(link.name, name) if link else 0
 
 
-def _rest() -> float:
-    """Seconds until the next minute of the clock: CloudWatch sorts by them."""
+def _seconds_to_next_minute() -> float:
+    """Return the seconds until the next full minute, because CloudWatch aggregates by clock minute."""
     return MINUTE - time.time() % MINUTE
 
 
-class Minutes:
-    """Looks for a minute at a time."""
+class Sampler:
+    """A collector that measures traffic one minute at a time."""
 
     def __init__(self, settings: Mapping[str, Any], ends: conntrack.DestroyEvents) -> None:
         self._settings = settings
         self._ends = ends
         self._meter = Meter()
-        self._before: dict[str, dict[str, int]] | None = None  # None: the first minute has nothing to compare with
+        self._before: dict[str, dict[str, int]] | None = None  # None until the first minute has a baseline
         self._host_before: dict[str, int] | None = None
 
     def next(self) -> list[Row]:
-        """What to tell of the minute that begins now. Raises OSError."""
+        """Measure until the end of the current minute and return its rows. Raises OSError."""
         served = list(snapshot.settings_here())
         self._meter.serve(top.networks_of(served))
         if not served:
-            self._hear(_rest())
+            self._receive_events(_seconds_to_next_minute())
             self._before, self._host_before = {}, None
             return []
         host = Host(served[0][1])
@@ -226,7 +230,7 @@ class Minutes:
         if self._before is None:
             self._before = self._total()
         peaks = self._peaks(host)
-        at = round(time.time() / MINUTE) * MINUTE - MINUTE / 2  # within the minute that is over
+        at = round(time.time() / MINUTE) * MINUTE - MINUTE / 2  # the middle of the minute that just ended
         now, host_now = self._total(), host.counters()
         found = []
         for service, _unused in served:
@@ -238,19 +242,22 @@ class Minutes:
         return found
 
     def _peaks(self, host: Host) -> dict[str, float]:
-        """The highest rates of about ten seconds, until the minute is over. What is forwarded is received once."""
+        """Sample until the end of the minute, and return the highest rates over windows of about ten seconds.
+
+        The receive counters suffice, because each forwarded packet is received exactly once.
+        """
         peaks = {"PeakBytesPerSecond": 0.0, "PeakPacketsPerSecond": 0.0}
-        rest = _rest()
+        rest = _seconds_to_next_minute()
         parts = max(1, round(rest / PEAK_SECONDS))
         for _unused in range(parts):
             began, before = time.monotonic(), [host.link("rx_bytes"), host.link("rx_packets")]
-            self._hear(rest / parts)
+            self._receive_events(rest / parts)
             took, after = time.monotonic() - began, [host.link("rx_bytes"), host.link("rx_packets")]
             for name, old, new in zip(peaks, before, after):
                 peaks[name] = max(peaks[name], (new - old) / took)
         return peaks
 
-    def _hear(self, seconds: float = 0.0) -> None:
+    def _receive_events(self, seconds: float = 0.0) -> None:
         self._ends.receive(seconds)
         for piece in self._ends.pieces:
             self._meter.end(conntrack.read(piece))
@@ -258,12 +265,12 @@ class Minutes:
 
     def _total(self) -> dict[str, dict[str, int]]:
         table = conntrack.dump()
-        self._hear()
+        self._receive_events()
         return self._meter.total(each for piece in table for each in conntrack.read(piece))
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Until another release is installed: systemd starts it again."""
+    """Publish metrics until another release is installed, then exit so that systemd starts the new code."""
     try:
         with open(SETTINGS, encoding="utf-8") as file:
             settings = json.load(file)
@@ -273,10 +280,10 @@ def main(arguments: Sequence[str]) -> int:
     log, mine = Log("evernat", os.environ), os.path.realpath(CURRENT)
     sender = Sender(settings, log)
     with conntrack.DestroyEvents() as ends:
-        minutes = Minutes(settings, ends)
+        sampler = Sampler(settings, ends)
         while os.path.realpath(CURRENT) == mine:
             try:
-                sender.send(minutes.next())
+                sender.send(sampler.next())
             except OSError as error:
                 log("warning", action="cloudwatch", reason=str(error))
                 time.sleep(MINUTE)

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat look [FILE]`, for evernat-metrics.service: one look at the pair, for Prometheus and for events."""
+"""`evernat look [FILE]`: check the cluster once, write Prometheus metrics to FILE, and queue problem events.
+
+evernat-metrics.service runs this command periodically.
+"""
 
 from __future__ import annotations
 
@@ -15,12 +18,12 @@ if TYPE_CHECKING:
 
 
 def main(arguments: Sequence[str]) -> int:
-    surveys = snapshot.take(is_root=True)
-    code = metrics.write(surveys, arguments[0]) if arguments else 0
+    snapshots = snapshot.take(is_root=True)
+    code = metrics.write(snapshots, arguments[0]) if arguments else 0
     try:
         if spool.read_settings():
-            notify.queue_events(surveys)
+            notify.queue_events(snapshots)
     except OSError as error:
-        sys.stderr.write(f"evernat look: new troubles could not be told: {error}\n")
+        sys.stderr.write(f"evernat look: could not queue events for new problems: {error}\n")
         code = 1
     return code

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat move`: a planned move of the interface, or of services. It works on either host.
+"""`evernat move`: switch the floating ENI, or egress IPs ("services"), over to another node. Runs on any node.
 
-The new host gets the node attribute `wanted`, by which a rule of the cluster lets it take over from a host that serves.
+The command sets the node attribute `wanted` on the target node. A Pacemaker rule then lets that node take over from the
+active node (the "holder").
 """
 
 from __future__ import annotations
@@ -39,40 +40,44 @@ if TYPE_CHECKING:
 
 
 USAGE = """usage: evernat move [HOST | --from HOST] [--service NAME] [--check] [--json] [--timeout SECONDS]
-  evernat move                 the interface to the other host; with a host per zone, each service to its home
-  evernat move nat-b           all to nat-b
-  evernat move --from nat-a    all that nat-a serves to the other host
-  --service NAME               one service alone, by the name of its home
-  --check                      say what would move, and move nothing
-Exit code: 0 done or nothing to do, 1 not moved, 2 not moved and not served, 3 wrong arguments. It needs root.
+  evernat move                 switch over to the standby; in multi-AZ, fail back to the preferred nodes
+  evernat move nat-b           switch everything over to nat-b
+  evernat move --from nat-a    drain nat-a
+  --service NAME               move only the egress IP whose preferred node is NAME
+  --check                      dry run: show what would move
+Exit code: 0 done or nothing to do, 1 refused or failed, 2 failed and no NAT, 3 wrong arguments. Requires root.
 """
-DONE, NOT_MOVED, NOT_SERVED, WRONG = 0, 1, 2, 3
-SECONDS = 240  # a start may take 180, and the stop before it 60
-REST_SECONDS = 30  # for what Pacemaker is at
+DONE, NOT_MOVED, NOT_SERVED, USAGE_ERROR = 0, 1, 2, 3  # exit codes
+DEFAULT_TIMEOUT = 240  # seconds: a start may take 180, and the preceding stop 60
+IDLE_TIMEOUT = 30  # seconds for Pacemaker to finish pending actions
 POLL_INTERVAL = 0.3
 PROBE_SECONDS = 0.1
-SILENT_PROBES = 3  # in a row that are an outage, and no lost packets
-NO_CIB = "<cib/>"  # only crm_mon is asked while something moves
-# Whatever ends this program ends its request: the shell reads until then.
-UNTIL_THE_END = 'cat >/dev/null; for try in 1 2 3 4 5; do "$0" "$@" && exit; sleep 1; done; exit 1'
+SILENT_PROBES = 3  # consecutive lost probes that count as downtime rather than packet loss
+NO_CIB = "<cib/>"  # placeholder: only crm_mon is polled during a switchover
+# Withdraws the request however this process ends: the shell runs its arguments once its standard input closes.
+RUN_ON_EXIT = 'cat >/dev/null; for try in 1 2 3 4 5; do "$0" "$@" && exit; sleep 1; done; exit 1'
 
 
 class Refused(Exception):
-    """Nothing was changed."""
+    """The switchover was refused before anything changed."""
 
 
 class Options:
+    """The parsed command-line options."""
+
     def __init__(self) -> None:
         self.to = self.old = self.service = ""
         self.checks = self.as_json = False
-        self.seconds = SECONDS
+        self.seconds = DEFAULT_TIMEOUT
 
 
 class Move:
-    """What is to move, from a host to another one, and what came of it.
+    """One service's switchover from node `old` to node `new`, and its result.
 
-    holder: who serves now. failed: why a start on the new host failed. is_lost: the new host has left the cluster.
-    without_nat: seconds for which nobody served; None if this host can't tell, because it is neither of the two.
+    holder: the currently active node.
+    failed: why the start on the new node failed.
+    is_lost: the new node has left the cluster.
+    without_nat: downtime in seconds; None if this node is neither of the two and cannot measure it.
     """
 
     def __init__(self, seen: Snapshot, old: str, new: str) -> None:
@@ -101,8 +106,8 @@ def main(arguments: Sequence[str]) -> int:
     if options is None:
         return usage.help_or_problem(arguments, USAGE)
     if os.geteuid() != 0:
-        sys.stderr.write("Only root may move what the hosts serve. Run: sudo evernat move\n")
-        return WRONG
+        sys.stderr.write("Only root may start a switchover. Run: sudo evernat move\n")
+        return USAGE_ERROR
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     planned: list[Move] = []
     refused = ""
@@ -111,11 +116,11 @@ def main(arguments: Sequence[str]) -> int:
         if not options.checks:
             _send_connections(planned)
             for move in planned:
-                _carry_out(move, Deadline(options.seconds))
+                _switch_over(move, Deadline(options.seconds))
     except Refused as error:
         refused = f"Nothing was changed: {error}"
     except KeyboardInterrupt:
-        refused = "Interrupted: nobody wants the move any more. evernat status shows who serves."
+        refused = "Interrupted: the switchover request was withdrawn. evernat status shows the active node."
     text = [refused] if refused else report_lines(planned, options)
     code = NOT_MOVED if refused else exit_code(planned, options.checks)
     if options.as_json:
@@ -132,7 +137,7 @@ def exit_code(planned: Sequence[Move], checks: bool) -> int:
 
 
 def _options(arguments: Sequence[str]) -> Options | None:
-    """None for wrong ones."""
+    """Parse the arguments. Return None if they are invalid."""
     options = Options()
     left = words(arguments)
     while left:
@@ -155,9 +160,9 @@ def _options(arguments: Sequence[str]) -> Options | None:
 
 
 def _choose(options: Options) -> list[Move]:
-    """What is to move, and could. Raises Refused."""
-    if not _rests():
-        raise Refused(f"Pacemaker was still busy after {REST_SECONDS} s: crm_mon -1rf shows what it does.")
+    """Plan the switchovers and check their preconditions. Raises Refused."""
+    if not _wait_until_idle():
+        raise Refused(f"Pacemaker was still busy after {IDLE_TIMEOUT} s: crm_mon -1rf shows its pending actions.")
     planned = plan(snapshot.take(is_root=True), options)
     found = dict.fromkeys(text for move in planned for text in against(move))
     if found:
@@ -165,93 +170,102 @@ def _choose(options: Options) -> list[Move]:
     return planned
 
 
-def plan(surveys: Sequence[Snapshot], options: Options) -> list[Move]:
-    """Pure: what is to move. Raises Refused where that cannot be told."""
-    first = surveys[0].cluster
+def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
+    """Return the switchovers that the options ask for, without I/O. Raises Refused if they cannot be planned."""
+    first = snapshots[0].cluster
     if first is None:
-        raise Refused(f"Pacemaker does not answer on this host: {surveys[0].no_cluster}. Try it on the other one.")
-    hosts = list(snapshot.hosts_of(surveys))
+        raise Refused(f"Pacemaker does not respond on this node: {snapshots[0].no_cluster}. Try another node.")
+    hosts = list(snapshot.hosts_of(snapshots))
     for name in filter(None, (options.to, options.old)):
         if name not in hosts:
-            raise Refused(f"{name} is none of the hosts {' and '.join(hosts)}.")
-    if options.service not in ("", *(seen.service.name for seen in surveys)):
-        served = " and ".join(seen.service.whom for seen in surveys)
-        raise Refused(f"there is no service {options.service}: the hosts serve {served}.")
+            raise Refused(f"{name} is not one of the nodes {' and '.join(hosts)}.")
+    if options.service not in ("", *(seen.service.name for seen in snapshots)):
+        served = " and ".join(seen.service.whom for seen in snapshots)
+        raise Refused(f"there is no service {options.service}: the nodes serve {served}.")
     planned = []
-    for seen in surveys:
+    for seen in snapshots:
         holder, home = (seen.cluster.holder, seen.cluster.home) if seen.cluster else ("", "")
         name = seen.service.name
-        own = list(seen.cluster.hosts) if seen.cluster else []  # of three hosts or more, each service has two
+        own = list(seen.cluster.hosts) if seen.cluster else []  # two per service, even in larger clusters
         if not holder:
-            worst = next((f"{each.text}. To end that: {each.remedy}" for each in troubles.find(seen)), "")
-            raise Refused(f"{worst or f'no host serves {seen.service.whom}'}.")
+            worst = next((f"{each.text}. Fix: {each.remedy}" for each in troubles.find(seen)), "")
+            raise Refused(f"{worst or f'no node serves {seen.service.whom}'}.")
         other = next((name for name in own if name != holder), "")
         goes_home = home in own and not (options.old or options.service)
         to = options.to or (home if goes_home else other)
         if options.service and options.service == name and to not in own:
-            raise Refused(f"{to} does not stand in for {name}: only {' and '.join(own)} may serve {seen.service.whom}.")
+            raise Refused(
+                f"{to} is not the standby for {name}: only {' and '.join(own)} may serve {seen.service.whom}."
+            )
         if to in own and to != holder and options.old in ("", holder) and options.service in ("", name):
             planned.append(Move(seen, holder, to))
     return planned
 
 
 def against(move: Move) -> list[str]:
-    """Pure: what keeps the new host from taking over, or would bring it back. Each with its remedy."""
+    """Return the problems that would block or revert a switchover, each with its fix. No I/O."""
     seen, new = move.seen, move.new
     is_ready = troubles.is_ready(seen, new)
-    # Services are served while the new host tries. A start of the interface that fails costs the clients its time.
-    grave = ("by-hand",) if seen.service.overlaps else ("by-hand", "failed")
+    # In multi-AZ the old node keeps forwarding during the attempt. A failed start of the floating ENI is downtime.
+    blocking_kinds = ("by-hand",) if seen.service.overlaps else ("by-hand", "failed")
     found = [
-        f"{trouble.text}. To end that: {trouble.remedy}"
+        f"{trouble.text}. Fix: {trouble.remedy}"
         for trouble in troubles.find(seen)
         if trouble.kind not in catalog.ROLLOUT_KINDS
-        if ((trouble.host or new) == new and (not is_ready or trouble.kind in grave))
+        if ((trouble.host or new) == new and (not is_ready or trouble.kind in blocking_kinds))
         or (trouble.host == move.old and trouble.kind == "by-hand")
     ]
     if seen.cluster and not seen.cluster.accepts_move_requests:
-        found.append(f"Pacemaker's rules are of an earlier release. To end that: {fixes.RECONFIGURE[seen.tool]}")
+        found.append(f"Pacemaker's rules are from an earlier release. Fix: {fixes.RECONFIGURE[seen.tool]}")
     return found if found or is_ready else [f"{new} could not take over {seen.service.whom}: see evernat status there"]
 
 
 def report_lines(planned: Sequence[Move], options: Options) -> list[str]:
-    """Pure: what is said in the end, or of what would move."""
+    """Return the output lines: the results, or the plan for --check. No I/O."""
     if not planned:
         is_named = options.to or options.old or options.service
-        return ["There is nothing to move." if is_named else "Each service is at home. To free a host, name it."]
-    return [_would(move) if options.checks else _did(move) for move in planned]
+        return [
+            "There is nothing to move."
+            if is_named
+            else "Each egress IP is on its preferred node. To drain a node, use --from."
+        ]
+    return [_describe_plan(move) if options.checks else _describe_result(move) for move in planned]
 
 
-def _would(move: Move) -> str:
-    return f"T{move.seen.service.what[1:]} would go from {move.old} to {move.new}."
+def _describe_plan(move: Move) -> str:
+    return f"T{move.seen.service.what[1:]} would move from {move.old} to {move.new}."
 
 
-def _did(move: Move) -> str:
+def _describe_result(move: Move) -> str:
     service, steps = move.seen.service, status.phases(move.phases)
-    gap = f"The clients were without NAT for {move.without_nat or 0:.1f} s{f' ({steps})' if steps else ''}."
+    gap = f"Downtime was {move.without_nat or 0:.1f} s{f' ({steps})' if steps else ''}."
     if not move.without_nat:
-        gap = "" if move.without_nat is None else "The clients had NAT all the time."
+        gap = "" if move.without_nat is None else "There was no downtime."
     if move.holder == move.new:
         return f"T{service.what[1:]} went from {move.old} to {move.new}. {gap}".rstrip()
     whom = service.whom
-    now = f"{move.holder or 'No host'} serves {whom} now. {gap}"
+    now = f"{move.holder or 'No node'} serves {whom} now. {gap}"
     if move.is_lost:
-        return f"{move.new} was lost, and did not take over {whom}. {now} evernat status says what to do."
+        return f"{move.new} was lost, and did not take over {whom}. {now} Run evernat status for the fix."
     return (
-        f"{move.new} did not take over {whom}: {move.failed or 'it did not serve in time'}. {now}"
-        f" journalctl -t '{service.agent}({service.resource})' on {move.new} and crm_mon -1rf tell more."
+        f"{move.new} did not take over {whom}: {move.failed or 'it did not become active in time'}. {now}"
+        f" journalctl -t '{service.agent}({service.resource})' on {move.new} and crm_mon -1rf show details."
     )
 
 
-def _rests() -> bool:
-    """Whether Pacemaker has nothing left to do, or soon has not. The command that waits takes two seconds at least."""
+def _wait_until_idle() -> bool:
+    """Wait for Pacemaker to become idle, and return whether it did.
+
+    Check first, because `crm_resource --wait` takes at least two seconds.
+    """
     if commands.is_idle():
         return True
-    child = commands.begin(["crm_resource", "--wait", "--timeout", f"{REST_SECONDS}s"])
-    return commands.end(child, Deadline(REST_SECONDS + 5.0))[0] in (0, commands.NOT_RUN)
+    child = commands.begin(["crm_resource", "--wait", "--timeout", f"{IDLE_TIMEOUT}s"])
+    return commands.end(child, Deadline(IDLE_TIMEOUT + 5.0))[0] in (0, commands.NOT_RUN)
 
 
 def _send_connections(planned: Sequence[Move]) -> None:
-    """The new host has them already. What a lost message left out comes with these."""
+    """Resynchronize conntrack entries to the new node, in case a replication message was lost."""
     for move in planned:
         if move.seen.settings and move.seen.settings.replication:
             request = "-B" if move.old == move.seen.name else "-n"
@@ -259,26 +273,26 @@ def _send_connections(planned: Sequence[Move]) -> None:
 
 
 class Request:
-    """The new host is wanted. A boot forgets it, too."""
+    """A switchover request: the attribute `wanted` on the new node. `end()` or a reboot removes it."""
 
     def __init__(self, service: Service, name: str) -> None:
         request = ["attrd_updater", "--name", f"{WANTED}{service.suffix}", "--node", name]
         self._child = subprocess.Popen(
-            ["sh", "-c", UNTIL_THE_END, *request, "--delete"],
+            ["sh", "-c", RUN_ON_EXIT, *request, "--delete"],
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             start_new_session=True,
         )
         code, output = commands.end(commands.begin([*request, "--update", "1"]), Deadline(commands.ATTRD_SECONDS))
-        self.problem = f"Pacemaker did not take the request: {one_line(output)}" if code else ""
+        self.problem = f"Pacemaker did not accept the request: {one_line(output)}" if code else ""
 
     def end(self) -> None:
         self._child.communicate()
 
 
-class Clients(threading.Thread):
-    """Looks ten times a second whether a host serves, this one or the other. `without_nat`: seconds without one."""
+class DowntimeMeter(threading.Thread):
+    """A thread that checks every 100 ms whether either node is active. `without_nat` is the downtime in seconds."""
 
     def __init__(self, settings: Settings) -> None:
         super().__init__(daemon=True)
@@ -307,8 +321,8 @@ class Clients(threading.Thread):
             return False
 
 
-def _carry_out(move: Move, deadline: Deadline) -> None:
-    """Returns once the new host serves, or, if it has failed to or was lost, once any does."""
+def _switch_over(move: Move, deadline: Deadline) -> None:
+    """Request a switchover and wait until the new node is active or, if it fails or is lost, until any node is."""
     service, new, began = move.seen.service, move.new, time.time()
     assert move.seen.cluster
     known = set(move.seen.cluster.hosts[new].failed_starts)
@@ -320,11 +334,11 @@ def _carry_out(move: Move, deadline: Deadline) -> None:
         move.failed = next(
             (why for which, why in there.failed_starts.items() if which not in known), request.problem or lost
         )
-        # While its watcher still bars it, only the request keeps the service there.
+        # While the watcher still bars the new node, only the request keeps the service there.
         is_there = pair.holder == new and not pair.is_shared and there.attributes.get(BARRED) != "1"
         return bool(move.failed) or is_there
 
-    clients = Clients(move.seen.settings) if move.seen.settings else None
+    clients = DowntimeMeter(move.seen.settings) if move.seen.settings else None
     if clients:
         clients.start()
     try:
@@ -334,7 +348,7 @@ def _carry_out(move: Move, deadline: Deadline) -> None:
         finally:
             request.end()
         if move.failed and service.overlaps:
-            # Pacemaker takes it for failed on the old host as well, and would soon restart it there.
+            # Pacemaker marks the resource as failed on the old node too, and would soon restart it there.
             commands.end(commands.begin(["crm_resource", "--refresh", "--resource", service.resource]), Deadline(30.0))
         if pair is None or pair.holder != new:
             pair = _wait(service, lambda seen: bool(seen.holder), deadline)
@@ -349,7 +363,10 @@ def _carry_out(move: Move, deadline: Deadline) -> None:
 
 
 def _wait(service: Service, is_over: Callable[[Cluster], bool], deadline: Deadline) -> Cluster | None:
-    """What Pacemaker told last: it may be silent for a while, as in an election. At least one look."""
+    """Poll crm_mon, at least once, until `is_over` or the deadline. Return the last state that was read.
+
+    Pacemaker may not respond for a while, for example during an election.
+    """
     pair = None
     while True:
         code, monitor = commands.end(commands.begin(commands.MONITOR), Deadline(commands.ATTRD_SECONDS))

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat status`: the pair on one screen, or as JSON; and `evernat metrics`: the same as numbers for Prometheus.
+"""`evernat status` and `evernat metrics`: print the cluster's state as text, JSON or Prometheus metrics.
 
-The exit code is that of a Nagios plugin: 0 sound, 1 warning, 2 critical, 3 not known.
+The exit code of `status` follows Nagios: 0 healthy, 1 warning, 2 critical, 3 unknown. There is one snapshot per service
+(an egress IP with its routes). A "trouble" is a detected problem, and the "holder" is the active node.
 """
 
 from __future__ import annotations
@@ -26,22 +27,22 @@ if TYPE_CHECKING:
 
 
 OK, WARNING, CRITICAL, UNKNOWN = 0, 1, 2, 3
-MOVES_SHOWN = 5
-MACHINE = ("address", "zone", "instance_id")  # of a host, to find it
-SERVES = "serves {}"
-RED, PLAIN = "\033[31m", "\033[0m"  # on a terminal
+MOVES_SHOWN = 5  # number of recent failovers to list
+INSTANCE_FIELDS = ("address", "zone", "instance_id")  # shown to identify each node
+SERVES = "serves {}"  # role of the active node; {} is the service
+RED, PLAIN = "\033[31m", "\033[0m"  # ANSI color codes
 
 
 def main(arguments: Sequence[str]) -> int:
     verb, options = (arguments[0] if arguments else ""), list(arguments[1:])
     if verb == "status" and options in ([], ["--json"]):
-        surveys = snapshot.take(os.geteuid() == 0)
-        found = troubles.find_all(surveys)
+        snapshots = snapshot.take(os.geteuid() == 0)
+        found = troubles.find_all(snapshots)
         if options:
-            print(json.dumps(as_data(surveys, found), indent=2))
+            print(json.dumps(as_data(snapshots, found), indent=2))
         else:
-            print("\n".join(as_text(surveys, found, time.time(), in_colour=_likes_colour())))
-        return exit_code(surveys[0], found)
+            print("\n".join(as_text(snapshots, found, time.time(), in_colour=_use_color())))
+        return exit_code(snapshots[0], found)
     if verb == "metrics" and len(options) < 2:
         from evernat.health import metrics
 
@@ -60,20 +61,20 @@ def exit_code(seen: Snapshot, found: Sequence[Trouble]) -> int:
     return WARNING if levels else OK
 
 
-def as_data(surveys: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str, Any]:
-    """For JSON. What is not known is null.
+def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str, Any]:
+    """Return the JSON output. Unknown values are null.
 
-    What a service has of its own is in the list `services`. Programs know a pair that shares an interface by having no
-    such list: there it stands beside the rest.
+    In multi-AZ, per-service fields are in the list `services`. In single-AZ they are at the top level, and consumers
+    recognize that topology by the absence of the list.
     """
-    first, links = surveys[0], snapshot.by_link(surveys)
+    first, links = snapshots[0], snapshot.by_link(snapshots)
     names = ("kind", "level", "host", "text", "remedy", "passes")
     data = {
         "pair": first.pair or None,
         "this_host": first.name,
         "version": __version__,
-        "served": first.cluster and all(seen.cluster and seen.cluster.holder for seen in surveys),
-        "hosts": hosts_as_data(surveys),
+        "served": first.cluster and all(seen.cluster and seen.cluster.holder for seen in snapshots),
+        "hosts": hosts_as_data(snapshots),
         "fast_path_gives_way_to": first.fast_path_yields_to,
         "connections": first.connections,
         "connections_max": first.connections_max,
@@ -84,8 +85,8 @@ def as_data(surveys: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str, 
         "unseen": first.unseen,
     }
     if first.service.name:
-        named = ({"name": seen.service.name, "home": seen.cluster and seen.cluster.home} for seen in surveys)
-        return {**data, "services": [{**name, **service_as_data(seen)} for name, seen in zip(named, surveys)]}
+        named = ({"name": seen.service.name, "home": seen.cluster and seen.cluster.home} for seen in snapshots)
+        return {**data, "services": [{**name, **service_as_data(seen)} for name, seen in zip(named, snapshots)]}
     known = {name: getattr(first.settings, name, None) for name in ("interface_id", "private_ip")}
     return {**data, **known, **service_as_data(first)}
 
@@ -105,21 +106,24 @@ def service_as_data(seen: Snapshot) -> dict[str, Any]:
     }
 
 
-def hosts_as_data(surveys: Sequence[Snapshot]) -> list[dict[str, Any]] | None:
-    """What each host is to these services. serves: one at least. ready: it could take over what it stands in for."""
+def hosts_as_data(snapshots: Sequence[Snapshot]) -> list[dict[str, Any]] | None:
+    """Return each node's state for the given services.
+
+    `serves`: it is active for at least one. `ready`: it could take over all for which it is the standby.
+    """
     return (
         None
-        if surveys[0].cluster is None
+        if snapshots[0].cluster is None
         else [
             {
                 "name": name,
                 "online": host.online,
-                "serves": any(seen.cluster and name == seen.cluster.holder for seen in surveys),
-                "ready": all(troubles.is_ready(seen, name) for seen in surveys if _may_serve(seen, name)),
-                **{key: surveys[0].machines.get(name, {}).get(key) or None for key in MACHINE},
-                "gone_since": surveys[0].gone.get(name),
+                "serves": any(seen.cluster and name == seen.cluster.holder for seen in snapshots),
+                "ready": all(troubles.is_ready(seen, name) for seen in snapshots if _may_serve(seen, name)),
+                **{key: snapshots[0].machines.get(name, {}).get(key) or None for key in INSTANCE_FIELDS},
+                "gone_since": snapshots[0].gone.get(name),
             }
-            for name, host in snapshot.hosts_of(surveys).items()
+            for name, host in snapshot.hosts_of(snapshots).items()
         ]
     )
 
@@ -128,27 +132,27 @@ def _may_serve(seen: Snapshot, name: str) -> bool:
     return seen.cluster is not None and name in seen.cluster.hosts
 
 
-def _likes_colour() -> bool:
-    """Whoever reads it: no file and no other program (no-color.org)."""
+def _use_color() -> bool:
+    """Return whether the output is a terminal and the user has not disabled color (no-color.org)."""
     return sys.stdout.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
 def as_text(
-    surveys: Sequence[Snapshot], found: Sequence[Trouble], now: float, in_colour: bool = False
+    snapshots: Sequence[Snapshot], found: Sequence[Trouble], now: float, in_colour: bool = False
 ) -> Iterator[str]:
-    """The lines of one screen."""
-    first = surveys[0]
-    for seen in surveys:
+    """Yield the lines of the text output."""
+    first = snapshots[0]
+    for seen in snapshots:
         yield headline(seen, now)
     yield ""
     if first.cluster:
-        for name in snapshot.hosts_of(surveys):
-            known = ", ".join(filter(None, (first.machines.get(name, {}).get(key) for key in MACHINE)))
-            roles = _roles([seen for seen in surveys if _may_serve(seen, name)], name)
+        for name in snapshot.hosts_of(snapshots):
+            known = ", ".join(filter(None, (first.machines.get(name, {}).get(key) for key in INSTANCE_FIELDS)))
+            roles = _roles([seen for seen in snapshots if _may_serve(seen, name)], name)
             yield f"  {name:12} {roles}{f' ({known})' if known else ''}"
         yield ""
     yield from connections(first)
-    for seen in surveys:
+    for seen in snapshots:
         yield from moves(seen)
     if not found and first.cluster:
         yield "Nothing needs attention."
@@ -162,7 +166,7 @@ def as_text(
 
 
 def headline(seen: Snapshot, now: float) -> str:
-    """Who serves, and since when."""
+    """Return the line that shows which node is active for a service, and since when."""
     pair = seen.cluster
     addresses = [
         *(seen.settings.addresses if seen.settings else ()),
@@ -172,45 +176,45 @@ def headline(seen: Snapshot, now: float) -> str:
     what = f"{seen.service.whom}{f' ({known})' if known else ''}"
     if pair is None:
         why = (
-            "Pacemaker does not answer here"
+            "Pacemaker does not respond here"
             if seen.is_root
-            else "only root may ask Pacemaker. Run: sudo evernat status"
+            else "only root may query Pacemaker. Run: sudo evernat status"
         )
-        return f"Who serves {what} is not known: {why}."
+        return f"The active node for {what} is unknown: {why}."
     if not pair.holder:
         return f"{seen.pair}: {_between_holders(seen, pair, what, now)}."
-    here = ", this host," if pair.holder == seen.name else ""
-    since = "" if pair.since is None else f" since {_moment(pair.since)} ({_duration(now - pair.since)})"
+    here = ", this node," if pair.holder == seen.name else ""
+    since = "" if pair.since is None else f" since {_timestamp(pair.since)} ({_duration(now - pair.since)})"
     return f"{seen.pair}: {pair.holder}{here} serves {what}{since}."
 
 
 def _between_holders(seen: Snapshot, pair: Cluster, what: str, now: float) -> str:
-    """What is so while Pacemaker knows of no holder: for some seconds that is a takeover."""
+    """Describe a service that has no active node in Pacemaker, as is normal for a few seconds during a failover."""
     step = pair.step
     if step:
         since = "" if step.since is None else f", since {max(0.0, now - step.since):.0f} s"
-        return f"{step.host} {'is taking' if step.task == 'start' else 'gives up'} {what}{since}"
+        return f"{step.host} {'is taking' if step.task == 'start' else 'is releasing'} {what}{since}"
     if seen.is_served_elsewhere:
-        return f"the other host, which Pacemaker has lost, serves {what}"
-    return f"nobody serves {what}"
+        return f"the other node, which Pacemaker cannot reach, serves {what}"
+    return f"no node serves {what}"
 
 
-def _roles(surveys: Sequence[Snapshot], name: str) -> str:
-    """What a host is to the services. First comes what it serves."""
+def _roles(snapshots: Sequence[Snapshot], name: str) -> str:
+    """Describe a node's roles for all services, active roles first."""
     found: dict[str, list[str]] = {SERVES: []}
-    for seen in surveys:
+    for seen in snapshots:
         whom = "its own clients" if seen.service.name == name else seen.service.whom
         found.setdefault(role(seen, name), []).append(whom)
     return ", ".join(text.format(" and ".join(whom)) for text, whom in found.items() if whom)
 
 
 def role(seen: Snapshot, name: str) -> str:
-    """What a host is to one service."""
+    """Return a node's role for one service, with {} as a placeholder for the service."""
     pair = seen.cluster
     if pair and name == pair.holder:
         return SERVES
     if pair and pair.step and name == pair.step.host:
-        return "is taking {}" if pair.step.task == "start" else "gives up {}"
+        return "is taking {}" if pair.step.task == "start" else "is releasing {}"
     if pair and pair.hosts[name].leaves:
         return "is shutting down"
     if troubles.is_ready(seen, name):
@@ -222,31 +226,31 @@ def connections(seen: Snapshot) -> Iterator[str]:
     if seen.connections is not None and seen.connections_max:
         share = 100 * seen.connections / seen.connections_max
         replicated = seen.replication.replicated if seen.replication and not seen.here else 0
-        others = f", and {replicated} replicated from the other host" if replicated else ""
-        yield f"{seen.connections} connections here, {share:.0f} % of what the kernel can track{others}."
+        others = f", and {replicated} replicated from the other node" if replicated else ""
+        yield f"{seen.connections} connections here, {share:.0f} % of the conntrack table{others}."
         if seen.here and seen.fast_path_yields_to:
             chains = " and ".join(seen.fast_path_yields_to)
-            yield f"No fast path, because your firewall rules are to see all packets ({chains})."
+            yield f"The fast path is off so that your firewall rules see all packets ({chains})."
         yield ""
 
 
 def moves(seen: Snapshot) -> Iterator[str]:
     if not seen.moves:
         return
-    yield f"Last moves of {seen.service.what} to this host:"
+    yield f"Recent failovers of {seen.service.what} to this node:"
     for move in reversed(seen.moves[-MOVES_SHOWN:]):
         steps = phases(move.get("phases", {}))
         took = f"{move.get('seconds', 0):.1f} s" + (f" ({steps})" if steps else "")
-        yield f"  {_moment(move.get('at', 0))}  {took}: {move.get('why', '')}"
+        yield f"  {_timestamp(move.get('at', 0))}  {took}: {move.get('why', '')}"
     yield ""
 
 
 def phases(took: Mapping[str, float]) -> str:
-    """The steps of a move that took time, with their seconds."""
+    """Format the phases of a failover with their durations in seconds, omitting negligible ones."""
     return ", ".join(f"{name} {seconds:.1f}" for name, seconds in took.items() if seconds >= 0.05)
 
 
-def _moment(seconds: float) -> str:
+def _timestamp(seconds: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(seconds))
 
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat top`: which clients and which destinations have the most traffic on this host.
+"""`evernat top`: list the clients and destinations with the most traffic on this node.
 
-The kernel counts what each connection carries. So two readings of its table, and what it tells of the connections that
-end between them, are all of the clients' traffic.
+The kernel counts packets and bytes per connection. Two dumps of the conntrack table, plus the destroy events of the
+connections that close in between, therefore cover all client traffic.
 """
 
 from __future__ import annotations
@@ -30,34 +30,39 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-DONE, FAILED = 0, 3  # exit codes, as those of `evernat status`
-SECONDS, SECONDS_MAX = 5, 86400
-COUNT = 10
+DONE, FAILED = 0, 3  # exit codes, as in `evernat status`
+DEFAULT_SECONDS, SECONDS_MAX = 5, 86400  # sampling time
+DEFAULT_COUNT = 10  # rows per table
 USAGE = f"""usage: evernat top [--seconds N] [--by bytes|packets|connections] [--count N] [--json]
-  Show the clients and the destinations with the most traffic on this host.
-  --seconds N    look for so long ({SECONDS}); Ctrl-C ends it early
-  --by WHAT      what the largest have most of (bytes)
-  --count N      how many to show ({COUNT})
-It needs root.
+  Show the clients and the destinations with the most traffic on this node.
+  --seconds N    sampling time (default: {DEFAULT_SECONDS}); Ctrl-C ends it early
+  --by WHAT      sort key (default: bytes)
+  --count N      rows per table (default: {DEFAULT_COUNT})
+Requires root.
 """
-UNCOUNTED = "{} connections are not counted: they began before this host counted bytes (nf_conntrack_acct)."
-INCOMPLETE = "The kernel did not tell of each connection that ended: some of their traffic is missing."
+UNCOUNTED = "{} connections are not counted: they were opened before accounting was enabled (nf_conntrack_acct)."
+INCOMPLETE = "The kernel did not report every closed connection: some of their traffic is missing."
 COLUMNS = ("download", "upload", "packets", "open", "new", "so far")
-UNITS = ("Mbit/s", "Mbit/s", "a second", "", "a second", "MB")
+UNITS = ("Mbit/s", "Mbit/s", "per second", "", "per second", "MB")
 
 
 class Options:
+    """The parsed command-line options."""
+
     def __init__(self) -> None:
-        self.seconds = SECONDS
-        self.count = COUNT
+        self.seconds = DEFAULT_SECONDS
+        self.count = DEFAULT_COUNT
         self.by = "bytes"
         self.as_json = False
 
 
 class Share:
-    """What a client or a destination had of the traffic. sent, received: bytes, as the client sees it.
+    """The traffic of one client or destination. The attribute names are JSON keys.
 
-    connections: open at the end. new: begun meanwhile. so_far: bytes of the open ones since each of them began.
+    sent, received: bytes, from the client's point of view.
+    connections: open at the end of the sample.
+    new: opened during the sample.
+    so_far: bytes over the whole lifetime of the open connections.
     """
 
     def __init__(self) -> None:
@@ -69,9 +74,9 @@ class Share:
 
 
 class Traffic:
-    """All clients' traffic between two readings of the table.
+    """All client traffic between two dumps of the conntrack table.
 
-    service_of: the service of a client's address; None if it is no client that this host serves.
+    service_of: maps a client address to its service name, or to None if it is not a client of this node.
     """
 
     def __init__(self, before: Iterable[Connection], service_of: Callable[[bytes], str | None]) -> None:
@@ -79,11 +84,11 @@ class Traffic:
         self.destinations: dict[bytes, Share] = {}
         self.all = Share()
         self.uncounted = 0
-        self.missed = 0  # connections that went, and nothing was heard of their end
+        self.missed = 0  # connections that disappeared without a destroy event
         self.services: dict[bytes, str | None] = {}
         self._service_of = service_of
         self._before = {
-            key: (which, carried) for key, which, client, _unused, carried in before if self._is_client(client)
+            key: (entry_id, counts) for key, entry_id, client, _unused, counts in before if self._is_client(client)
         }
         self._ended: dict[bytes, bytes] = {}
 
@@ -93,36 +98,36 @@ class Traffic:
         return self.services[address] is not None
 
     def end(self, ended: Iterable[Connection], is_early: bool = False) -> None:
-        """Connections that ended. is_early: while the first reading went on, which may have missed an old one."""
-        for key, which, client, server, carried in ended:
+        """Add closed connections. is_early: they closed during the first dump, which may have missed old ones."""
+        for key, entry_id, client, server, counts in ended:
             if self._is_client(client) and not (is_early and key not in self._before):
-                self._add(key, which, client, server, carried, 0)
+                self._add(key, entry_id, client, server, counts, 0)
                 self._before.pop(key, None)
-                self._ended[key] = which
+                self._ended[key] = entry_id
 
     def close(self, after: Iterable[Connection]) -> None:
-        """Those that are open at the end. One may have ended while they were read."""
+        """Add the connections of the second dump, except those that closed during it and are already counted."""
         self.missed = len(self._before)
-        for key, which, client, server, carried in after:
-            if self._is_client(client) and self._ended.get(key) != which:
-                self._add(key, which, client, server, carried, 1)
+        for key, entry_id, client, server, counts in after:
+            if self._is_client(client) and self._ended.get(key) != entry_id:
+                self._add(key, entry_id, client, server, counts, 1)
                 self.missed -= key in self._before
 
     def _add(
         self,
         key: bytes,
-        which: bytes,
+        entry_id: bytes,
         client: bytes,
         server: bytes,
-        carried: tuple[int, int, int, int] | None,
+        counts: tuple[int, int, int, int] | None,
         is_open: int,
     ) -> None:
         known, before = self._before.get(key, (b"", None))
-        is_new = known != which
-        if carried is None:
+        is_new = known != entry_id
+        if counts is None:
             self.uncounted += 1
-            carried = (0, 0, 0, 0)
-        packets_out, sent, packets_in, received = carried
+            counts = (0, 0, 0, 0)
+        packets_out, sent, packets_in, received = counts
         packets, so_far = packets_out + packets_in, sent + received
         if before is not None and not is_new:
             sent, received, packets = sent - before[1], received - before[3], packets - before[0] - before[2]
@@ -145,29 +150,29 @@ def main(arguments: Sequence[str]) -> int:
     if options is None:
         return usage.help_or_problem(arguments, USAGE)
     if os.geteuid() != 0:
-        sys.stderr.write("Only root may ask the kernel for its connections. Run: sudo evernat top\n")
+        sys.stderr.write("Only root may read the conntrack table. Run: sudo evernat top\n")
         return FAILED
     try:
         networks = networks_of(snapshot.settings_here())
         if not networks and not options.as_json:
-            print("This host serves no clients. Run it on the active host.")
+            print("This node serves no clients. Run the command on the active node.")
             return DONE
         wanted = options.seconds if networks else 0
-        traffic, seconds, is_whole = sample_traffic(wanted, lambda address: service_of(address, networks))
+        traffic, seconds, is_complete = sample_traffic(wanted, lambda address: service_of(address, networks))
     except OSError as error:
-        sys.stderr.write(f"evernat top: this host's connections could not be read: {error}\n")
+        sys.stderr.write(f"evernat top: could not read the conntrack table: {error}\n")
         return FAILED
     except KeyboardInterrupt:  # before there is anything to show
         return FAILED
     if options.as_json:
-        print(json.dumps(as_data(traffic, seconds, is_whole, options), indent=2))
+        print(json.dumps(as_data(traffic, seconds, is_complete, options), indent=2))
     else:
-        print("\n".join(as_text(traffic, seconds, is_whole, options)))
+        print("\n".join(as_text(traffic, seconds, is_complete, options)))
     return DONE
 
 
 def _options(arguments: Sequence[str]) -> Options | None:
-    """None for wrong ones."""
+    """Parse the arguments. Return None if they are invalid."""
     options = Options()
     left = words(arguments)
     while left:
@@ -187,9 +192,9 @@ def _options(arguments: Sequence[str]) -> Options | None:
 
 
 def sample_traffic(seconds: float, service_of: Callable[[bytes], str | None]) -> tuple[Traffic, float, bool]:
-    """The traffic, the seconds that it took, and whether all of it was heard. Raises OSError.
+    """Return the traffic, the sampling time, and whether all destroy events arrived. Raises OSError.
 
-    Each reading goes through the table in the same order. So a connection is read about as late in the second one.
+    Both dumps walk the table in the same order, so every connection is sampled over about the same duration.
     """
     with conntrack.DestroyEvents() as ends:
         began = time.monotonic()
@@ -212,13 +217,13 @@ def _read(pieces: Iterable[bytes]) -> Iterable[Connection]:
 
 
 def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[tuple[int, int, str]]:
-    """First and last address of the networks whose clients are served, and their service. Raises OSError."""
+    """Return (first address, last address, service name) for each client network. Raises OSError."""
     found = []
     for service, settings in served:
-        told = data_path.DataPath(settings.data_path, settings.service_id).query("clients")
-        if not told:
-            raise OSError(f"{settings.data_path} does not tell the clients' networks")
-        for network, served_by in (line.split() for line in told if len(line.split()) == 2):
+        lines = data_path.DataPath(settings.data_path, settings.service_id).query("clients")
+        if not lines:
+            raise OSError(f"{settings.data_path} does not list the client networks")
+        for network, served_by in (line.split() for line in lines if len(line.split()) == 2):
             if not service.name or served_by == settings.private_ip:
                 address, _unused, prefix = network.partition("/")
                 first = int.from_bytes(socket.inet_aton(address), "big")
@@ -227,7 +232,7 @@ def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[tuple[int, i
 
 
 def service_of(address: bytes, networks: Sequence[tuple[int, int, str]]) -> str | None:
-    """Clients that two services name are the last one's, as for the rules."""
+    """Return a client's service. If two services list the client, the last one wins, as in the firewall rules."""
     value = int.from_bytes(address, "big")
     return next((name for first, last, name in reversed(networks) if first <= value <= last), None)
 
@@ -236,8 +241,8 @@ def largest(shares: Mapping[bytes, Share], options: Options) -> list[tuple[bytes
     return sorted(shares.items(), key=lambda each: (-getattr(each[1], options.by), each[0]))[: options.count]
 
 
-def as_data(traffic: Traffic, seconds: float, is_whole: bool, options: Options) -> dict[str, Any]:
-    """For JSON: numbers of the whole time, in bytes."""
+def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> dict[str, Any]:
+    """Return the JSON output: totals over the sampling time rather than rates, with sizes in bytes."""
 
     def rows(shares: Mapping[bytes, Share]) -> list[dict[str, Any]]:
         return [{"address": socket.inet_ntoa(address), **vars(share)} for address, share in largest(shares, options)]
@@ -251,11 +256,11 @@ def as_data(traffic: Traffic, seconds: float, is_whole: bool, options: Options) 
         "clients": clients,
         "destinations": rows(traffic.destinations),
         "uncounted": traffic.uncounted,
-        "whole": is_whole,
+        "whole": is_complete,
     }
 
 
-def as_text(traffic: Traffic, seconds: float, is_whole: bool, options: Options) -> Iterable[str]:
+def as_text(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> Iterable[str]:
     several = len({name for name in traffic.services.values() if name is not None}) > 1
     for title, shares in (("client", traffic.clients), ("destination", traffic.destinations)):
         yield f"{title:28}" + "".join(f"{name:>12}" for name in COLUMNS)
@@ -267,10 +272,10 @@ def as_text(traffic: Traffic, seconds: float, is_whole: bool, options: Options) 
             yield _row(name, share, seconds)
         yield _row(f"all {len(shares)}", traffic.all, seconds)
         yield ""
-    yield f"Seen for {seconds:.1f} s. 'so far': what the open connections have carried since they began."
+    yield f"Sampled for {seconds:.1f} s. 'so far': total traffic of the open connections since they were opened."
     if traffic.uncounted:
         yield UNCOUNTED.format(traffic.uncounted)
-    if not is_whole:
+    if not is_complete:
         yield INCOMPLETE
 
 

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat trace`: does this host forward its clients' connections, and if not, who keeps it from that?"""
+"""`evernat trace [URL]`: test whether this node forwards client connections, and find what blocks them.
+
+The test sends a TCP SYN from an unused client address through the NAT, and checks how far it gets.
+"""
 
 from __future__ import annotations
 
@@ -26,18 +29,18 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as those of `evernat status`
-ON_THE_INTERNET = "https://checkip.amazonaws.com"  # for who has an endpoint of EC2 in the VPC
+PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as in `evernat status`
+FALLBACK_URL = "https://checkip.amazonaws.com"  # used if the EC2 endpoint is inside the VPC
 HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
-ADDRESSES = 2  # of a server, of which one must answer
-MORE, LOSSES = 7, 2  # connections after one that passed, each from a port of its own; so many lost ones are no accident
+MAX_ADDRESSES = 2  # server addresses to try; one must respond
+EXTRA_PROBES, LOSS_THRESHOLD = 7, 2  # probes from other ports after one passes, and how many lost ones are a fault
 
-APPLY = "run evernat-router apply: it also removes what others have added to the pair's own rules"
-IN_AWS = "check the network ACL of this host's subnet, its route to the internet gateway and the Elastic IP"
+FIX_ON_NODE = "run evernat-router apply: it also removes what other tools have added to evernat's rules"
+FIX_IN_AWS = "check the network ACL of this node's subnet, its route to the internet gateway and the Elastic IP"
 
 
 class Blocker:
-    """Why the clients have no internet, and what to do about it."""
+    """The reason why clients have no internet access, and its fix."""
 
     def __init__(self, text: str, remedy: str) -> None:
         self.text = text
@@ -49,7 +52,7 @@ class NoClients(Exception):
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Try it for each service of this host, and print what keeps its clients' connections back."""
+    """Trace each service that is active on this node, and print the results."""
     as_json, urls = "--json" in arguments, [each for each in arguments if each != "--json"]
     try:
         url = parsers.http_url(_server(" ".join(urls))) if urls else ""
@@ -57,27 +60,27 @@ def main(arguments: Sequence[str]) -> int:
         print(f"evernat trace: '{' '.join(urls)}' is {error}", file=sys.stderr)
         return UNKNOWN
     if os.geteuid() != 0:
-        print("Only root may send packets as a client does. Run: sudo evernat trace", file=sys.stderr)
+        print("Only root may simulate client packets. Run: sudo evernat trace", file=sys.stderr)
         return UNKNOWN
-    told, reasons, unused = [], [], []
+    results, reasons, unused = [], [], []
     for service, settings in snapshot.settings_here():
         try:
-            # Programs ask for connections alone: `status` tells them the rest.
-            obstacle = find(settings, url) or (None if as_json else _known(settings))
+            # JSON output covers only the probe: its consumers get drift findings from `status`.
+            blocker = find(settings, url) or (None if as_json else _known(settings))
         except NoClients:
             unused.append(f"The egress IP of {service.name} has no clients yet.")
             continue
         except (ProbeUnavailable, OSError, ValueError) as error:
-            reasons.append(f"it could not be tried whether clients' connections pass this host: {error}")
+            reasons.append(f"could not test whether this node forwards client connections: {error}")
             continue
-        text, remedy = (obstacle.text, obstacle.remedy) if obstacle else ("", "")
-        told.append({"service": service.name or None, "passes": obstacle is None, "text": text, "remedy": remedy})
+        text, remedy = (blocker.text, blocker.remedy) if blocker else ("", "")
+        results.append({"service": service.name or None, "passes": blocker is None, "text": text, "remedy": remedy})
     if as_json:
-        print(json.dumps(told))
-    elif not (told or reasons or unused):
-        print("This host serves no clients.")
+        print(json.dumps(results))
+    elif not (results or reasons or unused):
+        print("This node serves no clients.")
     else:
-        for each in told:
+        for each in results:
             whose = f"of {each['service']} " if each["service"] else ""
             print(
                 f"A client {whose}reaches the internet." if each["passes"] else f"{each['text']}\n    {each['remedy']}"
@@ -86,105 +89,107 @@ def main(arguments: Sequence[str]) -> int:
             print(line)
     for reason in reasons:
         print(reason, file=sys.stderr)
-    if not all(each["passes"] for each in told):
+    if not all(each["passes"] for each in results):
         return BLOCKED
     return UNKNOWN if reasons else PASSES
 
 
 def _server(url: str) -> str:
-    """A URL without what follows the server's name."""
+    """Strip the path and query from a URL."""
     return "/".join(url.split("/")[:3]).partition("?")[0]
 
 
 def find(settings: Settings, url: str = "") -> Blocker | None:
-    """What keeps back a connection that is begun as by a client. url: a server that answers, by default EC2's.
+    """Simulate a client connection to `url` (default: the EC2 endpoint). Return what blocks it, or None.
 
-    Raises NoClients, CannotTry, OSError, and ValueError for a server that has no address.
+    Raises NoClients, ProbeUnavailable, OSError, or ValueError if the server has no address.
     """
     client = _client(settings)
     name, port = address_of(url or ec2_endpoint(settings.endpoint, settings.region))
     found = _resolve(name, port)
     if not url and is_vpc_address(found[0]):
-        name, port = address_of(ON_THE_INTERNET)
+        name, port = address_of(FALLBACK_URL)
         found = _resolve(name, port)
     stage = address = ""
-    for address in found[:ADDRESSES]:
+    for address in found[:MAX_ADDRESSES]:
         stage = syn_probe.connect(settings.mac_address, client, (address, port))
         if stage != syn_probe.UNANSWERED:
             break
     if stage == syn_probe.PASSED:
-        return _share(settings, client, (address, port), name)
+        return _check_partial_loss(settings, client, (address, port), name)
     if stage == syn_probe.UNANSWERED:
-        return _in_aws(f"clients' connections leave this host, and no answer comes back (asked: {name})")
+        return _in_aws(f"client connections leave this node, but get no replies (server: {name})")
     if stage == syn_probe.UNTRANSLATED:
-        return Blocker("clients' packets leave this host with their own addresses, which nobody can answer", APPLY)
+        return Blocker("client packets leave this node without source NAT, so replies cannot return", FIX_ON_NODE)
     return _explain(stage, settings.link_config(), client, address)
 
 
-def _share(settings: Settings, client: str, server: tuple[str, int], name: str) -> Blocker | None:
-    """One connection may pass where others do not: a network ACL may let in a part of the ports."""
+def _check_partial_loss(settings: Settings, client: str, server: tuple[str, int], name: str) -> Blocker | None:
+    """Probe from several more source ports, because a network ACL may allow only part of the port range."""
     from concurrent.futures import ThreadPoolExecutor
 
-    with ThreadPoolExecutor(MORE) as pool:
-        stages = list(pool.map(lambda _unused: syn_probe.connect(settings.mac_address, client, server), range(MORE)))
+    with ThreadPoolExecutor(EXTRA_PROBES) as pool:
+        stages = list(
+            pool.map(lambda _unused: syn_probe.connect(settings.mac_address, client, server), range(EXTRA_PROBES))
+        )
     lost = sum(stage != syn_probe.PASSED for stage in stages)
-    if lost < LOSSES:
+    if lost < LOSS_THRESHOLD:
         return None
-    return _in_aws(f"{lost} of {MORE + 1} connections that were begun as by a client got no answer ({name})")
+    return _in_aws(f"{lost} of {EXTRA_PROBES + 1} simulated client connections got no reply ({name})")
 
 
 def _in_aws(text: str) -> Blocker:
-    return Blocker(text, f"{IN_AWS}; {fixes.CHECK_AWS[managed.read_tool()]}")
+    return Blocker(text, f"{FIX_IN_AWS}; {fixes.CHECK_AWS[managed.read_tool()]}")
 
 
 def _known(settings: Settings) -> Blocker | None:
-    """What the watcher has seen in AWS: a connection that passed may only have been lucky."""
+    """Return a blocker that the watcher's drift check found in AWS. A probe may have passed by chance."""
     found = [troubles.strip_kind(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
     return Blocker("; ".join(found), troubles.remedy_in_aws(found, managed.read_tool())) if found else None
 
 
 def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocker:
-    """Who on this host drops the packets."""
-    what = "clients' connections do not leave this host" if stage == syn_probe.STAYED else "clients get no answers"
+    """Find the setting, routing rule or firewall chain on this node that drops the packets."""
+    what = "client connections do not leave this node" if stage == syn_probe.STAYED else "clients get no replies"
     view = netconfig.read_view(config)
     link = view.link.name if view.link else ""
     faults = netconfig.faults(view, config)
     if faults:
-        return Blocker(f"{what}: {'; '.join(faults)}", APPLY)
+        return Blocker(f"{what}: {'; '.join(faults)}", FIX_ON_NODE)
     if stage == syn_probe.STAYED and foreign_rules.outgoing_link(server, client, link, config.mark) != link:
         rules = foreign_rules.rules_before(config.priority)
         if not rules:
-            return Blocker(f"{what}: this host has no route for them", APPLY)
+            return Blocker(f"{what}: this node has no route for them", FIX_ON_NODE)
         named = " or ".join(f"'{rule}'" for rule in rules)
-        return Blocker(f"{what}: the routing rule {named} leads them elsewhere", "find the tool that adds this rule")
+        return Blocker(f"{what}: the routing rule {named} diverts them", "find the tool that adds this rule")
     chains = foreign_rules.blocking_chains(HOOKS)
     if not chains:
-        return Blocker(f"{what}: this host drops them", APPLY)
+        return Blocker(f"{what}: this node drops them", FIX_ON_NODE)
     named = " or ".join(f"'{chain}'" for chain in chains)
-    remedy = "let it accept what this host forwards, or remove it: firewalld, ufw, a hardened image or an agent made it"
+    remedy = "accept forwarded packets in it, or remove it: it comes from firewalld, ufw, a hardened image or an agent"
     return Blocker(f"{what}: the chain {named} drops them", remedy)
 
 
 def _client(settings: Settings) -> str:
-    """An address of the service's clients that none of them has: of a subnet, AWS keeps the first one for its router.
+    """Return an address in the service's client networks that no client uses: AWS reserves the first for its router.
 
-    Raises NoClients, or CannotTry where the data path's command does not tell the networks, as an earlier release's.
+    Raises NoClients, or ProbeUnavailable if the data path command does not list the networks, as in earlier releases.
     """
-    told = data_path.DataPath(settings.data_path, settings.service_id).answer("clients")
-    if told is None:
-        raise ProbeUnavailable(f"{settings.data_path} does not tell the clients' networks")
-    for network, served_by in (line.split() for line in told if len(line.split()) == 2):
+    results = data_path.DataPath(settings.data_path, settings.service_id).answer("clients")
+    if results is None:
+        raise ProbeUnavailable(f"{settings.data_path} does not list the client networks")
+    for network, served_by in (line.split() for line in results if len(line.split()) == 2):
         if served_by == settings.private_ip:
             address, _unused, prefix = network.partition("/")
             return address if prefix in ("", "31", "32") else netconfig.first_address((address, int(prefix)))
-    # The router lists the networks of all services. Only the agent eip has a service that may lack them.
+    # The router lists the networks of all services. Only a service of the eip agent can have none.
     if settings.ip_elsewhere != settings.private_ip:
         raise NoClients
-    raise ProbeUnavailable(f"{settings.data_path} does not tell the clients' networks")
+    raise ProbeUnavailable(f"{settings.data_path} does not list the client networks")
 
 
 def _resolve(name: str, port: int) -> list[str]:
-    """The server's addresses; the last good one while nobody can tell them, as name servers may be behind the pair."""
+    """Resolve a server name. Fall back to the cached address, because the name servers may depend on this NAT."""
     try:
         return [str(answer[4][0]) for answer in socket.getaddrinfo(name, port, socket.AF_INET, socket.SOCK_STREAM)]
     except OSError:

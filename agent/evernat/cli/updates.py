@@ -1,11 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which unattended upgrades may reach this host now: `evernat updates hold|tell`, for apt-daily-upgrade.service.
+"""`evernat updates hold|tell|boot`: keep unattended upgrades from causing a failover.
 
-An upgrade of Corosync or Pacemaker ends it for a moment, and so moves the interface. The host that serves leaves those
-packages alone; the other one takes them. What is left waits for a planned move, and `evernat status` says so.
+Upgrading Corosync or Pacemaker restarts it, which causes a failover on the active node. So only the standby upgrades
+those packages. On the active node they wait for a switchover, and `evernat status` reports them.
 
-`evernat updates boot` says why this host should boot, a reason a line: the playbook `upgrade` asks that.
+hold: before apt-daily-upgrade.service, write the list of packages to skip.
+tell: after it, record the pending upgrades and the processes that use replaced libraries.
+boot: print the reasons for a reboot, one per line, for the `upgrade` playbook.
 """
 
 from __future__ import annotations
@@ -24,10 +26,10 @@ if TYPE_CHECKING:
     from evernat.health.snapshot import Snapshot
 
 
-PACKAGES = ("^corosync$", "^pacemaker", "^conntrackd$")  # their own scripts restart what belongs to them
+PACKAGES = ("^corosync$", "^pacemaker", "^conntrackd$")  # their maintainer scripts restart the daemons
 SETTINGS = "/run/evernat-apt.conf"  # apt reads it first (APT_CONFIG)
-WAITING = snapshot.UPDATES
-LIST_SECONDS = 60.0
+WAITING = snapshot.UPDATES  # file that lists the pending upgrades
+LIST_SECONDS = 60.0  # timeout for the command below
 UPGRADABLE = ["apt-get", "--simulate", "--quiet", "dist-upgrade"]
 
 
@@ -50,20 +52,20 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def may_restart(seen: Snapshot) -> bool:
-    """Whether the cluster may be restarted on this host: it does not serve, and is not about to."""
+    """Return whether the cluster daemons may restart here: this node is neither active nor about to take over."""
     if seen.here:
         return False
     return seen.cluster is None or seen.cluster.holder not in ("", seen.name) or seen.is_served_elsewhere
 
 
 def settings(restart: bool) -> str:
-    """For apt: the packages that unattended-upgrade leaves alone."""
+    """Return the apt configuration that lists the packages for unattended-upgrade to skip."""
     held = "" if restart else " ".join(f'"{pattern}";' for pattern in PACKAGES)
     return f"Unattended-Upgrade::Package-Blacklist {{ {held} }};\n"
 
 
 def waiting(simulated: str) -> list[str]:
-    """Of those packages the ones that an upgrade would install, by what `apt-get --simulate` prints."""
+    """Return the cluster packages with a pending upgrade, given the output of `apt-get --simulate`."""
     names = re.findall(r"^Inst (\S+)", simulated, re.MULTILINE)
     return sorted(name for name in names if any(re.match(pattern, name) for pattern in PACKAGES))
 

@@ -15,37 +15,37 @@ if TYPE_CHECKING:
 
 
 WARNING, CRITICAL = "warning", "critical"
-INFO = "info"  # nobody is to be called for it: AWS is replacing a host
-UNSERVED = "unserved"
-ELSEWHERE = "elsewhere"  # what the other host says of itself, in short
-# What must pass between the hosts, for security groups, network ACLs and the hosts' own firewalls.
-CONTACT = "let UDP 5405, {ports} and 4789 and ICMP echo pass between the hosts, and echo to the interface's address"
-# The kinds: how bad, and what to do, with names that `Service` has, and the host's. A pair that serves and could not
-# fail over is a warning: nobody notices yet. No command here may cost connections or NAT, in whatever state it is typed
+INFO = "info"  # pages nobody: AWS is replacing an instance
+UNSERVED = "unserved"  # no node is active
+ELSEWHERE = "elsewhere"  # summary of a problem that another node reports about itself
+# The traffic that security groups, network ACLs and local firewalls must allow between the nodes.
+CONTACT = "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
+# Kind: (severity, fix). Placeholders are attributes of `Service`, the node name and the ports. A cluster that works but
+# cannot fail over is a warning, as clients are unaffected. No command here may break connections or NAT in any state
 # (tests/unit/agent/health/test_catalog_fixes.py). fixes.py has the fixes for clusters that `site` did not build.
 KINDS = {
     UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
     "broken": (
         CRITICAL,
-        "run evernat-router apply to restore rules and switches;"
+        "run evernat-router apply to restore firewall rules and sysctl settings;"
         " journalctl -t '{agent}({resource})' shows what was tried",
     ),
-    "not-forwarding": (CRITICAL, "run evernat trace on that host: it says who drops the clients' packets"),
+    "not-forwarding": (CRITICAL, "run evernat trace on that node to find what drops client packets"),
     "cut-off": (CRITICAL, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
     "no-quorum": (
         CRITICAL,
-        "run evernat status on the other host; if it does not serve, stop it in EC2's console, and this one takes over",
+        "run evernat status on the other node; if it is not active, stop it in EC2, and this node takes over",
     ),
     "no-cluster": (WARNING, "run systemctl start pacemaker; if it fails, see journalctl -u corosync -u pacemaker"),
-    "host-lost": (WARNING, f"start {{host}} if EC2's console shows it stopped; if it runs, {CONTACT}"),
+    "host-lost": (WARNING, f"start {{host}} if EC2 shows it as stopped; if it is running, {CONTACT}"),
     "host-standby": (WARNING, "once the work on it is done, run crm_standby --node {host} --delete"),
     "maintenance": (
         WARNING,
         "once the work is done, run crm_attribute --type crm_config --name maintenance-mode --delete",
     ),
     "by-hand": (WARNING, "run crm_resource --resource {resource} --clear"),
-    "unready": (WARNING, "run crm_simulate --live-check --show-scores; -INFINITY for {resource} keeps it off a host"),
-    "failed": (WARNING, "fix the reason; Pacemaker forgets the failure after a minute"),
+    "unready": (WARNING, "run crm_simulate --live-check --show-scores; -INFINITY for {resource} keeps it off a node"),
+    "failed": (WARNING, "fix the reason; Pacemaker clears the failure after a minute"),
     "watcher": (
         WARNING,
         "run crm_resource --resource {watcher}-clone {forget}, then see journalctl -t 'watch({watcher})'",
@@ -53,32 +53,35 @@ KINDS = {
     "unprepared": (WARNING, "run evernat-router apply; journalctl -t 'watch({watcher})' shows what was tried"),
     "unguarded": (
         WARNING,
-        "let ICMP echo requests pass between the hosts' primary addresses and the interface's (security groups, INPUT)",
+        "allow ICMP echo requests between the nodes' primary addresses and the floating ENI (security groups, INPUT)",
     ),
     "cut": (
         WARNING,
-        "let UDP ports 5405 and 4789 pass between the two hosts: check network ACLs, security groups and route tables",
+        "allow UDP ports 5405 and 4789 between the two nodes: check network ACLs, security groups and route tables",
     ),
     "replication": (
         WARNING,
-        "let UDP {port} {ports} pass between the hosts, and run systemctl start conntrackd on both, which ends nothing",
+        "allow UDP {port} {ports} between the nodes, and run systemctl start conntrackd on both, which is safe",
     ),
-    "crowded": (WARNING, "set a larger table (router_conntrack); evernat top --by connections shows whose they are"),
+    "crowded": (WARNING, "raise nf_conntrack_max in router_conntrack; evernat top --by connections lists the clients"),
     "throttled": (WARNING, f"set a larger provision_instance_type: see {fixes.SIZES}"),
     "drift": (WARNING, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
-    "ec2": (WARNING, f"{fixes.SITE_VERIFY}: it names the missing right, or why EC2 does not answer"),
-    "rights": (WARNING, f"{fixes.SITE_DEPLOY}; if the hosts' role is your own, add the right to it"),
-    "clock": (WARNING, "let systemd-timesyncd or chrony ask 169.254.169.123; EC2 refuses calls if it is 5 min wrong"),
+    "ec2": (WARNING, f"{fixes.SITE_VERIFY}: it names the missing IAM permission, or why EC2 does not respond"),
+    "rights": (WARNING, f"{fixes.SITE_DEPLOY}; if you manage the IAM role yourself, add the permission to it"),
+    "clock": (WARNING, "point systemd-timesyncd or chrony at 169.254.169.123; EC2 rejects calls at 5 min of skew"),
     "path": (WARNING, "check the subnet's route to the internet gateway, its network ACL and the Elastic IP"),
     "fencing": (
         WARNING,
-        f"{fixes.SITE_VERIFY}, which checks whether the hosts may fence each other",
+        f"{fixes.SITE_VERIFY}, which checks whether the nodes may fence each other",
     ),
-    ELSEWHERE: (WARNING, "run evernat status on that host"),
-    "updates": (WARNING, f"{fixes.SITE_UPGRADE}, which installs them with one planned move"),
-    "reboot": (WARNING, f"{fixes.SITE_UPGRADE}, which boots one host after the other"),
-    "fast-path": (WARNING, f"{fixes.SITE_UPGRADE}; after its next boot the host tries it again"),
-    "repairs": (WARNING, "find the tool that changes rules or switches here; the log has what it changed (repaired=)"),
+    ELSEWHERE: (WARNING, "run evernat status on that node"),
+    "updates": (WARNING, f"{fixes.SITE_UPGRADE}, which installs them with one switchover"),
+    "reboot": (WARNING, f"{fixes.SITE_UPGRADE}, which reboots the nodes one at a time"),
+    "fast-path": (WARNING, f"{fixes.SITE_UPGRADE}; the node retries the fast path after its next boot"),
+    "repairs": (
+        WARNING,
+        "find the tool that changes firewall rules or sysctl settings; the log lists them (repaired=)",
+    ),
     "change-failed": (
         WARNING,
         "fix the setting, then run terraform apply; journalctl -u evernat-apply on that instance has the output",
@@ -89,16 +92,19 @@ KINDS = {
 # Problems of Terraform's rollout. They affect neither NAT nor failover.
 ROLLOUT_KINDS = {"change-failed", "not-syncing"}
 
-# Those that may be over in a moment, as after a boot or a move.
+# Problems that may clear within moments, for example after a boot or a failover.
 TRANSIENT_KINDS = {"unserved", "watcher", "unguarded", "unready", "cut", "replication"}
 
 
 class Trouble:
-    """host: the name of the host that it is about, empty for the pair. remedy: empty for that of its kind.
+    """One detected problem, with its severity and fix.
 
-    message: what is so; harm: what comes of it. alone: the services that no other host could take over as a result.
-    passes: it may be over in a moment, without anybody's help. service: the one of several that has it, empty if it is
-    the pair's or the host's.
+    host: the affected node; empty for the whole cluster.
+    message, harm: the fact and its consequence.
+    remedy: the fix; empty selects the default for the kind.
+    alone: the services that are left without a standby.
+    passes: the problem may clear by itself within moments.
+    service: the affected service in multi-AZ; empty for a problem of the cluster or of a node.
     """
 
     def __init__(self, kind: str, host: str, message: str, remedy: str = "", harm: str = "") -> None:
@@ -116,6 +122,8 @@ class Trouble:
     def text(self) -> str:
         homes = " and ".join(service.name for service in self.alone)
         alone = (
-            f"nobody could take over {f'the clients of {homes}' if homes else 'the interface'}" if self.alone else ""
+            f"no standby could take over {f'the clients of {homes}' if homes else 'the interface'}"
+            if self.alone
+            else ""
         )
         return ": ".join(filter(None, (self.message, self.harm or alone)))

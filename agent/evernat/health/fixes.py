@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fixes that depend on the tool that built the cluster (managed.py). No I/O.
+"""Suggested fixes in `evernat` output that depend on the tool that built the cluster (state/managed.py). No I/O.
 
-Each table has a text for every tool. `configure` changes nothing in AWS, and no other playbook finds its clusters.
+Each table has a text for every tool: the playbook `site`, the playbook `configure`, and Terraform. `configure` changes
+nothing in AWS, and no other playbook can discover its clusters.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ BY_KIND = {
         "drift": f"{REVERT}; if the change is intended, update the inventory and {RUN_CONFIGURE}",
         "crowded": f"raise nf_conntrack_max in router_conntrack, then {RUN_CONFIGURE}; {TOP}",
         "throttled": f"change to a larger instance type, one instance at a time: see {SIZES}",
-        "ec2": f"{RUN_CONFIGURE}: its verification names the missing IAM permission, or why EC2 does not answer",
+        "ec2": f"{RUN_CONFIGURE}: its verification names the missing IAM permission, or why EC2 does not respond",
         "rights": "add the permission to the instances' IAM role",
         "fencing": f"{RUN_CONFIGURE}, which verifies that the nodes may fence each other",
         "updates": f"{SWITCH_OVER}, then upgrade the packages on {{host}} and reboot it",
@@ -53,13 +54,13 @@ BY_KIND = {
 }
 # For a change in AWS to a resource that the tool does not manage, such as a network ACL.
 NOT_MANAGED = {
-    SITE: "change that back in AWS: it isn't the pair's, so the playbook site leaves it alone",
+    SITE: "revert the change in AWS: the playbook site does not manage that resource",
     CONFIGURE: REVERT,
     TERRAFORM: "revert the change in AWS: the Terraform module does not manage that resource",
 }
 # {} is the next larger instance type.
 LARGER_TYPE = {
-    SITE: f"take provision_instance_type: {{}}, or another one of {SIZES}",
+    SITE: f"set provision_instance_type: {{}}, or another one of {SIZES}",
     CONFIGURE: f"change the instance type to {{}} or another one of {SIZES}, one instance at a time",
     TERRAFORM: f"set instance_types to {{}} or another one of {SIZES}, then run terraform apply",
 }

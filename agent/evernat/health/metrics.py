@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pair in Prometheus' text format, for the node exporter's textfile collector."""
+"""Render cluster snapshots as Prometheus metrics for the node exporter's textfile collector.
+
+`evernat metrics` and `evernat look` call this module.
+"""
 
 from __future__ import annotations
 
@@ -25,13 +28,13 @@ if TYPE_CHECKING:
 GAUGE, COUNTER = "gauge", "counter"
 
 
-def write(surveys: Sequence[Snapshot], file: str) -> int:
-    """To standard output, or into a file whose reader never sees half of it. Returns 0, or 1 if that failed."""
-    text = "".join(lines(surveys))
+def write(snapshots: Sequence[Snapshot], file: str) -> int:
+    """Write the metrics atomically to `file`, or to standard output if it is empty. Return 0, or 1 on failure."""
+    text = "".join(lines(snapshots))
     if not file:
         sys.stdout.write(text)
         return 0
-    new = f"{file}.{os.getpid()}"  # no *.prom: the collector leaves it alone
+    new = f"{file}.{os.getpid()}"  # not *.prom, so the collector ignores it
     try:
         with open(new, "w") as out:
             out.write(text)
@@ -43,17 +46,17 @@ def write(surveys: Sequence[Snapshot], file: str) -> int:
     return 0
 
 
-def lines(surveys: Sequence[Snapshot]) -> Iterator[str]:
-    """One family after the other. Of several services, a sample has the home of its own, by which they are called.
+def lines(snapshots: Sequence[Snapshot]) -> Iterator[str]:
+    """Yield the text of each metric family. In multi-AZ, the label `home` (the preferred node) identifies a service.
 
-    Not by a label `service`: Prometheus' operator gives each target one.
+    The label is not called `service`, because the Prometheus Operator adds that one to every target.
     """
-    for name, kind, help_text, samples in _families(surveys):
+    for name, kind, help_text, samples in _families(snapshots):
         known = [(labels, value) for labels, value in samples if value is not None]
         if known:
             yield f"# HELP evernat_{name} {help_text}\n# TYPE evernat_{name} {kind}\n"
         for labels, value in known:
-            named = {"pair": surveys[0].pair, **labels}  # to Prometheus, an empty label is none
+            named = {"pair": snapshots[0].pair, **labels}  # Prometheus treats an empty label as absent
             pairs = ",".join(f'{label}="{_escape(text)}"' for label, text in named.items() if text)
             yield f"evernat_{name}{{{pairs}}} {value:.15g}\n"
 
@@ -62,64 +65,64 @@ def _escape(text: str) -> str:
     return text.replace("\\", "\\\\").replace('"', '\\"').replace("\n", " ")
 
 
-def _families(surveys: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
-    """What is this host's own is in each survey: the first one tells it."""
-    host = surveys[0]
+def _families(snapshots: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
+    """Yield (name, type, help, samples). Node-wide values are in every snapshot, and are read from the first."""
+    host = snapshots[0]
 
     def each(value: Callable[[Snapshot], float | None]) -> Samples:
-        return [({"home": seen.service.name}, value(seen)) for seen in surveys]
+        return [({"home": seen.service.name}, value(seen)) for seen in snapshots]
 
     labels = {
         "host": host.name,
         "interface": host.settings.interface_id if host.settings else "",
         "version": __version__,
     }
-    yield "info", GAUGE, "This host, its interface and the version of its agents; always 1.", [(labels, 1)]
-    yield "looked_timestamp_seconds", GAUGE, "When the host wrote these metrics.", [({}, time.time())]
-    yield "holder", GAUGE, "Whether this host serves the interface.", each(lambda seen: float(seen.here))
+    yield "info", GAUGE, "This node, its ENI and the agent version; always 1.", [(labels, 1)]
+    yield "looked_timestamp_seconds", GAUGE, "When the node wrote these metrics.", [({}, time.time())]
+    yield "holder", GAUGE, "Whether this node is active.", each(lambda seen: float(seen.here))
     yield (
         "trouble",
         GAUGE,
-        "Whether the host sees a trouble, by the names of `evernat status`.",
-        _troubles(surveys),
+        "Whether the node detects a problem, by its kind in `evernat status`.",
+        _troubles(snapshots),
     )
     if host.cluster:
         yield (
             "host_ready",
             GAUGE,
-            "Whether a host serves the interface, or would if the other one were lost.",
+            "Whether a node is active or could take over.",
             [
                 ({"home": seen.service.name, "name": name}, float(troubles.is_ready(seen, name)))
-                for seen in surveys
+                for seen in snapshots
                 for name in (seen.cluster.hosts if seen.cluster else ())
             ],
         )
         gone: Samples = [({"name": name}, since) for name, since in host.gone.items()]
-        yield "host_gone_since_timestamp_seconds", GAUGE, "Since when AWS has had a host to replace.", gone
+        yield "host_gone_since_timestamp_seconds", GAUGE, "When a node that awaits replacement was lost.", gone
         yield (
             "served_since_timestamp_seconds",
             GAUGE,
-            "When the active host began to serve.",
+            "When the active node took over.",
             each(lambda seen: seen.cluster.since if seen.cluster else None),
         )
-    yield from _homes([seen for seen in surveys if seen.service.name])
+    yield from _homes([seen for seen in snapshots if seen.service.name])
     yield (
         "barred",
         GAUGE,
-        "Whether the watcher keeps this host from the interface, as is normal on the standby.",
+        "Whether the watcher blocks this node from taking over, as is normal on the standby.",
         each(lambda seen: seen.barred),
     )
-    yield from _moves(surveys)
-    yield from _connections(host, snapshot.by_link(surveys))
+    yield from _moves(snapshots)
+    yield from _connections(host, snapshot.by_link(snapshots))
     errors: Samples = [({"code": code}, count) for code, count in (host.errors or {api_errors.OTHER_CODE: 0}).items()]
-    yield "api_errors_total", COUNTER, "Errors of EC2 since this host booted.", errors
+    yield "api_errors_total", COUNTER, "EC2 API errors since this node booted.", errors
 
 
-def _troubles(surveys: Sequence[Snapshot]) -> Samples:
-    """A row for each kind, and one for each service that could have it."""
-    known = (trouble for trouble in troubles.find_all(surveys) if trouble.level != catalog.INFO)
+def _troubles(snapshots: Sequence[Snapshot]) -> Samples:
+    """Return a sample for each problem kind, for the cluster and for each service."""
+    known = (trouble for trouble in troubles.find_all(snapshots) if trouble.level != catalog.INFO)
     found = {(trouble.service, trouble.kind) for trouble in known}
-    services = dict.fromkeys(["", *(seen.service.name for seen in surveys)])
+    services = dict.fromkeys(["", *(seen.service.name for seen in snapshots)])
     return [
         ({"home": service, "kind": kind, "level": level}, float((service, kind) in found))
         for service in services
@@ -128,43 +131,43 @@ def _troubles(surveys: Sequence[Snapshot]) -> Samples:
     ]
 
 
-def _homes(surveys: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
-    """What only a service with a home has. Where Pacemaker does not answer, it is not known."""
-    known = [(seen, seen.cluster, {"home": seen.service.name}) for seen in surveys if seen.cluster]
+def _homes(snapshots: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
+    """Yield the metrics that exist only in multi-AZ. Those that need Pacemaker are omitted if it does not respond."""
+    known = [(seen, seen.cluster, {"home": seen.service.name}) for seen in snapshots if seen.cluster]
     at_home: Samples = [(service, float(pair.holder == pair.home)) for _unused, pair, service in known]
-    yield "at_home", GAUGE, "Whether a service's home host serves it.", at_home
+    yield "at_home", GAUGE, "Whether an egress IP's preferred node is active.", at_home
     ready: Samples = [
         (service, float(pair.home in pair.hosts and troubles.is_ready(seen, pair.home)))
         for seen, pair, service in known
     ]
-    yield "home_ready", GAUGE, "Whether a service's home host serves it, or could.", ready
+    yield "home_ready", GAUGE, "Whether an egress IP's preferred node is active or could take over.", ready
     critical: Samples = [
         ({"home": seen.service.name}, float(any(each.level == catalog.CRITICAL for each in troubles.find(seen))))
-        for seen in surveys
+        for seen in snapshots
     ]
-    help_text = "Whether a critical trouble keeps a service's clients from the internet."
+    help_text = "Whether a critical problem blocks an egress IP's clients."
     yield "clients_without_nat", GAUGE, help_text, critical
 
 
-def _moves(surveys: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
+def _moves(snapshots: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
     last: list[tuple[str, dict[str, Any]]] = [
-        (seen.service.name, seen.moves[-1] if seen.moves else {"number": 0}) for seen in surveys
+        (seen.service.name, seen.moves[-1] if seen.moves else {"number": 0}) for seen in snapshots
     ]
-    # They are counted together, whatever moved.
+    # All services share one counter.
     total = max(move["number"] for _unused, move in last)
-    yield "moves_total", COUNTER, "Moves of the interface to this host.", [({}, total)]
+    yield "moves_total", COUNTER, "Failovers and switchovers to this node.", [({}, total)]
     ends: Samples = [({"home": service}, move.get("at")) for service, move in last]
-    yield "last_move_timestamp_seconds", GAUGE, "When the last move to this host ended.", ends
+    yield "last_move_timestamp_seconds", GAUGE, "When the last failover to this node ended.", ends
     phases: Samples = [
         ({"home": service, "phase": name}, took)
         for service, move in last
         for name, took in move.get("phases", {}).items()
     ]
-    yield "last_move_phase_seconds", GAUGE, "How long the last move to this host took, by phase.", phases
+    yield "last_move_phase_seconds", GAUGE, "How long the last failover to this node took, by phase.", phases
 
 
 def _connections(seen: Snapshot, links: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
-    """links: a survey for each conntrackd."""
+    """Yield the conntrack, throttling and replication metrics. `links` has one snapshot per conntrackd."""
 
     def summed(values: Iterable[int | None]) -> Samples:
         known = [value for value in values if value is not None]
@@ -176,32 +179,32 @@ def _connections(seen: Snapshot, links: Sequence[Snapshot]) -> Iterator[tuple[st
     yield (
         "connections_dropped_total",
         COUNTER,
-        "Connections that the kernel did not accept or ended early, by its own names.",
+        "Connections that the kernel rejected or evicted, by conntrack counter.",
         dropped,
     )
     throttled_packets: Samples = [({"reason": name}, count) for name, count in seen.throttled_packets.items()]
     yield (
         "throttled_packets_total",
         COUNTER,
-        "Packets that AWS delayed or dropped because the instance type allows no more, by the names of its driver.",
+        "Packets that AWS delayed or dropped at a limit of the instance type, by ENA counter.",
         throttled_packets,
     )
-    told = [each.replication for each in links if each.replication]
+    statistics = [each.replication for each in links if each.replication]
     yield (
         "replicated_connections",
         GAUGE,
-        "Connections of the other host that are replicated here.",
-        summed(each.replicated for each in told),
+        "Connections of the other node that are replicated here.",
+        summed(each.replicated for each in statistics),
     )
     yield (
         "replication_backlog",
         GAUGE,
-        "Replication messages that the other host has not confirmed.",
+        "Replication messages that the other node has not acknowledged.",
         summed(each.backlog for each in links),
     )
     yield (
         "replication_errors_total",
         COUNTER,
         "Replication messages that were lost or invalid.",
-        summed(each.errors for each in told),
+        summed(each.errors for each in statistics),
     )

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What this host still runs though a newer one is installed: its kernel, and libraries of its services.
+"""Detect that this node needs a reboot, because it runs an outdated kernel or services with replaced libraries.
 
-No host boots by itself. Until it does, a security update of these changes nothing.
+Nodes never reboot automatically, and such security updates have no effect until they do. `evernat status` and `evernat
+updates` call this module.
 """
 
 from __future__ import annotations
@@ -16,41 +17,41 @@ if TYPE_CHECKING:
 
 
 BOOT, PROC = "/boot", "/proc"
-REQUIRED = "/run/reboot-required"  # written by packages that want a boot
-OLD = "/run/evernat-outdated"  # processes with replaced libraries, one a line: to look at all takes a tenth of a second
-REPLACED = re.compile(r"^\S+ ..x\S* .* /(?:usr|lib|bin|sbin)\S* \(deleted\)$", re.MULTILINE)
+REQUIRED = "/run/reboot-required"  # written by packages that need a reboot
+OLD = "/run/evernat-outdated"  # cache of PIDs with replaced libraries, one per line: a full scan takes 0.1 s
+DELETED_MAPPING = re.compile(r"^\S+ ..x\S* .* /(?:usr|lib|bin|sbin)\S* \(deleted\)$", re.MULTILINE)
 UNIT = re.compile(r"(?<=/)[^/]+\.service(?=\n|$|/)")
 
 
 def reasons(suspects: Iterable[str] | None = None) -> list[str]:
-    """Why this host should boot. suspects: processes that may have replaced libraries; by default those that had."""
+    """Return the reasons for a reboot. suspects: PIDs to check for replaced libraries; by default the cached ones."""
     newer = newer_kernel(os.uname().release, _installed())
     found = [f"its kernel is {os.uname().release}, and {newer} is installed"] if newer else []
-    unit = next((name for _unused, name in _outdated(_remembered() if suspects is None else suspects)), "")
+    unit = next((name for _unused, name in _outdated(_load_suspects() if suspects is None else suspects)), "")
     if unit:
-        found.append(f"replaced libraries are in use, as by {unit}")
+        found.append(f"replaced libraries are in use, for example by {unit}")
     if not found and os.path.exists(REQUIRED):
-        found.append("a package that was upgraded asks for a boot")
+        found.append("an upgraded package requires a reboot")
     return found
 
 
 def save_suspects() -> str:
-    """What `reasons` needs to know later: all processes with replaced libraries."""
+    """Return the content of the cache file for `reasons`: the PIDs of all processes with replaced libraries."""
     return "".join(f"{process}\n" for process, _unused in _outdated(processes()))
 
 
 def newer_kernel(running: str, installed: Sequence[str]) -> str:
-    """Pure: the newest installed kernel of the running one's kind (cloud-amd64), if that is newer. Else empty."""
-    newest = max((name for name in installed if _kind(name) == _kind(running)), key=_order, default=running)
-    return newest if _order(newest) > _order(running) else ""
+    """Return the newest installed kernel of the running flavor (e.g. cloud-amd64) if it is newer, else "". No I/O."""
+    newest = max((name for name in installed if _flavor(name) == _flavor(running)), key=_version_key, default=running)
+    return newest if _version_key(newest) > _version_key(running) else ""
 
 
-def _kind(name: str) -> str:
-    """Of a kernel: what follows its version, and its number in Debian's older names."""
+def _flavor(name: str) -> str:
+    """Return the part of a kernel release after its version and, in older Debian names, its ABI number."""
     return re.sub(r"^[^-]*-(\d+-)?", "", name)
 
 
-def _order(name: str) -> list[tuple[int, str]]:
+def _version_key(name: str) -> list[tuple[int, str]]:
     return [(int(part or 0), "") if part.isdigit() else (0, part) for part in re.findall(r"\d+|\D+", name)]
 
 
@@ -65,7 +66,7 @@ def processes() -> list[str]:
     return [name for name in os.listdir(PROC) if name.isdigit()]
 
 
-def _remembered() -> list[str]:
+def _load_suspects() -> list[str]:
     try:
         with open(OLD) as file:
             return file.read().split()
@@ -74,9 +75,9 @@ def _remembered() -> list[str]:
 
 
 def _outdated(processes: Iterable[str]) -> Iterator[tuple[str, str]]:
-    """Those of services that have replaced files in use, each with its unit."""
+    """Yield (PID, unit) for each process of a systemd service that has a replaced file mapped."""
     for process in processes:
-        if REPLACED.search(_read(f"{PROC}/{process}/maps")):
+        if DELETED_MAPPING.search(_read(f"{PROC}/{process}/maps")):
             unit = UNIT.findall(_read(f"{PROC}/{process}/cgroup").partition("/system.slice")[2])
             if unit:
                 yield process, unit[0]
@@ -87,4 +88,4 @@ def _read(path: str) -> str:
         with open(path, errors="replace") as file:
             return file.read()
     except OSError:
-        return ""  # it has ended
+        return ""  # the process has exited

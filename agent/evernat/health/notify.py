@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Troubles as events: one that lasts is told, and so is its end. Of all hosts, one tells it.
+"""Queue a notification when a problem ("trouble") persists, and another when it clears. Called by `evernat look`.
 
-Pacemaker's alerts say what happened. They do not say that nobody serves, or that a maintenance mode was forgotten.
+Pacemaker's alerts report transitions, but not lasting states such as an outage or a forgotten maintenance mode. Only
+one node reports each problem.
 """
 
 from __future__ import annotations
@@ -22,22 +23,22 @@ if TYPE_CHECKING:
     from evernat.health.catalog import Trouble
     from evernat.health.snapshot import Snapshot
 
-    Memory = dict[str, dict[str, Any]]  # by the trouble: since when, seen last (monotonic seconds), told, event
+    State = dict[str, dict[str, Any]]  # per problem: since, seen (monotonic seconds), told (notified), event
 
 
-FILE = "/run/evernat-troubles"
-LASTS = {catalog.CRITICAL: 30.0, catalog.WARNING: 120.0}  # seconds, as for the alerts of evernat.rules.yml
-OVER = 60.0  # seconds without it, after which it is over
-BEGIN, END = "trouble", "trouble-over"
+FILE = "/run/evernat-troubles"  # the State, as JSON
+MIN_DURATION = {catalog.CRITICAL: 30.0, catalog.WARNING: 120.0}  # seconds, as for the alerts in evernat.rules.yml
+RESOLVE_AFTER = 60.0  # seconds that a problem must be absent to count as resolved
+BEGIN, END = "trouble", "trouble-over"  # event types
 
 
-def queue_events(surveys: Sequence[Snapshot]) -> None:
-    """What is new goes to the journal and into the spool. Raises OSError."""
-    ours = (each for each in troubles.find_all(surveys) if each.level != catalog.INFO and _is_ours(each, surveys))
-    present = {_name(each): _event(each, surveys[0]) for each in ours}
-    memory, new = follow(_recall(), present, time.monotonic())
+def queue_events(snapshots: Sequence[Snapshot]) -> None:
+    """Write events for new and resolved problems to the journal and the spool. Raises OSError."""
+    ours = (each for each in troubles.find_all(snapshots) if each.level != catalog.INFO and _is_ours(each, snapshots))
+    present = {_name(each): _event(each, snapshots[0]) for each in ours}
+    state, new = follow(_load_state(), present, time.monotonic())
     with open(f"{FILE}.new", "w", encoding="utf-8") as file:
-        json.dump(memory, file)
+        json.dump(state, file)
     os.replace(f"{FILE}.new", FILE)
     settings = spool.read_settings()
     for event in new:
@@ -53,23 +54,23 @@ def queue_events(surveys: Sequence[Snapshot]) -> None:
         spool.enqueue_for_all({"pair": settings.get("pair"), "at": int(time.time()), **event}, settings)
 
 
-def follow(memory: Memory, present: Mapping[str, dict[str, Any]], now: float) -> tuple[Memory, list[dict[str, Any]]]:
-    """Pure: what is known from now on, and the events that are to be sent. present: an event for each trouble."""
-    left: Memory = {}
+def follow(state: State, present: Mapping[str, dict[str, Any]], now: float) -> tuple[State, list[dict[str, Any]]]:
+    """Return the next state and the events to send. `present` has an event for each current problem. No I/O."""
+    left: State = {}
     new = []
     for name, event in present.items():
-        known = memory.get(name, {"since": now, "told": False})
-        is_due = not known["told"] and now - known["since"] >= LASTS[event["level"]]
+        known = state.get(name, {"since": now, "told": False})
+        is_due = not known["told"] and now - known["since"] >= MIN_DURATION[event["level"]]
         left[name] = {**known, "seen": now, "told": known["told"] or is_due, "event": event}
         if is_due:
             new.append(event)
-    for name, known in memory.items():
+    for name, known in state.items():
         if name not in present and known["told"]:
-            if now - known["seen"] < OVER:
+            if now - known["seen"] < RESOLVE_AFTER:
                 left[name] = known
             else:
                 new.append(
-                    {**known["event"], "event": END, "text": f"It is over: {known['event']['text']}", "remedy": ""}
+                    {**known["event"], "event": END, "text": f"Resolved: {known['event']['text']}", "remedy": ""}
                 )
     return left, new
 
@@ -90,16 +91,19 @@ def _event(trouble: Trouble, seen: Snapshot) -> dict[str, Any]:
     }
 
 
-def _is_ours(trouble: Trouble, surveys: Sequence[Snapshot]) -> bool:
-    """A host tells of itself. Of the pair, and of a host that is lost, the first one tells that is there."""
+def _is_ours(trouble: Trouble, snapshots: Sequence[Snapshot]) -> bool:
+    """Return whether this node reports a problem.
+
+    Each node reports its own. The first online node also reports those of the cluster and of lost nodes.
+    """
     if trouble.kind == catalog.ELSEWHERE:
         return False
-    there = [name for name, host in snapshot.hosts_of(surveys).items() if host.online]
-    own = surveys[0].name
+    there = [name for name, host in snapshot.hosts_of(snapshots).items() if host.online]
+    own = snapshots[0].name
     return own == (trouble.host if trouble.host in there else next(iter(there), own))
 
 
-def _recall() -> Memory:
+def _load_state() -> State:
     try:
         with open(FILE, encoding="utf-8") as file:
             return dict(json.load(file))

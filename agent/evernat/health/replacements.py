@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""If AWS replaces lost hosts: since when one is gone, and which instance each host is."""
+"""Find each node's current instance ID, and the time at which a lost node left the cluster.
+
+snapshot.py uses this module if Auto Scaling replaces lost instances.
+"""
 
 from __future__ import annotations
 
@@ -17,8 +20,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
 
-LAST = ["journalctl", "--quiet", "--boot", "--output=json", "--lines=1"]
-JOURNAL_SECONDS = 2.0
+LAST_ENTRY = ["journalctl", "--quiet", "--boot", "--output=json", "--lines=1"]
+JOURNAL_SECONDS = 2.0  # timeout for journalctl
 
 
 def are_replaced() -> bool:
@@ -26,7 +29,7 @@ def are_replaced() -> bool:
 
 
 def instances(cib: str) -> dict[str, str]:
-    """The instance ids that the hosts have written into Pacemaker's settings, by the hosts' names. Pure."""
+    """Return the instance IDs that the nodes have recorded in the CIB, by node name. No I/O."""
     try:
         nodes = ElementTree.fromstring(cib).findall("./configuration/nodes/node")
     except ElementTree.ParseError:
@@ -36,16 +39,16 @@ def instances(cib: str) -> dict[str, str]:
 
 
 def gone_since(names: Iterable[str], now: float, booted: float) -> dict[str, float]:
-    """When these hosts left the cluster, in seconds of the epoch. booted: when this host did."""
+    """Return the Unix time at which each node left the cluster. `booted` is this node's boot time."""
     return {name: _lost_at(name, now, booted) for name in names}
 
 
 def _lost_at(name: str, now: float, booted: float) -> float:
-    """By what `alert` has told this host's journal, which hears of it a moment later than the cluster."""
+    """Read the time from the alert agent's journal entries, which lag slightly behind the cluster."""
     events = [f"EVERNAT_EVENT={event}" for event in (LOST, JOINED)]
-    said = run([*LAST, *events, f"EVERNAT_HOST={name}"], JOURNAL_SECONDS).stdout
+    output = run([*LAST_ENTRY, *events, f"EVERNAT_HOST={name}"], JOURNAL_SECONDS).stdout
     try:
-        last = json.loads(said)
+        last = json.loads(output)
         return float(last["__REALTIME_TIMESTAMP"]) / 1e6 if last["EVERNAT_EVENT"] == LOST else now
     except (ValueError, LookupError, TypeError):
-        return booted  # it has not been there since
+        return booted  # the node has not been a member since this one booted

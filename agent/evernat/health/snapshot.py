@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at the pair from this host: at Pacemaker, at this kernel and at what was written down here. Changes nothing.
+"""Collect the cluster's state as this node sees it, from Pacemaker, the kernel and local state files.
 
-No call to AWS. What needs root and is asked without it is `None`, and named in `Snapshot.unseen`.
+The `evernat` subcommands call `take()`, which changes nothing and makes no AWS calls. Without root, values that need it
+are `None`, and `Snapshot.unseen` lists the skipped checks.
 """
 
 from __future__ import annotations
@@ -37,13 +38,13 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-SECONDS = 10.0
-CHECK_SECONDS = 5.0
-UPDATES = "/run/evernat-updates"  # packages that wait for a planned move, one a line (updates.py)
+SECONDS = 10.0  # time limit for the whole snapshot
+CHECK_SECONDS = 5.0  # time limit for checking firewall rules and sysctl settings
+UPDATES = "/run/evernat-updates"  # packages that wait for a switchover, one per line (cli/updates.py)
 ELASTIC_IP = "/etc/evernat/elastic_ip"  # written by Ansible
 SYNC_PORTS = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
-INSTANCE_TYPE = "/sys/devices/virtual/dmi/id/product_name"  # of an instance, as Nitro says it
-# Why the watcher bars this host, if the other one serves for certain.
+INSTANCE_TYPE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes the instance type here
+# The watcher's reasons for barring this node from a takeover that prove that the other node is active.
 SERVED_ELSEWHERE = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
 REPLICATION = {"replication": ["-s"], "queues": ["-s", "queue"]}
 COMMANDS = {
@@ -56,13 +57,15 @@ COMMANDS = {
 
 
 class Snapshot:
-    """What was seen of one service, and of this host.
+    """The observed state of one service (an egress IP with its routes) and of this node.
 
-    cluster: None where Pacemaker does not answer, and `no_cluster` says why. settings: its agent's parameters as
-    values; None where they are not known. pair, name: of the pair and of this host. elastic_ip: that the internet
-    should see; empty where it is not known. machines: address, zone and instance_id of each host, as far as known.
-    uptime: seconds since this host booted. gone: if AWS replaces lost hosts, since when which are not in the cluster
-    (seconds of the epoch).
+    cluster: None if Pacemaker does not respond; `no_cluster` then has the reason.
+    settings: the resource agent's parsed parameters; None if unknown.
+    pair, name: the names of the cluster and of this node.
+    elastic_ip: the expected egress IP; empty if unknown.
+    machines: address, zone and instance_id of each node, where known.
+    uptime: seconds since this node booted.
+    gone: with automatic replacement, the Unix time at which each lost node left the cluster.
     """
 
     def __init__(self, service: Service = INTERFACE, is_root: bool = True) -> None:
@@ -70,175 +73,182 @@ class Snapshot:
         self.at = time.time()
         self.uptime = float("inf")
         self.is_root = is_root
-        self.tool = managed.SITE  # that built the cluster
+        self.tool = managed.SITE  # the tool that built the cluster
         self.terraform = terraform.State()
         self.sync_ports = "3780"  # UDP, for replication
         self.cluster: cluster.Cluster | None = None
         self.no_cluster = ""
-        self.missing_daemons: list[str] = []  # of Pacemaker's
+        self.missing_daemons: list[str] = []  # Pacemaker daemons that are not running
         self.pair = self.name = self.elastic_ip = ""
         self.machines: dict[str, dict[str, str]] = {}
         self.gone: dict[str, float] = {}
         self.settings: Settings | None = None
         self.unseen: list[str] = []
-        self.here = False
-        self.faults: list[str] = []  # of the interface or the data path
-        self.check_error = ""  # why rules and kernel switches could not be compared with what they should be
-        self.repeated: list[str] = []  # repairs that do not last
-        self.cut_from: list[str] = []  # members of the cluster that one of Corosync's links does not reach
-        self.watcher = ""  # what is wrong with it
+        self.here = False  # the service is active on this node
+        self.faults: list[str] = []  # in the interface configuration or the data path
+        self.check_error = ""  # why firewall rules and sysctl settings could not be checked
+        self.repeated: list[str] = []  # repairs that keep recurring
+        self.cut_from: list[str] = []  # cluster members that are unreachable over one Corosync link
+        self.watcher = ""  # the watcher's problem, if any
         self.barred: int | None = None
         self.barred_why = ""
         self.drift: list[str] = []
-        self.not_forwarding: list[str] = []  # why, and what to do
-        self.ec2: list[str] = []  # why EC2 could not be asked, or would refuse
-        self.clock: list[str] = []  # how far it is off EC2's
-        self.rights: list[str] = []  # that this host's role lacks to notice all cuts
-        self.fast_path = ""  # why this host does without
+        self.not_forwarding: list[str] = []  # cause and fix
+        self.ec2: list[str] = []  # why EC2 is unreachable, or would refuse a failover
+        self.clock: list[str] = []  # clock offset from EC2
+        self.rights: list[str] = []  # IAM permissions that the drift check lacks
+        self.fast_path = ""  # why the fast path is off
         self.errors: dict[str, int] = {}
         self.connections: int | None = None
         self.connections_max: int | None = None
         self.crowding: list[str] = []
         self.dropped: dict[str, int] = {}
-        self.throttled_packets: dict[
-            str, int
-        ] = {}  # packets, by AWS, since this host booted; empty where nobody counts them
-        self.limits: list[str] = []  # of the instance type, which it reaches lately
-        self.instance_type = ""  # empty where that is not known
+        self.throttled_packets: dict[str, int] = {}  # by AWS since boot; empty if not counted
+        self.limits: list[str] = []  # limits of the instance type that were reached recently
+        self.instance_type = ""  # empty if unknown
         self.replication: conntrackd.Statistics | None = None
         self.no_replication = ""
-        self.blocked_by: list[str] = []  # chains of others that may drop what the hosts send each other
-        self.backlog: int | None = None  # messages that the other host has not confirmed yet
+        self.blocked_by: list[str] = []  # foreign firewall chains that may drop traffic between the nodes
+        self.backlog: int | None = None  # replication messages that the peer has not acknowledged
         self.moves: list[dict[str, Any]] = []
-        self.outdated: list[str] = []  # why this host should boot
-        self.restarts: list[str] = []  # units that still run what was there before an upgrade
-        self.fast_path_yields_to: list[str] = []  # for whose firewall rules this host does without the fast path
-        self.updates: list[str] = []  # of the cluster's packages, left alone because the interface is here
+        self.outdated: list[str] = []  # reasons for a reboot
+        self.restarts: list[str] = []  # units that have not restarted since their upgrade
+        self.fast_path_yields_to: list[str] = []  # foreign firewall chains that disable the fast path
+        self.updates: list[str] = []  # cluster packages that are held because this node is active
 
     @property
     def is_served_elsewhere(self) -> bool:
-        """By what the interface's address answers, or EC2, whatever Pacemaker thinks."""
+        """Whether probes or EC2 show that the other node is active, regardless of Pacemaker's view."""
         return any(why in self.barred_why for why in SERVED_ELSEWHERE)
 
     @property
     def waits_for_ec2(self) -> str:
-        """Why the watcher keeps this host from what nobody is known to serve; empty if it does not."""
+        """The EC2-related reason why this node is barred although no node is known to be active; empty if none."""
         return self.barred_why if self.barred and not self.is_served_elsewhere and "EC2" in self.barred_why else ""
 
     @property
     def is_holding_off(self) -> bool:
-        """Whether it leaves the interface to a host that it does not hear."""
+        """Whether this node leaves the floating ENI to a peer across a network partition."""
         return decision.PARTITIONED in self.barred_why
 
 
 def take(is_root: bool) -> list[Snapshot]:
-    """Look at everything, for some SECONDS at most. Returns a survey for each service; an interface is one."""
+    """Return one snapshot per service, within about SECONDS. A single-AZ cluster has one service."""
     deadline = Deadline(SECONDS)
-    answers = _ask_all(deadline)
+    results = _ask_all(deadline)
     try:
-        services = cluster.services(answers["cib"][1] if answers["cib"][0] == 0 else _read_stored())
+        services = cluster.services(results["cib"][1] if results["cib"][0] == 0 else _read_stored())
     except ValueError:
         services = [INTERFACE]
-    surveys = [_take(service, answers, is_root, deadline) for service in services]
-    missing, machines = daemons.missing(), _read_machines()  # whatever this host serves
+    snapshots = [_take(service, results, is_root, deadline) for service in services]
+    missing, machines = daemons.missing(), _read_machines()  # the same for all services
     if replacements.are_replaced():
-        _look_for_replaced(surveys, machines, answers["cib"][1])
+        _read_replacements(snapshots, machines, results["cib"][1])
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()
     tool, ports = managed.read_tool(), _read(SYNC_PORTS)
     state = terraform.read() if tool == managed.TERRAFORM else terraform.State()
-    for survey in surveys:
-        survey.tool, survey.terraform, survey.sync_ports = tool, state, ports or survey.sync_ports
-        survey.missing_daemons, survey.machines, survey.outdated, survey.restarts = missing, machines, old, waiting
-    return surveys
+    for snapshot in snapshots:
+        snapshot.tool, snapshot.terraform, snapshot.sync_ports = tool, state, ports or snapshot.sync_ports
+        snapshot.missing_daemons, snapshot.machines, snapshot.outdated, snapshot.restarts = (
+            missing,
+            machines,
+            old,
+            waiting,
+        )
+    return snapshots
 
 
-def _look_for_replaced(surveys: Sequence[Snapshot], machines: dict[str, dict[str, str]], cib: str) -> None:
-    """A host that AWS has replaced is another instance than Ansible knew."""
+def _read_replacements(snapshots: Sequence[Snapshot], machines: dict[str, dict[str, str]], cib: str) -> None:
+    """Record when lost nodes left, and update the instance IDs that replacements have changed since Ansible ran."""
     for name, instance_id in replacements.instances(cib).items():
         machines.get(name, {})["instance_id"] = instance_id
-    away = {each.name for seen in surveys if seen.cluster for each in seen.cluster.hosts.values() if not each.online}
-    gone = replacements.gone_since(away, surveys[0].at, surveys[0].at - surveys[0].uptime)
-    for survey in surveys:
-        survey.gone = gone
+    away = {each.name for seen in snapshots if seen.cluster for each in seen.cluster.hosts.values() if not each.online}
+    gone = replacements.gone_since(away, snapshots[0].at, snapshots[0].at - snapshots[0].uptime)
+    for snapshot in snapshots:
+        snapshot.gone = gone
 
 
-def hosts_of(surveys: Sequence[Snapshot]) -> dict[str, cluster.Host]:
-    """Of all services, in the cluster's order. Of three hosts or more, each service has two."""
-    return {name: host for seen in surveys if seen.cluster for name, host in seen.cluster.hosts.items()}
+def hosts_of(snapshots: Sequence[Snapshot]) -> dict[str, cluster.Host]:
+    """Return the nodes of all services in cluster order. Each service has only two, even in larger clusters."""
+    return {name: host for seen in snapshots if seen.cluster for name, host in seen.cluster.hosts.items()}
 
 
-def by_link(surveys: Sequence[Snapshot]) -> list[Snapshot]:
-    """One for each conntrackd of this host: of three hosts or more, each replicates with two."""
-    found = {seen.settings.link: seen for seen in reversed(surveys) if seen.settings and seen.replication}
+def by_link(snapshots: Sequence[Snapshot]) -> list[Snapshot]:
+    """Return one snapshot per local conntrackd. With three or more nodes, each node replicates with two peers."""
+    found = {seen.settings.link: seen for seen in reversed(snapshots) if seen.settings and seen.replication}
     return [found[link] for link in sorted(found)]
 
 
-def _take(service: Service, answers: Mapping[str, tuple[int, str]], is_root: bool, deadline: Deadline) -> Snapshot:
-    survey = Snapshot(service, is_root)
-    survey.uptime = _uptime()
-    parameters = _look_at_cluster(survey, answers)
-    if survey.cluster:
-        _ask_who_would_take_it(survey.cluster, answers["cib"][1], deadline)
-        lost = cluster.lost_links(answers["links"][1])
-        survey.cut_from = [each.name for each in survey.cluster.hosts.values() if each.online and each.number in lost]
-    survey.elastic_ip = parameters.get("public_ip", "") or _read(ELASTIC_IP)
-    survey.moves = [move for move in moves.read() if move.get("eip") == parameters.get("allocation_id")]
-    survey.errors = api_errors.read()
-    _look_at_connections(survey)
-    if survey.settings:
-        service_id = survey.settings.service_id
-        _look_at_interface(survey, survey.settings, deadline)
+def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: bool, deadline: Deadline) -> Snapshot:
+    snapshot = Snapshot(service, is_root)
+    snapshot.uptime = _uptime()
+    parameters = _read_cluster(snapshot, results)
+    if snapshot.cluster:
+        _simulate_failovers(snapshot.cluster, results["cib"][1], deadline)
+        lost = cluster.lost_links(results["links"][1])
+        snapshot.cut_from = [
+            each.name for each in snapshot.cluster.hosts.values() if each.online and each.number in lost
+        ]
+    snapshot.elastic_ip = parameters.get("public_ip", "") or _read(ELASTIC_IP)
+    snapshot.moves = [move for move in moves.read() if move.get("eip") == parameters.get("allocation_id")]
+    snapshot.errors = api_errors.read()
+    _read_connections(snapshot)
+    if snapshot.settings:
+        service_id = snapshot.settings.service_id
+        _read_interface(snapshot, snapshot.settings, deadline)
         if is_root:
-            survey.drift = findings.read(service_id)
-            survey.not_forwarding = findings.read(service_id, findings.NOT_FORWARDING)
-            survey.ec2 = findings.read(service_id, findings.TROUBLE)
-            survey.clock = findings.read(service_id, findings.CLOCK)
-            survey.rights = findings.read(service_id, findings.RIGHTS)
-            survey.fast_path = fast_path.why_off()
-            survey.fast_path_yields_to = fast_path.yields_to()
-            _look_at_watcher(survey)
-            if survey.settings.replication:
-                if survey.settings.link != conntrackd.FIRST:
-                    command = conntrackd.command(survey.settings.link)
+            snapshot.drift = findings.read(service_id)
+            snapshot.not_forwarding = findings.read(service_id, findings.NOT_FORWARDING)
+            snapshot.ec2 = findings.read(service_id, findings.TROUBLE)
+            snapshot.clock = findings.read(service_id, findings.CLOCK)
+            snapshot.rights = findings.read(service_id, findings.RIGHTS)
+            snapshot.fast_path = fast_path.why_off()
+            snapshot.fast_path_yields_to = fast_path.yields_to()
+            _read_watcher(snapshot)
+            if snapshot.settings.replication:
+                if snapshot.settings.link != conntrackd.FIRST:
+                    command = conntrackd.command(snapshot.settings.link)
                     asked = {name: commands.begin([*command, *options]) for name, options in REPLICATION.items()}
-                    answers = {**answers, **{name: commands.end(child, deadline) for name, child in asked.items()}}
-                _look_at_replication(survey, answers)
+                    results = {**results, **{name: commands.end(child, deadline) for name, child in asked.items()}}
+                _read_replication(snapshot, results)
     if not is_root:
-        survey.unseen.append("this host's rules, watcher, replication and EC2's answers, because that needs root")
-    return survey
+        snapshot.unseen.append(
+            "this node's firewall rules, watcher, replication and EC2 access, because that needs root"
+        )
+    return snapshot
 
 
 def _ask_all(deadline: Deadline) -> dict[str, tuple[int, str]]:
-    """Exit code and output of each command; all run at once."""
+    """Run COMMANDS concurrently, and return the exit code and output of each."""
     children = {name: commands.begin(argv) for name, argv in COMMANDS.items()}
     return {name: commands.end(child, deadline) for name, child in children.items()}
 
 
-def _look_at_cluster(survey: Snapshot, answers: Mapping[str, tuple[int, str]]) -> Mapping[str, str]:
-    """Returns the parameters of what Pacemaker keeps, which it has on the disk too."""
-    code, monitor = answers["monitor"]
-    cib = answers["cib"][1] if answers["cib"][0] == 0 else ""
-    survey.name = answers["name"][1].strip() if answers["name"][0] == 0 else ""
+def _read_cluster(snapshot: Snapshot, results: Mapping[str, tuple[int, str]]) -> Mapping[str, str]:
+    """Fill in Pacemaker's state. Return the resource's parameters, from the CIB on disk if Pacemaker is down."""
+    code, monitor = results["monitor"]
+    cib = results["cib"][1] if results["cib"][0] == 0 else ""
+    snapshot.name = results["name"][1].strip() if results["name"][0] == 0 else ""
     if code == 0 and cib:
         try:
-            survey.cluster = cluster.parse(monitor, cib, survey.service, survey.name)
+            snapshot.cluster = cluster.parse(monitor, cib, snapshot.service, snapshot.name)
         except ValueError as error:
-            survey.no_cluster = str(error)
+            snapshot.no_cluster = str(error)
     else:
         failed = "monitor" if code else "cib"
-        code, said = answers[failed]
-        survey.no_cluster = one_line(_essence(said)) or f"{COMMANDS[failed][0]} ended with {code}"
-    if survey.cluster:
-        survey.pair, parameters = survey.cluster.name, survey.cluster.parameters
+        code, output = results[failed]
+        snapshot.no_cluster = one_line(_error_text(output)) or f"{COMMANDS[failed][0]} ended with {code}"
+    if snapshot.cluster:
+        snapshot.pair, parameters = snapshot.cluster.name, snapshot.cluster.parameters
     else:
-        survey.pair, name, parameters = in_stored(_read_stored(), survey.service, _own_macs())
-        survey.name = survey.name or name
-    survey.settings = _settings(parameters, survey.service)
+        snapshot.pair, name, parameters = in_stored(_read_stored(), snapshot.service, _own_macs())
+        snapshot.name = snapshot.name or name
+    snapshot.settings = _settings(parameters, snapshot.service)
     return parameters
 
 
-def _ask_who_would_take_it(pair: cluster.Cluster, cib: str, deadline: Deadline) -> None:
-    """Of each host that does not serve. Where Pacemaker's scheduler does not answer, it is not known."""
+def _simulate_failovers(pair: cluster.Cluster, cib: str, deadline: Deadline) -> None:
+    """Ask Pacemaker's scheduler whether each standby would take over. Without a response, that stays unknown."""
     for name in pair.hosts:
         if name != pair.holder:
             child = commands.begin(commands.SIMULATE, takes_input=True)
@@ -249,7 +259,7 @@ def _ask_who_would_take_it(pair: cluster.Cluster, cib: str, deadline: Deadline) 
 
 
 def _uptime() -> float:
-    """Seconds since this host booted, by its first process; infinite where that cannot be told."""
+    """Return the seconds since PID 1 started, or infinity if unknown."""
     words = _read("/proc/1/stat").rpartition(")")[2].split()
     began = number(words[19]) if len(words) > 19 else None
     if began is None:
@@ -266,7 +276,7 @@ def _read(path: str) -> str:
 
 
 def _read_machines() -> dict[str, dict[str, str]]:
-    """By their names."""
+    """Return each node's address, zone and instance ID, by node name."""
     try:
         with open(MACHINES, encoding="utf-8") as file:
             return {host["name"]: {key: str(value) for key, value in host.items()} for host in json.load(file)}
@@ -274,8 +284,8 @@ def _read_machines() -> dict[str, dict[str, str]]:
         return {}
 
 
-def _essence(answer: str) -> str:
-    """The error's text in crm_mon's XML, or the answer itself."""
+def _error_text(answer: str) -> str:
+    """Extract the error text from crm_mon's XML, or return the start of the output."""
     for begin, end in (("<error>", "</error>"), ('message="', '"')):
         text = answer.partition(begin)[2].partition(end)[0]
         if text:
@@ -284,7 +294,7 @@ def _essence(answer: str) -> str:
 
 
 def _read_stored() -> str:
-    """The CIB that Pacemaker has left on the disk; empty without root, or without one."""
+    """Return the CIB that Pacemaker saved on disk; empty if it is missing or unreadable without root."""
     try:
         with open(STORED_CIB, encoding="utf-8") as file:
             return file.read()
@@ -293,10 +303,10 @@ def _read_stored() -> str:
 
 
 def in_stored(cib: str, service: Service, macs: Sequence[str]) -> tuple[str, str, dict[str, str]]:
-    """The pair's name, this host's, and the parameters of what it keeps, where Pacemaker itself does not answer.
+    """Return the cluster name, this node's name and the resource's parameters from a saved CIB.
 
-    Without Pacemaker a host does not know its name in the cluster, but parameters that differ by host have its MAC. The
-    name is empty where they are the same for all hosts.
+    Without Pacemaker, the node is identified by the MAC address in the per-node parameters. The node name is empty if
+    all nodes have the same parameters.
     """
     try:
         hosts = ElementTree.fromstring(cib).iterfind(f".//instance_attributes/{cluster.BY_HOST}")
@@ -312,9 +322,9 @@ def in_stored(cib: str, service: Service, macs: Sequence[str]) -> tuple[str, str
 
 
 def settings_here() -> Iterator[tuple[Service, Settings]]:
-    """The services that this host serves, each with its agent's parameters.
+    """Yield the services that are active on this node, each with its agent's settings.
 
-    By the CIB on the disk and by the kernel: Pacemaker may be busy, or away.
+    Only the CIB on disk and the kernel are read, because Pacemaker may be busy or down.
     """
     cib, macs = _read_stored(), _own_macs()
     for service in cluster.services(cib):
@@ -334,7 +344,7 @@ def _own_macs() -> list[str]:
 
 
 def _settings(parameters: Mapping[str, str], service: Service = INTERFACE) -> Settings | None:
-    """The values of its agent's parameters; None where one is missing or wrong."""
+    """Parse the resource agent's parameters. Return None if one is missing or invalid."""
     if service.agent == "eip":
         from evernat.resources.eip.agent import AGENT
     else:
@@ -346,66 +356,68 @@ def _settings(parameters: Mapping[str, str], service: Service = INTERFACE) -> Se
     return found
 
 
-def _look_at_interface(survey: Snapshot, settings: Settings, deadline: Deadline) -> None:
+def _read_interface(snapshot: Snapshot, settings: Settings, deadline: Deadline) -> None:
     config = settings.link_config()
     try:
         view = netconfig.read_view(config)
     except netconfig.HostError as error:
-        if survey.is_root:
-            survey.faults.append(str(error))
+        if snapshot.is_root:
+            snapshot.faults.append(str(error))
         return
-    survey.here = not netconfig.is_stopped(view, config)
-    survey.updates = _read(UPDATES).split() if survey.here else []
-    if not survey.is_root:
+    snapshot.here = not netconfig.is_stopped(view, config)
+    snapshot.updates = _read(UPDATES).split() if snapshot.here else []
+    if not snapshot.is_root:
         return
-    if survey.here:
-        survey.faults += netconfig.faults(view, config)
+    if snapshot.here:
+        snapshot.faults += netconfig.faults(view, config)
     path = data_path.DataPath(settings.data_path, settings.service_id)
-    survey.repeated = path.repair_warnings()
+    snapshot.repeated = path.repair_warnings()
     try:
         if not path.is_unchanged():
-            survey.faults += path.missing(deadline.part(CHECK_SECONDS))
+            snapshot.faults += path.missing(deadline.part(CHECK_SECONDS))
     except data_path.PathError as error:
-        survey.check_error = str(error)
+        snapshot.check_error = str(error)
 
 
-def _look_at_watcher(survey: Snapshot) -> None:
-    file = FILE.format(BARRED + survey.service.suffix)
+def _read_watcher(snapshot: Snapshot) -> None:
+    file = FILE.format(BARRED + snapshot.service.suffix)
     beat = read_beat(file)
     if lock_holder(file) is None:
-        survey.watcher = "the watcher does not work: its daemon does not run"
+        snapshot.watcher = "the watcher does not work: its daemon is not running"
     elif beat is None or abs(beat.age()) > BEAT_MAX_AGE:
-        survey.watcher = "the watcher does not work: its daemon hangs"
+        snapshot.watcher = "the watcher does not work: its daemon hangs"
     else:
-        survey.barred, survey.barred_why = beat.value, beat.why
+        snapshot.barred, snapshot.barred_why = beat.value, beat.why
         if is_outdated(file):
-            survey.watcher = "the watcher still runs the code of another release: Pacemaker's next monitor replaces it"
+            snapshot.watcher = (
+                "the watcher still runs the code of another release: Pacemaker's next monitor replaces it"
+            )
 
 
-def _look_at_connections(survey: Snapshot) -> None:
-    survey.connections, survey.connections_max = conntrack_stats.connections()
-    survey.crowding = conntrack_stats.capacity_warnings()
-    survey.dropped = conntrack_stats.dropped()
+def _read_connections(snapshot: Snapshot) -> None:
+    snapshot.connections, snapshot.connections_max = conntrack_stats.connections()
+    snapshot.crowding = conntrack_stats.capacity_warnings()
+    snapshot.dropped = conntrack_stats.dropped()
     throttled_packets = throttling.load()
     if throttled_packets is not None:
-        survey.throttled_packets, survey.limits = (
+        snapshot.throttled_packets, snapshot.limits = (
             dict(throttled_packets.totals),
             throttled_packets.recent_limits(time.monotonic()),
         )
         name = _read(INSTANCE_TYPE)
-        survey.instance_type = name if "." in name and " " not in name else ""
+        snapshot.instance_type = name if "." in name and " " not in name else ""
 
 
-def _look_at_replication(survey: Snapshot, answers: Mapping[str, tuple[int, str]]) -> None:
-    code, output = answers["replication"]
-    survey.backlog = conntrackd.read_backlog(answers["queues"][1])
+def _read_replication(snapshot: Snapshot, results: Mapping[str, tuple[int, str]]) -> None:
+    code, output = results["replication"]
+    snapshot.backlog = conntrackd.read_backlog(results["queues"][1])
     if code != 0:
-        survey.no_replication = one_line(output) or f"conntrackd ended with {code}"
+        snapshot.no_replication = one_line(output) or f"conntrackd ended with {code}"
         return
     try:
-        survey.replication = conntrackd.read_statistics(output)
+        snapshot.replication = conntrackd.read_statistics(output)
     except conntrackd.ReplicaError as error:
-        survey.no_replication = str(error)
-    if survey.cluster and any(host.lacks_connections for host in survey.cluster.hosts.values()):
+        snapshot.no_replication = str(error)
+    if snapshot.cluster and any(host.lacks_connections for host in snapshot.cluster.hosts.values()):
         with contextlib.suppress(OSError):
-            survey.blocked_by = foreign_rules.blocking_chains((foreign_rules.INPUT, foreign_rules.OUTPUT))
+            snapshot.blocked_by = foreign_rules.blocking_chains((foreign_rules.INPUT, foreign_rules.OUTPUT))

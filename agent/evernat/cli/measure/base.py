@@ -4,9 +4,9 @@
 
 from __future__ import annotations
 
-CALL_SECONDS = 10.0
-POLL_INTERVAL = 0.05
+CALL_SECONDS = 10.0  # timeout for one AWS call
+POLL_INTERVAL = 0.05  # seconds
 
 
 class Refused(Exception):
-    """It cannot be measured here, or not now."""
+    """The measurement cannot run or continue on this node."""

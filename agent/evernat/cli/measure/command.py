@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat measure`: how long AWS itself takes to move what the hosts serve, which it publishes nowhere.
+"""`evernat measure`: measure how long EC2 takes to move the floating ENI or an Elastic IP. AWS does not publish this.
 
-It takes the interface or the Elastic IP off this host and puts it back, while Pacemaker looks away: the clients are
-without NAT meanwhile, and their connections live on. So it does that only when told to. Else it asks EC2 by DryRun
-whether it might. How each is taken off: measure_eni.py, measure_eip.py.
+With Pacemaker in maintenance mode, the command removes the ENI (eni.py) or Elastic IP (eip.py) from this node and
+restores it. Clients have no NAT meanwhile, although their connections survive, so this requires --interrupt. Without
+that option, the command only checks the IAM permissions with DryRun calls.
 """
 
 from __future__ import annotations
@@ -35,16 +35,16 @@ if TYPE_CHECKING:
     from evernat.cli.measure import eip, eni
     from evernat.health.snapshot import Snapshot
 
-    Measurement = Union[eip.Measurement, eni.Measurement]  # what can be taken off this host and put back
+    Measurement = Union[eip.Measurement, eni.Measurement]  # one implementation per topology
 
 
 USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--out FILE]
-  Run it on the active host. Without --interrupt it only checks whether EC2 would allow the move.
-  With a host per zone it measures each service that this host serves, or the one that is named.
+  Run the command on the active node. Without --interrupt it only checks whether EC2 would allow the move.
+  In multi-AZ it measures each egress IP that is active on this node, or only the named one.
 """
 RUNS, RUNS_MAX = 10, 100
-PAUSE = 2.0  # with NAT, between two runs
-ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # the last one comes when the ssh connection is lost
+PAUSE = 2.0  # seconds of working NAT between two runs
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the SSH connection was lost
 MAINTENANCE = ["crm_attribute", "--type", "crm_config", "--name", "maintenance-mode"]
 
 
@@ -58,8 +58,8 @@ def main(arguments: Sequence[str]) -> int:
             each.dry_run()
         if not options["interrupt"]:
             for each in found:
-                print(f"EC2 would allow this host to {each.what}.")
-            print(f"With --interrupt, the clients lose NAT {options['runs']} times, for some seconds each.")
+                print(f"EC2 would allow this node to {each.what}.")
+            print(f"With --interrupt, the clients lose NAT {options['runs']} times, for a few seconds each.")
             print("Established connections survive.")
             return 0
         runs = _measure(found, int(options["runs"]))
@@ -79,7 +79,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _save(result: Mapping[str, Any], path: str) -> int:
-    """Returns the command's exit code."""
+    """Write the result as JSON, and return the command's exit code."""
     try:
         with open(path, "w", encoding="utf-8") as file:
             file.write(f"{json.dumps(result, indent=2)}\n")
@@ -107,37 +107,39 @@ def _options(arguments: Sequence[str]) -> dict[str, Any]:
             raise Refused(f"unknown option {name!r}\n{USAGE}")
     out = options["out"]
     if out and (os.path.isdir(out) or not os.path.isdir(os.path.dirname(out) or ".")):
-        raise Refused(f"--out is {out}: name a file in a folder that exists")
+        raise Refused(f"--out is {out}: name a file in an existing directory")
     return options
 
 
 def _open(service: str) -> list[Measurement]:
-    """What this host serves of a sound pair: the interface, or its services, or the one that is named, or Refused."""
+    """Return a measurement for each selected service. Raises Refused unless the cluster is healthy."""
     if os.geteuid() != 0:
         raise Refused("this needs root")
-    surveys = snapshot.take(is_root=True)
-    served = choose(surveys, service)
-    found = [trouble.text for trouble in troubles.find_all(surveys)]
+    snapshots = snapshot.take(is_root=True)
+    served = choose(snapshots, service)
+    found = [trouble.text for trouble in troubles.find_all(snapshots)]
     if found:
-        raise Refused(f"the pair has troubles: {'; '.join(found)}")
-    return [_subject(seen) for seen in served]
+        raise Refused(f"the cluster has problems: {'; '.join(found)}")
+    return [_measurement_for(seen) for seen in served]
 
 
-def choose(surveys: Sequence[Snapshot], service: str) -> list[Snapshot]:
-    """Those that this host serves, or the one that is named. Raises Refused."""
-    if service not in ("", *(seen.service.name for seen in surveys)):
-        raise Refused(f"there is no service {service}: the hosts serve {' and '.join(s.service.whom for s in surveys)}")
-    wanted = [seen for seen in surveys if service in ("", seen.service.name)]
+def choose(snapshots: Sequence[Snapshot], service: str) -> list[Snapshot]:
+    """Return the snapshots of the services that are active here, or only of the named one. Raises Refused."""
+    if service not in ("", *(seen.service.name for seen in snapshots)):
+        raise Refused(
+            f"there is no service {service}: the nodes serve {' and '.join(s.service.whom for s in snapshots)}"
+        )
+    wanted = [seen for seen in snapshots if service in ("", seen.service.name)]
     served = [seen for seen in wanted if seen.here and seen.cluster and seen.settings]
     if not served:
         whom = " or ".join(seen.service.whom for seen in wanted)
-        raise Refused(f"this is not the active host: run it on the one that serves {whom} (evernat status)")
+        raise Refused(f"this is not the active node: run it on the one that serves {whom} (evernat status)")
     return served
 
 
-def _subject(seen: Snapshot) -> Measurement:
+def _measurement_for(seen: Snapshot) -> Measurement:
     """Return the measurement for the service's resource agent."""
-    settings: Any = seen.settings  # of that agent's own Settings class
+    settings: Any = seen.settings  # an instance of that agent's Settings class
     if seen.service.agent == "eip":
         from evernat.cli.measure import eip
 
@@ -148,11 +150,11 @@ def _subject(seen: Snapshot) -> Measurement:
 
 
 def _measure(found: Sequence[Measurement], runs: int) -> list[list[dict[str, float]]]:
-    """The runs of each. Pacemaker looks away meanwhile. Its end puts all back, also after an error or a signal."""
+    """Run each measurement `runs` times in maintenance mode. Restore everything, even after an error or a signal."""
     measured: list[list[dict[str, float]]] = [[] for _unused in found]
-    _on_endings(_interrupt)
+    _set_signal_handler(_interrupt)
     try:
-        _tell_pacemaker("--update", "true")
+        _set_maintenance("--update", "true")
         for number in range(1, runs + 1):
             for each, done in zip(found, measured):
                 done.append(each.move_off_and_on())
@@ -161,35 +163,35 @@ def _measure(found: Sequence[Measurement], runs: int) -> list[list[dict[str, flo
                 sys.stderr.write(f"run {number} of {runs}{name}: {_line(done[-1])}\n")
                 time.sleep(PAUSE)
     except KeyboardInterrupt:
-        raise Refused(f"interrupted after {len(measured[-1])} runs; all is back as it was") from None
+        raise Refused(f"interrupted after {len(measured[-1])} runs; everything was restored") from None
     finally:
-        _on_endings(signal.SIG_IGN)
-        _put_back(found)
+        _set_signal_handler(signal.SIG_IGN)
+        _restore(found)
     return measured
 
 
-def _put_back(found: Sequence[Measurement]) -> None:
-    """Each in turn, and then Pacemaker looks again. An error ends only its own step."""
+def _restore(found: Sequence[Measurement]) -> None:
+    """Restore each service, then end maintenance mode. An error in one step does not skip the others."""
     with contextlib.ExitStack() as steps:
-        steps.callback(_tell_pacemaker, "--delete")
+        steps.callback(_set_maintenance, "--delete")
         for each in reversed(found):
             steps.callback(each.bring_back)
 
 
-def _on_endings(handler: Any) -> None:
-    """What is ignored stays so, as under nohup."""
-    for number in ENDINGS:
+def _set_signal_handler(handler: Any) -> None:
+    """Install a handler for STOP_SIGNALS. Ignored signals stay ignored, as under nohup."""
+    for number in STOP_SIGNALS:
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, handler)
 
 
 def _interrupt(number: int, frame: Any) -> None:
-    """Only once: a hangup comes twice, from the shell and from the kernel."""
-    _on_endings(signal.SIG_IGN)
+    """Raise KeyboardInterrupt only once: SIGHUP arrives twice, from the shell and from the kernel."""
+    _set_signal_handler(signal.SIG_IGN)
     raise KeyboardInterrupt
 
 
-def _tell_pacemaker(*change: str) -> None:
+def _set_maintenance(*change: str) -> None:
     done = run([*MAINTENANCE, *change], 30.0)
     if done.returncode != 0:
         raise Refused(f"Pacemaker's maintenance mode could not be changed: {one_line(done.stderr)}")
@@ -206,7 +208,7 @@ def summary(
     steps: Mapping[str, str],
     now: Callable[[], float] = time.time,
 ) -> dict[str, Any]:
-    """What can be sent in: no ids, names or addresses are in it."""
+    """Return a result that is safe to share: it contains no IDs, names or addresses."""
     return {
         "measured": time.strftime("%Y-%m-%d", time.gmtime(now())),
         "region": region,
@@ -218,7 +220,7 @@ def summary(
 
 
 def table(result: Mapping[str, Any], steps: Mapping[str, str], name: str = "") -> list[str]:
-    """Median, p95 and worst of each step, in seconds. name: of the service, if it is one."""
+    """Format the median, p95 and maximum of each step in seconds. `name` is the service's, empty in single-AZ."""
     where = f"{result['instance_type']} in {result['region']}"
     lines = [f"{', '.join(filter(None, [name, where]))}, {len(result['runs'])} runs, seconds:"]
     lines.append(f"{'':8}{'median':>8}{'p95':>8}{'worst':>8}")

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `evernat measure` does for a service: it takes the Elastic IP off this host, and puts it back."""
+"""`evernat measure` in multi-AZ: disassociate an Elastic IP from this node, associate it again, and time each step."""
 
 from __future__ import annotations
 
@@ -20,20 +20,20 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
 
 
-OFF_SECONDS, ON_SECONDS = 20.0, 120.0  # until packets stop, and come again
-PACKET_SECONDS = 0.1  # for a connection to EC2
-BACK_SECONDS = 120.0  # for EC2 to answer, until the Elastic IP is back
-AGAIN_SECONDS = 1.0
+OFF_SECONDS, ON_SECONDS = 20.0, 120.0  # timeouts for traffic to stop and to resume
+PACKET_SECONDS = 0.1  # timeout for a test connection to EC2
+RESTORE_SECONDS = 120.0  # how long to retry EC2 errors while restoring the Elastic IP
+RETRY_SECONDS = 1.0
 STEPS = {
-    "call": "of the association, until EC2 answers",
-    "off": "from EC2's answer until packets stop",
-    "on": "from EC2's answer until packets go again",
-    "route": "to write a route table, until EC2 answers",
+    "call": "duration of the AssociateAddress call",
+    "off": "from EC2's response until packets stop",
+    "on": "from EC2's response until packets flow again",
+    "route": "duration of the call that updates one route table",
 }
 
 
 class Measurement:
-    """A service that this host serves. Its calls raise ApiError or Refused."""
+    """The measurement of one Elastic IP that is active on this node. Methods raise ApiError or Refused."""
 
     steps = STEPS
 
@@ -56,10 +56,10 @@ class Measurement:
 
     @property
     def what(self) -> str:
-        return f"take {self.settings.public_ip} off and put it back"
+        return f"disassociate and reassociate {self.settings.public_ip}"
 
     def dry_run(self) -> None:
-        """Whether EC2 would let this host do it."""
+        """Check with DryRun calls that EC2 would allow the measurement."""
         settings = self.settings
         calls = [
             {"Action": "DisassociateAddress", "AssociationId": self._association()},
@@ -70,7 +70,7 @@ class Measurement:
             self.client.ec2.dry_run(call, CALL_SECONDS)
 
     def move_off_and_on(self) -> dict[str, float]:
-        """One run: the seconds of each of `steps`."""
+        """Perform one run, and return the seconds for each of STEPS."""
         settings = self.settings
         self.client.disassociate(self._association(), CALL_SECONDS)
         off = self._until(False, OFF_SECONDS)
@@ -84,27 +84,27 @@ class Measurement:
         return {"call": call, "off": off, "on": on, "route": route}
 
     def bring_back(self) -> None:
-        """Whatever has happened: the Elastic IP and the routes lead here, unless another host has them."""
+        """Point the Elastic IP and the routes at this node again, from any state, unless another node has them."""
         settings = self.settings
-        end = self._now() + BACK_SECONDS
+        end = self._now() + RESTORE_SECONDS
         while True:
             try:
                 seen = self.client.describe(CALL_SECONDS)
                 if not seen.association_id:
                     self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
                 elif not seen.leads_to(settings.interface_id, settings.private_ip):
-                    raise Refused(f"another host has taken the Elastic IP: {seen}")
+                    raise Refused(f"another node has taken the Elastic IP: {seen}")
                 self._put_routes()
                 return
             except ApiError:
                 if self._now() >= end:
                     raise
-            self._sleep(AGAIN_SECONDS)
+            self._sleep(RETRY_SECONDS)
 
     def _association(self) -> str:
         seen = self.client.describe(CALL_SECONDS)
         if not seen.leads_to(self.settings.interface_id, self.settings.private_ip):
-            raise Refused(f"EC2 does not show the Elastic IP on this host: {seen}")
+            raise Refused(f"EC2 does not show the Elastic IP on this node: {seen}")
         return seen.association_id
 
     def _put_routes(self) -> None:
@@ -112,23 +112,23 @@ class Measurement:
             self.client.put_route(table, self.settings.interface_id, CALL_SECONDS)
 
     def _until(self, flows: bool, seconds: float) -> float:
-        """Seconds until packets go, or stop: half-way between the last look at which they did not, and the next."""
+        """Return the seconds until traffic resumes or stops, as the midpoint of the polls around the change."""
         began = before = self._now()
         while True:
-            looked = self._now()
+            polled_at = self._now()
             if self._flows() == flows:
-                return (before + looked) / 2 - began
-            before = looked
+                return (before + polled_at) / 2 - began
+            before = polled_at
             self._sleep(POLL_INTERVAL)
-            if looked - began > seconds:
+            if polled_at - began > seconds:
                 raise Refused(
                     f"no packet came back within {seconds:.0f} s"
                     if flows
-                    else f"packets still reach EC2 {seconds:.0f} s later: they take another way, as to a VPC endpoint"
+                    else f"packets still reach EC2 {seconds:.0f} s later: they use another path, e.g. a VPC endpoint"
                 )
 
     def _reaches_ec2(self) -> bool:
-        """From the address to which the Elastic IP leads."""
+        """Return whether EC2 is reachable from the private address that the Elastic IP maps to."""
         settings = self.settings
         server = address_of(ec2_endpoint(settings.endpoint, settings.region))
         try:

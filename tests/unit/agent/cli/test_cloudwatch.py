@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What CloudWatch is told: each byte once, whatever ends, moves or begins anew meanwhile."""
+"""CloudWatch metrics count each byte once, across closed connections, failovers and counter resets."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatc
             raise ApiError(answer, "no")
 
     logged: list[Any] = []
-    monkeypatch.setattr(cloudwatch, "_ask", ask)
+    monkeypatch.setattr(cloudwatch, "_put_metric_data", ask)
     sender = cloudwatch.Sender(
         {"namespace": "NAT", "region": "eu-west-1"}, lambda level, **fields: logged.append(fields)
     )
@@ -107,7 +107,7 @@ def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatc
     answers.append("Timeout")
     rows = [("nat", UP, 1, "Bytes", float(at)) for at in range(2000)]
     sender.send(rows)
-    assert sender.waiting == rows[-cloudwatch.KEPT :]
+    assert sender.waiting == rows[-cloudwatch.MAX_QUEUED_ROWS :]
     assert len(sender.waiting) <= 1000  # CloudWatch takes no more at once
 
 
@@ -138,9 +138,9 @@ class Kernel:
 
 def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = Kernel(monkeypatch)
-    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
     settings = {"pair": "nat", "gateways": {"nat": "nat-0123456789abcdef0"}}
-    minutes = cloudwatch.Minutes(settings, kernel)  # type: ignore[arg-type]
+    minutes = cloudwatch.Sampler(settings, kernel)  # type: ignore[arg-type]
     kernel.carried = 5000  # before the program began
     told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
     assert told[UP] == ("nat-0123456789abcdef0", 600)
@@ -164,7 +164,7 @@ def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_minute_is_the_clocks(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(time, "time", lambda: 600.0 + 58.5)
-    assert cloudwatch._rest() == 1.5
+    assert cloudwatch._seconds_to_next_minute() == 1.5
 
 
 def test_without_settings_it_ends(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
@@ -210,23 +210,23 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     monkeypatch.setattr(cloudwatch, "CURRENT", str(current))
     monkeypatch.setattr(cloudwatch, "Log", Mock())
     monkeypatch.setattr(cloudwatch, "Sender", Mock(wraps=cloudwatch.Sender))
-    monkeypatch.setattr(cloudwatch, "Minutes", Mock(return_value=minutes))
+    monkeypatch.setattr(cloudwatch, "Sampler", Mock(return_value=minutes))
     monkeypatch.setattr(cloudwatch.conntrack, "DestroyEvents", MagicMock)
     monkeypatch.setattr(session, "service_client", connect)
     monkeypatch.setattr(time, "sleep", sleep)
     assert cloudwatch.main([]) == 0
     connect.assert_called_once_with("monitoring", "eu-west-1")
     assert cloudwatch.Sender.call_args.args[1] is cloudwatch.Log.return_value  # for what CloudWatch refuses
-    assert cloudwatch.Minutes.call_args.args[0] == {"namespace": "NAT", "region": "eu-west-1"}
+    assert cloudwatch.Sampler.call_args.args[0] == {"namespace": "NAT", "region": "eu-west-1"}
     assert connect.return_value.ask.call_args.args[0]["Namespace"] == "NAT"
     assert (connect.return_value.server.close.call_count, sleep.call_args.args) == (1, (60,))
 
 
 def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = Kernel(monkeypatch)
-    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
+    monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
     monkeypatch.setattr(cloudwatch, "time", Mock(time=lambda: 6000.4, monotonic=itertools.count(100.0, 10.0).__next__))
-    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
     minutes.next()
     kernel.pieces += [message(CLIENT, 2, (1, 3, 0, 0)), message(CLIENT, 3, (1, 4, 0, 0))]
     for sent in (607, 600):
@@ -246,8 +246,8 @@ def test_each_service_is_a_gateway_of_its_own(monkeypatch: pytest.MonkeyPatch) -
     kernel = Kernel(monkeypatch)
     kernel.served = [(SimpleNamespace(name=name), SimpleNamespace()) for name in ("nat-a", "nat-b")]
     monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: NETWORKS)
-    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
-    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {"nat-a": "nat-01"}}, kernel)  # type: ignore[arg-type]
+    monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {"nat-a": "nat-01"}}, kernel)  # type: ignore[arg-type]
     told = {gateway: value for gateway, name, value, _unit, _at in minutes.next() if name == UP}
     assert told == {"nat-01": 600, "nat-b": 0}
 
@@ -255,6 +255,6 @@ def test_each_service_is_a_gateway_of_its_own(monkeypatch: pytest.MonkeyPatch) -
 def test_a_connection_that_ends_while_the_table_is_read_is_not_missed(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel, readings = Kernel(monkeypatch), [[], [message(CLIENT, 2, (1, 7, 0, 0))]]
     monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: kernel.pieces.extend(readings.pop(0)) or [])
-    monkeypatch.setattr(cloudwatch, "_rest", lambda: 60.0)
-    minutes = cloudwatch.Minutes({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
     assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 7

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat move`: what it chooses, what it refuses, and that nobody wants a move any more once it has ended."""
+"""`evernat move`: planning, refusals, and withdrawal of the request however the command ends."""
 
 from __future__ import annotations
 
@@ -42,10 +42,10 @@ def served_by(name: str, service: str = "eni", barred: str = "0", failure: str =
     )
 
 
-def planned(surveys: list[Snapshot], *arguments: str) -> list[tuple[str, str, str]]:
+def planned(snapshots: list[Snapshot], *arguments: str) -> list[tuple[str, str, str]]:
     options = move._options(arguments)
     assert options
-    return [(each.seen.service.name, each.old, each.new) for each in move.plan(surveys, options)]
+    return [(each.seen.service.name, each.old, each.new) for each in move.plan(snapshots, options)]
 
 
 @pytest.mark.parametrize(
@@ -77,9 +77,9 @@ def test_a_service_goes_home_or_where_it_is_told_to() -> None:
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        (["nat-c"], "nat-c is none of the hosts nat-a and nat-b."),
-        (["--from", "nat-c"], "nat-c is none of the hosts nat-a and nat-b."),
-        (["--service", "nat-a"], "there is no service nat-a: the hosts serve the interface."),
+        (["nat-c"], "nat-c is not one of the nodes nat-a and nat-b."),
+        (["--from", "nat-c"], "nat-c is not one of the nodes nat-a and nat-b."),
+        (["--service", "nat-a"], "there is no service nat-a: the nodes serve the interface."),
     ],
 )
 def test_what_is_not_known_is_named(arguments: list[str], told: str) -> None:
@@ -88,12 +88,12 @@ def test_what_is_not_known_is_named(arguments: list[str], told: str) -> None:
 
 
 def test_of_three_hosts_one_gets_only_what_it_stands_in_for() -> None:
-    surveys = seen_in_zones()
-    surveys[1].cluster.hosts["nat-c"] = surveys[1].cluster.hosts.pop("nat-a")
+    snapshots = seen_in_zones()
+    snapshots[1].cluster.hosts["nat-c"] = snapshots[1].cluster.hosts.pop("nat-a")
     for arguments in (["nat-c"], ["nat-c", "--service", "nat-b"]):
-        assert planned(surveys, *arguments) == [("nat-b", "nat-b", "nat-c")]
-    with pytest.raises(Refused, match="nat-c does not stand in for nat-a"):
-        planned(surveys, "nat-c", "--service", "nat-a")
+        assert planned(snapshots, *arguments) == [("nat-b", "nat-b", "nat-c")]
+    with pytest.raises(Refused, match="nat-c is not the standby for nat-a"):
+        planned(snapshots, "nat-c", "--service", "nat-a")
 
 
 @pytest.mark.parametrize(
@@ -108,9 +108,7 @@ def test_wrong_arguments_change_nothing(typed: str, capsys: pytest.CaptureFixtur
 
 def test_what_nobody_serves_is_not_moved() -> None:
     stopped = seen(monitor=MONITOR.replace('role="Started"', 'role="Stopped"'))
-    with pytest.raises(
-        Refused, match=r"nobody serves the interface, because no watcher runs on nat-a\. To end that: run"
-    ):
+    with pytest.raises(Refused, match=r"no node serves the interface, because no watcher runs on nat-a\. Fix: run"):
         planned([stopped])
 
 
@@ -122,7 +120,7 @@ def test_what_stands_against_a_move_is_told_with_its_remedy() -> None:
     assert against(seen()) == []
     banned = seen(monitor=MONITOR.replace("</bans>", f"{BANNED}</bans>"))
     (text,) = against(banned)
-    assert "nat-b is banned from the interface, by crm_resource. To end that: run crm_resource" in text
+    assert "nat-b is banned from the interface, by crm_resource. Fix: run crm_resource" in text
     lost = seen()
     assert lost.cluster
     lost.cluster.takers["nat-b"] = False
@@ -177,7 +175,7 @@ def pacemaker(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         (tmp_path / name).chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     monkeypatch.setattr(move, "POLL_INTERVAL", 0.01)
-    monkeypatch.setattr(move.Clients, "_is_here", lambda self: True)
+    monkeypatch.setattr(move.DowntimeMeter, "_is_here", lambda self: True)
     return tmp_path
 
 
@@ -198,7 +196,7 @@ def test_an_idle_pacemaker_is_not_waited_for(pacemaker: Path, state: str, waits:
     told = f'[ "$1" = -D ] && echo "Designated Controller is: nat-b" || echo "Controller on $2 in state {state}: ok"'
     (pacemaker / "crmadmin").write_text(f"#!/bin/sh\n{told}\n")
     (pacemaker / "crmadmin").chmod(0o755)
-    assert move._rests()
+    assert move._wait_until_idle()
     assert (pacemaker / "asked").exists() == waits
     assert not waits or (pacemaker / "asked").read_text() == "crm_resource --wait --timeout 30s\n"
 
@@ -207,7 +205,7 @@ def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> No
     """Without the request, a host that its watcher still bars would lose it again."""
     answers(pacemaker, served_by("nat-a"), served_by(""), served_by("nat-b", barred="1"), served_by("nat-b"))
     made = move.Move(seen(), "nat-a", "nat-b")
-    move._carry_out(made, Deadline(10.0))
+    move._switch_over(made, Deadline(10.0))
     assert (made.holder, made.failed) == ("nat-b", "")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert [each.name for each in pacemaker.iterdir() if each.name.isdigit()] == ["3"]
@@ -222,11 +220,14 @@ def test_a_start_that_fails_ends_the_request_and_is_told(pacemaker: Path) -> Non
     assert found.cluster
     found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "of yesterday"}
     made = move.Move(found, "nat-a", "nat-b")
-    move._carry_out(made, Deadline(10.0))
+    move._switch_over(made, Deadline(10.0))
     assert (made.holder, made.failed) == ("nat-a", "no link came")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert move.exit_code([made], checks=False) == 1
-    assert "nat-b did not take over the interface: no link came. nat-a serves the interface now." in move._did(made)
+    assert (
+        "nat-b did not take over the interface: no link came. nat-a serves the interface now."
+        in move._describe_result(made)
+    )
 
 
 def test_it_is_over_when_the_new_host_is_lost(pacemaker: Path) -> None:
@@ -235,11 +236,11 @@ def test_it_is_over_when_the_new_host_is_lost(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-a"), alone, alone.replace("<resources>", f"<resources>{SERVES.format('nat-a')}"))
     made = move.Move(seen(), "nat-a", "nat-b")
     began = time.monotonic()
-    move._carry_out(made, Deadline(60.0))
+    move._switch_over(made, Deadline(60.0))
     assert time.monotonic() - began < 30
     assert (made.holder, made.failed) == ("nat-a", "nat-b was lost")
     told = "nat-b was lost, and did not take over the interface. nat-a serves the interface now."
-    assert move._did(made).startswith(told)
+    assert move._describe_result(made).startswith(told)
 
 
 def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -251,29 +252,35 @@ def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeyp
         pair.hosts["nat-b"].attributes["barred"] = str(int(pair is barred))
     made, steps = move.Move(seen_in_zones()[0], "nat-a", "nat-b"), Mock()
     steps.parse.side_effect, steps.Request.return_value.problem = told, ""
-    steps.Clients.return_value.without_nat = 1.26
-    for owner, name in ((cluster, "parse"), (move, "Request"), (move, "Clients"), (commands, "begin"), (time, "sleep")):
+    steps.DowntimeMeter.return_value.without_nat = 1.26
+    for owner, name in (
+        (cluster, "parse"),
+        (move, "Request"),
+        (move, "DowntimeMeter"),
+        (commands, "begin"),
+        (time, "sleep"),
+    ):
         monkeypatch.setattr(owner, name, getattr(steps, name))
     monkeypatch.setattr(commands, "end", lambda child, deadline: (0, ""))
     moves.record({"at": time.time() + 600, "phases": {"routes": 0.5}})
     moves.record({"at": 1.0, "phases": {"routes": 9.0}})
-    move._carry_out(made, Deadline(600.0))
+    move._switch_over(made, Deadline(600.0))
     done = [each[0] for each in steps.mock_calls]
-    assert done[-4:] == ["begin", "parse", "Request().end", "Clients().join"]
+    assert done[-4:] == ["begin", "parse", "Request().end", "DowntimeMeter().join"]
     assert (done.count("parse"), done.count("sleep"), made.is_lost) == (4, 3, False)
     data = made.as_data()
     assert (data["holder"], data["without_nat"], data["phases"]) == ("nat-b", 1.3, {"routes": 0.5})
     assert (data["service"], data["to"], data["failed"]) == ("nat-a", "nat-b", "")
-    assert "The clients were without NAT for 1.3 s" in move._did(made)
+    assert "Downtime was 1.3 s" in move._describe_result(made)
 
 
 def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -> None:
     (pacemaker / "attrd_updater").write_text('#!/bin/sh\necho refused; [ "$5" = --delete ]\n')
     answers(pacemaker, served_by("nat-a"))
     made = move.Move(seen(), "nat-a", "nat-b")
-    move._carry_out(made, Deadline(0.0))
-    assert made.failed == "Pacemaker did not take the request: refused"
-    assert move._did(made).startswith(f"nat-b did not take over the interface: {made.failed}.")
+    move._switch_over(made, Deadline(0.0))
+    assert made.failed == "Pacemaker did not accept the request: refused"
+    assert move._describe_result(made).startswith(f"nat-b did not take over the interface: {made.failed}.")
 
 
 def test_what_pacemaker_says_to_the_end_of_a_request_is_not_shown(pacemaker: Path, capfd: Any) -> None:
@@ -294,7 +301,7 @@ def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) 
 def test_it_ends_in_time(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-a"))
     made = move.Move(seen(), "nat-a", "nat-b")
-    move._carry_out(made, Deadline(0.1))
+    move._switch_over(made, Deadline(0.1))
     assert (made.holder, made.failed) == ("nat-a", "")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
 
@@ -322,16 +329,16 @@ def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pyt
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(commands, "begin", lambda argv, takes_input=False: None)
     monkeypatch.setattr(snapshot, "take", lambda is_root: [seen()])
-    for step in ("_send_connections", "_carry_out"):
+    for step in ("_send_connections", "_switch_over"):
         monkeypatch.setattr(move, step, Mock(side_effect=AssertionError("a check moves nothing")))
     assert move.main(["--check"]) == 0
-    assert capsys.readouterr().out == "The interface would go from nat-a to nat-b.\n"
+    assert capsys.readouterr().out == "The interface would move from nat-a to nat-b.\n"
     assert move.main(["--check", "--json"]) == 0
     told = json.loads(capsys.readouterr().out)
-    assert told["text"] == "The interface would go from nat-a to nat-b."
+    assert told["text"] == "The interface would move from nat-a to nat-b."
     assert (told["refused"], told["moves"][0]["from"], told["moves"][0]["holder"]) == ("", "nat-a", "nat-a")
     assert move.main(["nat-c"]) == 1
-    assert capsys.readouterr().err == "Nothing was changed: nat-c is none of the hosts nat-a and nat-b.\n"
+    assert capsys.readouterr().err == "Nothing was changed: nat-c is not one of the nodes nat-a and nat-b.\n"
 
 
 @pytest.mark.parametrize(("looks", "seconds"), [("h..o", 0), ("h..h....o", 5), ("o?...h", 5), ("h..", 0), ("h...", 4)])
@@ -340,7 +347,7 @@ def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch, 
 
     A probe or two that were lost are no outage.
     """
-    clients, clock = move.Clients(seen().settings), [1000.0]
+    clients, clock = move.DowntimeMeter(seen().settings), [1000.0]
 
     def now() -> str:
         return looks[int(clock[0]) - 1000]
@@ -369,10 +376,10 @@ def steps(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Of a move that root asks for: `send` the connections, and `carry_out`."""
     made = Mock(**{"carry_out.side_effect": lambda each, deadline: setattr(each, "holder", each.new)})
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(move, "_rests", lambda: True)
+    monkeypatch.setattr(move, "_wait_until_idle", lambda: True)
     monkeypatch.setattr(snapshot, "take", lambda is_root: [seen() if is_root else Snapshot()])
     monkeypatch.setattr(move, "_send_connections", made.send)
-    monkeypatch.setattr(move, "_carry_out", made.carry_out)
+    monkeypatch.setattr(move, "_switch_over", made.carry_out)
     return made
 
 
@@ -380,7 +387,7 @@ def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.Ca
     assert move.main(["--timeout", "50"]) == move.DONE
     assert [each[0] for each in steps.mock_calls] == ["send", "carry_out"]
     assert 0 < steps.carry_out.call_args.args[1].left() <= 50
-    assert capsys.readouterr().out == "The interface went from nat-a to nat-b. The clients had NAT all the time.\n"
+    assert capsys.readouterr().out == "The interface went from nat-a to nat-b. There was no downtime.\n"
 
 
 def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -410,11 +417,11 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
 @pytest.mark.parametrize(
     ("owner", "name", "stand_in", "told"),
     [
-        (os, "geteuid", lambda: 1000, "Only root may move"),
-        (move, "_rests", lambda: False, "Pacemaker was still busy"),
+        (os, "geteuid", lambda: 1000, "Only root may start a switchover"),
+        (move, "_wait_until_idle", lambda: False, "Pacemaker was still busy"),
         (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
-        (snapshot, "take", lambda is_root: [Snapshot()], "Pacemaker does not answer on this host"),
-        (snapshot, "take", lambda is_root: [Snapshot()], "Try it on the other one."),
+        (snapshot, "take", lambda is_root: [Snapshot()], "Pacemaker does not respond on this node"),
+        (snapshot, "take", lambda is_root: [Snapshot()], "Try another node."),
     ],
 )
 def test_what_is_refused_changes_nothing(
@@ -436,7 +443,7 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
     failure = failed("EC2 refused", 9).replace("eni_start", "eip-nat-a_migrate_from")
     answers(pacemaker, served_by("nat-a", "eip-nat-a", failure=failure))
     made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
-    move._carry_out(made, Deadline(10.0))
+    move._switch_over(made, Deadline(10.0))
     assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
     assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"
 
@@ -444,7 +451,7 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
 @pytest.mark.parametrize(
     ("typed", "told"),
     [
-        ("", "Each service is at home. To free a host, name it."),
+        ("", "Each egress IP is on its preferred node. To drain a node, use --from."),
         *((typed, "There is nothing to move.") for typed in ("nat-a", "--from nat-b", "--service nat-a")),
     ],
 )
@@ -457,12 +464,15 @@ def test_a_host_that_is_neither_of_the_two_moves_it_and_says_nothing_of_the_clie
     made = move.Move(seen(), "nat-a", "nat-b")
     made.seen.settings = None
     move._send_connections([made])
-    move._carry_out(made, Deadline(600.0))
-    assert (move._did(made), made.as_data()["without_nat"]) == ("The interface went from nat-a to nat-b.", None)
+    move._switch_over(made, Deadline(600.0))
+    assert (move._describe_result(made), made.as_data()["without_nat"]) == (
+        "The interface went from nat-a to nat-b.",
+        None,
+    )
 
 
 def test_a_pacemaker_that_has_fallen_silent_names_no_holder(pacemaker: Path) -> None:
     (pacemaker / "crm_mon").write_text("#!/bin/sh\nexit 102\n")
     made = move.Move(seen(), "nat-a", "nat-b")
-    move._carry_out(made, Deadline(0.0))
+    move._switch_over(made, Deadline(0.0))
     assert move.exit_code([made], checks=False) == move.NOT_SERVED

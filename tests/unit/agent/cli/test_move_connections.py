@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat move`, typed on either host: the connections go from the old host to the new one."""
+"""`evernat move` resynchronizes connections from the old node to the new one, on whichever node it runs."""
 
 from __future__ import annotations
 

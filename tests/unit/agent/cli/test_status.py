@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is made of the pair's state: troubles, the screen, JSON, numbers. Recorded from a sound pair."""
+"""Problems, text, JSON and metrics of `evernat status`, based on recordings of a healthy single-AZ cluster."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_a_sound_pair_has_none(here: str) -> None:
     assert troubles.find(found) == []
     assert status.exit_code(found, []) == 0
     text = "\n".join(status.as_text([found], [], NOW))
-    assert "nat-a, this host, serves" in text or "nat-a serves" in text
+    assert "nat-a, this node, serves" in text or "nat-a serves" in text
     assert "nat-b        ready to take over the interface" in text
     assert text.endswith("Nothing needs attention.")
 
@@ -123,7 +123,7 @@ def test_a_host_that_could_not_take_over_is_not_called_ready() -> None:
             status.as_text([found], troubles.find(found), NOW)
         )
     found.cluster.takers = {}
-    assert "did not answer" in troubles.find(found)[0].text
+    assert "did not respond" in troubles.find(found)[0].text
 
 
 def test_a_cut_ring_is_no_dead_nat() -> None:
@@ -131,9 +131,9 @@ def test_a_cut_ring_is_no_dead_nat() -> None:
     lost = replaced(MONITOR, ('name="nat-a" id="1" online="true"', 'name="nat-a" id="1" online="false"'))
     found = seen("nat-b", lost)
     assert kinds(found) == ["host-lost"]
-    assert "the other host, which Pacemaker has lost, serves" in next(status.as_text([found], [], NOW))
+    assert "the other node, which Pacemaker cannot reach, serves" in next(status.as_text([found], [], NOW))
     found.barred_why = "it is silent, but the EC2 endpoint cannot be reached"
-    assert "nobody serves the interface" in status.headline(found, NOW)
+    assert "no node serves the interface" in status.headline(found, NOW)
     assert kinds(found) == ["unserved", "ec2", "host-lost"]
 
 
@@ -216,7 +216,7 @@ def test_who_looks_right_after_a_boot_is_told_to_wait() -> None:
     found.cluster, found.no_cluster, found.uptime = None, "Connection to cluster failed", 12.0
     (trouble,) = troubles.find(found)
     assert trouble.passes
-    assert trouble.remedy.startswith("wait: this host has just booted")
+    assert trouble.remedy.startswith("wait: this node has just booted")
     found.uptime = 61.0
     assert "systemctl start pacemaker" in troubles.find(found)[0].remedy
 
@@ -224,7 +224,7 @@ def test_who_looks_right_after_a_boot_is_told_to_wait() -> None:
 PENDING = '<lrm_rsc_op id="eni_last_0" operation="{}" op-status="-1" last-rc-change="1797549998"/>'
 
 
-@pytest.mark.parametrize(("task", "host", "said"), [("start", "nat-b", "is taking"), ("stop", "nat-a", "gives up")])
+@pytest.mark.parametrize(("task", "host", "said"), [("start", "nat-b", "is taking"), ("stop", "nat-a", "is releasing")])
 def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str) -> None:
     """Whoever looks in these seconds is told to keep his hands off."""
     was = "monitor" if task == "start" else "start"
@@ -235,9 +235,9 @@ def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str
     found.barred_why = "it is silent"
     text = "\n".join(status.as_text([found], troubles.find(found), NOW))
     assert f"nat: {host} {said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100), since 2 s." in text
-    assert "no host may" not in text
+    assert "no node may" not in text
     assert f"  {host:12} {said} the interface\n" in text
-    assert "    wait: it takes some seconds" in text
+    assert "    wait: a failover takes a few seconds" in text
     assert status.as_data([found], [])["under_way"] == {"task": task, "host": host, "since": 1797549998}
     found.cluster.step.since = None
     assert status.headline(found, NOW).endswith(f"{said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100).")
@@ -284,7 +284,7 @@ def test_the_first_line_is_a_sentence_where_the_time_is_not_known() -> None:
     assert status.headline(found, found.cluster.since + 330).endswith(" (5 min).")
     found.cluster.since = None
     assert status.headline(found, NOW).endswith(
-        ": nat-a, this host, serves the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100)."
+        ": nat-a, this node, serves the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100)."
     )
 
 
@@ -296,14 +296,14 @@ def test_without_pacemaker_it_says_so_and_goes_on() -> None:
     assert "nothing monitors that" in trouble.text
     assert status.exit_code(found, [trouble]) == 3
     assert status.as_data([found], [trouble])["holder"] is None
-    assert "not known" in next(status.as_text([found], [trouble], NOW))
-    assert status.headline(found, NOW).endswith("Pacemaker does not answer here.")
+    assert "is unknown" in next(status.as_text([found], [trouble], NOW))
+    assert status.headline(found, NOW).endswith("Pacemaker does not respond here.")
 
 
 def test_the_screen_says_how_full_the_table_of_connections_is() -> None:
     found = seen("nat-b")
     found.connections, found.fast_path_yields_to = 49152, ["ip filter FORWARD"]  # a standby misses no fast path
-    assert list(status.connections(found)) == ["49152 connections here, 75 % of what the kernel can track.", ""]
+    assert list(status.connections(found)) == ["49152 connections here, 75 % of the conntrack table.", ""]
     found.connections = 0
     assert next(status.connections(found)).startswith("0 connections here, 0 %")
     for found.connections, found.connections_max in ((None, 65536), (120, None)):
@@ -326,7 +326,7 @@ def test_a_daemon_of_pacemakers_that_is_not_started_again_is_told(
     found.missing_daemons = daemons.missing()
     (trouble,) = troubles.find_all([found])
     assert (trouble.kind, trouble.host) == ("no-cluster", "nat-a")
-    assert trouble.text == "Pacemaker's pacemaker-fenced does not run on this host: a takeover may fail"
+    assert trouble.text == "Pacemaker's pacemaker-fenced is not running on this node: a failover may fail"
     assert "systemctl kill" in trouble.remedy
     (tmp_path / "0" / "comm").unlink()  # nor would anybody start it
     assert daemons.missing() == []
@@ -475,6 +475,6 @@ def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(
     monkeypatch.setattr(collect.spool, "read_settings", lambda: {"pair": "nat"})
     monkeypatch.setattr(collect.notify, "queue_events", tell)
     assert (collect.main([]), tell.call_args.args) == (1, (found,))
-    assert "could not be told: the disk is full" in capsys.readouterr().err
+    assert "could not queue events for new problems: the disk is full" in capsys.readouterr().err
     tell.side_effect = None  # they are told also where the metrics cannot be written
     assert (collect.main([str(tmp_path / "missing/evernat.prom")]), tell.call_count) == (1, 2)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is made of the state of a pair in two availability zones: each service has a home, and both hosts serve."""
+"""`evernat status` in two AZs, where each egress IP has a preferred node and both nodes are active."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ OF_NAT_B = "02:00:00:aa:f9:38"
 STANDBY_ONLINE = 'name="nat-b" id="2" online="true"'
 
 
-def samples(surveys: list[Snapshot]) -> dict[str, float]:
+def samples(snapshots: list[Snapshot]) -> dict[str, float]:
     """Each sample without the pair's label, and its value."""
-    lines = "".join(metrics.lines(surveys)).splitlines()
+    lines = "".join(metrics.lines(snapshots)).splitlines()
     found = [line.rpartition(" ") for line in lines if not line.startswith("#")]
     assert len({name for name, _space, _value in found}) == len(found)
     return {name.replace('pair="nat"', "").replace("{,", "{"): float(value) for name, _space, value in found}
 
 
-def kinds(surveys: list[Snapshot]) -> list[tuple[str, str]]:
-    return [(trouble.kind, trouble.service) for trouble in troubles.find_all(surveys)]
+def kinds(snapshots: list[Snapshot]) -> list[tuple[str, str]]:
+    return [(trouble.kind, trouble.service) for trouble in troubles.find_all(snapshots)]
 
 
 def lost(text: str = ZONES_MONITOR) -> str:
@@ -45,9 +45,9 @@ def lost(text: str = ZONES_MONITOR) -> str:
 
 @pytest.mark.parametrize("here", ["nat-a", "nat-b"])
 def test_both_hosts_serve_and_that_is_no_trouble(here: str) -> None:
-    surveys = seen_in_zones(here)
-    assert kinds(surveys) == []
-    told = samples(surveys)
+    snapshots = seen_in_zones(here)
+    assert kinds(snapshots) == []
+    told = samples(snapshots)
     assert [name for name, value in told.items() if name.startswith("evernat_trouble") and value] == []
     for home in ("nat-a", "nat-b"):
         assert told[f'evernat_served_since_timestamp_seconds{{home="{home}"}}'] > 0
@@ -60,10 +60,10 @@ def test_both_hosts_serve_and_that_is_no_trouble(here: str) -> None:
 
 
 def test_a_lost_host_is_one_trouble_and_its_service_is_away_from_home() -> None:
-    surveys = seen_in_zones("nat-a", lost())
-    surveys[1].here = True
-    assert kinds(surveys) == [("host-lost", "")]
-    told = samples(surveys)
+    snapshots = seen_in_zones("nat-a", lost())
+    snapshots[1].here = True
+    assert kinds(snapshots) == [("host-lost", "")]
+    told = samples(snapshots)
     assert told['evernat_trouble{kind="host-lost",level="warning"}'] == 1
     assert told['evernat_trouble{home="nat-b",kind="host-lost",level="warning"}'] == 0
     assert told['evernat_holder{home="nat-b"}'] == 1
@@ -88,13 +88,13 @@ def by_plan(status: str) -> tuple[str, str]:
 
 def test_a_service_is_served_while_it_moves_by_plan() -> None:
     """By both hosts. The watchers may differ from Pacemaker in these seconds, and that is no trouble."""
-    surveys = seen_in_zones("nat-b", *by_plan(cluster.PENDING))
-    pair = surveys[0].cluster
+    snapshots = seen_in_zones("nat-b", *by_plan(cluster.PENDING))
+    pair = snapshots[0].cluster
     assert pair
     assert pair.step
     assert (pair.holder, pair.step.task, pair.step.host) == ("nat-a", "start", "nat-a")
     pair.hosts["nat-a"].attributes["barred"] = "1"
-    assert kinds(surveys) == []
+    assert kinds(snapshots) == []
 
 
 def test_a_service_is_served_while_the_old_host_stops_it() -> None:
@@ -112,7 +112,7 @@ def test_a_service_is_served_while_the_old_host_stops_it() -> None:
 
 
 def test_after_a_planned_move_in_vain_the_old_host_serves() -> None:
-    """Pacemaker says that the service failed there, until it is refreshed. `status` said that nobody serves."""
+    """Pacemaker says that the service failed there, until it is refreshed. `status` said that no node serves."""
     failed = re.sub(r'(<resource id="eip-nat-a"[^>]*) failed="false"', r'\1 failed="true"', ZONES_MONITOR)
     assert failed != ZONES_MONITOR
     assert kinds(seen_in_zones("nat-b", failed)) == []
@@ -132,23 +132,23 @@ def test_a_planned_move_is_when_a_host_began_to_serve() -> None:
 
 def test_a_service_that_nobody_serves_is_named() -> None:
     stopped = re.sub(r'(<resource id="eip-nat-b"[^>]*role=")Started', r"\1Stopped", ZONES_MONITOR)
-    surveys = seen_in_zones("nat-a", stopped)
-    surveys[1].barred_why = "it is silent"
-    assert kinds(surveys) == [("unserved", "nat-b")]
-    told = samples(surveys)
+    snapshots = seen_in_zones("nat-a", stopped)
+    snapshots[1].barred_why = "it is silent"
+    assert kinds(snapshots) == [("unserved", "nat-b")]
+    told = samples(snapshots)
     assert told['evernat_trouble{home="nat-b",kind="unserved",level="critical"}'] == 1
     assert told['evernat_clients_without_nat{home="nat-a"}'] == 0
     assert told['evernat_clients_without_nat{home="nat-b"}'] == 1
     assert told['evernat_home_ready{home="nat-b"}'] == 1  # it could
-    data = status.as_data(surveys, troubles.find_all(surveys))
+    data = status.as_data(snapshots, troubles.find_all(snapshots))
     assert data["served"] is False
     assert [trouble["service"] for trouble in data["troubles"]] == ["nat-b"]
 
 
 def test_a_ban_is_from_a_services_elastic_ip() -> None:
-    surveys = seen_in_zones()
-    surveys[0].cluster.banned = {"nat-b": "cli-ban-eip-nat-a-on-nat-b"}
-    assert troubles.find_all(surveys)[0].message == "nat-b is banned from the Elastic IP of nat-a, by crm_resource"
+    snapshots = seen_in_zones()
+    snapshots[0].cluster.banned = {"nat-b": "cli-ban-eip-nat-a-on-nat-b"}
+    assert troubles.find_all(snapshots)[0].message == "nat-b is banned from the Elastic IP of nat-a, by crm_resource"
 
 
 def test_a_remedy_names_the_service_and_does_not_restart_it() -> None:
@@ -160,59 +160,59 @@ def test_a_remedy_names_the_service_and_does_not_restart_it() -> None:
 
 
 def test_moves_are_counted_for_the_host_and_told_for_each_service() -> None:
-    surveys = seen_in_zones()
-    surveys[0].moves = [{"number": 3, "at": 50.0, "phases": {"routes": 0.5}}]
-    surveys[1].moves = [{"number": 4, "at": 60.0, "phases": {}, "seconds": 0.7, "why": "a planned move"}]
-    told = samples(surveys)
+    snapshots = seen_in_zones()
+    snapshots[0].moves = [{"number": 3, "at": 50.0, "phases": {"routes": 0.5}}]
+    snapshots[1].moves = [{"number": 4, "at": 60.0, "phases": {}, "seconds": 0.7, "why": "a planned move"}]
+    told = samples(snapshots)
     assert told["evernat_moves_total{}"] == 4
     assert told['evernat_last_move_timestamp_seconds{home="nat-a"}'] == 50
     assert told['evernat_last_move_timestamp_seconds{home="nat-b"}'] == 60
     assert told['evernat_last_move_phase_seconds{home="nat-a",phase="routes"}'] == 0.5
-    text = list(status.as_text(surveys, [], NOW))
-    assert text[text.index("Last moves of the Elastic IP of nat-b to this host:") + 1].endswith(
+    text = list(status.as_text(snapshots, [], NOW))
+    assert text[text.index("Recent failovers of the Elastic IP of nat-b to this node:") + 1].endswith(
         "  0.7 s: a planned move"
     )
 
 
 def without_pacemaker(here: str) -> list[Snapshot]:
-    surveys = seen_in_zones(here)
-    for found in surveys:
+    snapshots = seen_in_zones(here)
+    for found in snapshots:
         found.cluster, found.no_cluster = None, "Connection refused"
-    return surveys
+    return snapshots
 
 
 def test_without_pacemaker_all_that_is_known_is_told() -> None:
-    surveys = without_pacemaker("nat-b")
-    (trouble,) = troubles.find_all(surveys)
+    snapshots = without_pacemaker("nat-b")
+    (trouble,) = troubles.find_all(snapshots)
     assert (trouble.kind, trouble.service) == ("no-cluster", "")
     assert (
         "It could not take the Elastic IP of nat-a. It serves the Elastic IP of nat-b, but nothing monitors that."
         in trouble.text
     )
-    data = json.loads(json.dumps(status.as_data(surveys, [trouble])))
+    data = json.loads(json.dumps(status.as_data(snapshots, [trouble])))
     assert data["served"] is None
     assert [(each["name"], each["elastic_ip"], each["holder"]) for each in data["services"]] == [
         ("nat-a", "198.51.100.1", None),
         ("nat-b", "198.51.100.2", None),
     ]
-    text = "\n".join(status.as_text(surveys, [trouble], NOW))
+    text = "\n".join(status.as_text(snapshots, [trouble], NOW))
     assert (
-        "Who serves the clients of nat-a (Elastic IP 198.51.100.1) is not known: Pacemaker does not answer here."
-        in text
+        "The active node for the clients of nat-a (Elastic IP 198.51.100.1) is unknown:"
+        " Pacemaker does not respond here." in text
     )
-    assert status.exit_code(surveys[0], [trouble]) == 3
-    told = samples(surveys)
+    assert status.exit_code(snapshots[0], [trouble]) == 3
+    told = samples(snapshots)
     assert told['evernat_trouble{kind="no-cluster",level="warning"}'] == 1
     assert 'evernat_at_home{home="nat-a"}' not in told
 
 
 @pytest.mark.parametrize(
-    ("surveys", "lines"),
+    ("snapshots", "lines"),
     [
         (
             seen_in_zones("nat-a"),
             [
-                "nat: nat-a, this host, serves the clients of nat-a (Elastic IP 198.51.100.1) since ",
+                "nat: nat-a, this node, serves the clients of nat-a (Elastic IP 198.51.100.1) since ",
                 "nat: nat-b serves the clients of nat-b (Elastic IP 198.51.100.2) since ",
                 "  nat-a        serves its own clients, ready to take over the clients of nat-b",
             ],
@@ -220,7 +220,7 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
         (
             seen_in_zones("nat-a", lost()),
             [
-                "nat: nat-a, this host, serves the clients of nat-b (Elastic IP 198.51.100.2)",
+                "nat: nat-a, this node, serves the clients of nat-b (Elastic IP 198.51.100.2)",
                 "  nat-a        serves its own clients and the clients of nat-b",
                 "  nat-b        could NOT take over the clients of nat-a and its own clients",
             ],
@@ -228,9 +228,9 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
     ],
     ids=["sound", "lost"],
 )
-def test_each_host_is_told_with_its_clients(surveys: list[Snapshot], lines: list[str]) -> None:
+def test_each_host_is_told_with_its_clients(snapshots: list[Snapshot], lines: list[str]) -> None:
     """`nat-a serves nat-a` was not understood."""
-    text = list(status.as_text(surveys, [], NOW))
+    text = list(status.as_text(snapshots, [], NOW))
     assert [line for line in lines if not any(each.startswith(line) for each in text)] == [], text
 
 
@@ -276,8 +276,8 @@ def test_an_event_gets_the_reason_of_its_own_service(monkeypatch: pytest.MonkeyP
 def test_a_host_that_stands_in_for_others_is_none_of_a_services() -> None:
     """Of three hosts, each service has two: those for which Pacemaker has parameters."""
     third = '<node name="nat-c" id="3" online="true"/></nodes>'
-    surveys = seen_in_zones(monitor=ZONES_MONITOR.replace("</nodes>", third, 1))
-    assert all(seen.cluster and [*seen.cluster.hosts] == ["nat-a", "nat-b"] for seen in surveys)
+    snapshots = seen_in_zones(monitor=ZONES_MONITOR.replace("</nodes>", third, 1))
+    assert all(seen.cluster and [*seen.cluster.hosts] == ["nat-a", "nat-b"] for seen in snapshots)
 
 
 LINKS = """Local node ID 1, transport knet
@@ -295,11 +295,11 @@ def test_two_hosts_that_have_lost_a_link_are_told() -> None:
     assert cluster.lost_links(LINKS.format(" connected")) == []
     assert cluster.lost_links(LINKS.format("")) == ["2"]
     assert cluster.lost_links("Could not initialize corosync configuration API") == []
-    surveys = seen_in_zones()
-    surveys[0].cut_from = ["nat-b"]
-    (found,) = troubles.find_all(surveys)
+    snapshots = seen_in_zones()
+    snapshots[0].cut_from = ["nat-b"]
+    (found,) = troubles.find_all(snapshots)
     assert (found.kind, found.host) == ("cut", "nat-a")
-    assert "a link of Corosync's to nat-b is lost" in found.text
+    assert "a Corosync link to nat-b is down" in found.text
 
 
 def test_each_conntrackd_is_asked_by_its_own_settings() -> None:
@@ -308,8 +308,8 @@ def test_each_conntrackd_is_asked_by_its_own_settings() -> None:
 
 
 def test_of_three_hosts_each_is_judged_by_the_services_that_it_may_serve() -> None:
-    surveys = seen_in_zones()
-    pair = surveys[1].cluster
+    snapshots = seen_in_zones()
+    pair = snapshots[1].cluster
     pair.hosts["nat-c"], pair.takers = pair.hosts.pop("nat-a"), {"nat-c": True}
-    assert [host["ready"] for host in status.as_data(surveys, [])["hosts"]] == [True] * 3
-    assert "  nat-c        ready to take over the clients of nat-b" in status.as_text(surveys, [], NOW)
+    assert [host["ready"] for host in status.as_data(snapshots, [])["hosts"]] == [True] * 3
+    assert "  nat-c        ready to take over the clients of nat-b" in status.as_text(snapshots, [], NOW)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat top`: the kernel's messages read, and what clients have had of the traffic between two readings."""
+"""`evernat top`: parsing of conntrack messages, and per-client traffic between two dumps."""
 
 from __future__ import annotations
 
@@ -170,7 +170,7 @@ def test_a_service_has_the_clients_that_the_data_path_leads_to_it(monkeypatch: p
     assert [name for _first, _last, name in top.networks_of(served("nat-a") + served("nat-b"))] == ["nat-a", "nat-b"]
     assert top.networks_of(served("")) == [(0x0A000200, 0x0A0002FF, ""), (0x0A000309, 0x0A000309, "")]
     told.clear()
-    with pytest.raises(OSError, match="does not tell the clients' networks"):
+    with pytest.raises(OSError, match="does not list the client networks"):
         top.networks_of(served(""))
 
 
@@ -213,11 +213,11 @@ def test_the_screen_has_rates_under_their_names(
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
     assert lines[:4] == [
         "client download upload packets open new so far",
-        "Mbit/s Mbit/s a second a second MB",
+        "Mbit/s Mbit/s per second per second MB",
         f"{CLIENT} 8.00 2.00 5 0 0.0 0.0",
         "all 1 8.00 2.00 5 0 0.0 0.0",
     ]
-    assert (lines[-2][:15], lines[-1]) == ("Seen for 2.0 s.", top.INCOMPLETE)
+    assert (lines[-2][:18], lines[-1]) == ("Sampled for 2.0 s.", top.INCOMPLETE)
 
 
 @pytest.mark.parametrize(
@@ -225,7 +225,7 @@ def test_the_screen_has_rates_under_their_names(
     [
         (1000, [[]], top.FAILED, "Only root"),
         (0, [[]], top.DONE, "serves no clients"),
-        (0, OSError, top.FAILED, "not be read"),
+        (0, OSError, top.FAILED, "could not read"),
     ],
 )
 def test_it_says_why_there_is_nothing_to_show(

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `evernat trace` says of several services, of which some pass and some don't."""
+"""Output and exit code of `evernat trace` when some services pass and others are blocked."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def test_it_plays_a_client_of_its_own_service(monkeypatch: pytest.MonkeyPatch, n
     told = ["10.0.3.0/24 10.0.1.101", "half", f"{network} 10.0.1.100"]
     monkeypatch.setattr(DataPath, "answer", lambda self, verb: {("router", "clients"): told}[self.command, verb])
     assert trace._client(Mock(private_ip="10.0.1.100", data_path="router")) == client
-    with pytest.raises(ProbeUnavailable, match="does not tell the clients' networks"):
+    with pytest.raises(ProbeUnavailable, match="does not list the client networks"):
         trace._client(Mock(private_ip="10.0.1.102", ip_elsewhere="10.0.1.102", data_path="router"))
 
 
@@ -76,7 +76,7 @@ def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.M
 
 @pytest.mark.parametrize(
     ("found", "out", "err"),
-    [([], "This host serves no clients.\n", ""), ([ProbeUnavailable("no client")], "", "no client\n")],
+    [([], "This node serves no clients.\n", ""), ([ProbeUnavailable("no client")], "", "no client\n")],
 )
 def test_where_nothing_was_tried_it_says_why(
     found: list[Any], out: str, err: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
@@ -141,7 +141,7 @@ def test_the_rule_that_leads_packets_elsewhere_is_named(monkeypatch: pytest.Monk
     monkeypatch.setattr(netconfig, "faults", lambda seen, config: [] if seen is view else ["another view"])
     monkeypatch.setattr(foreign_rules, "outgoing_link", route)
     monkeypatch.setattr(foreign_rules, "rules_before", {config.priority: ["lookup 52"]}.get)
-    assert trace.find(settings).text.endswith("the routing rule 'lookup 52' leads them elsewhere")
+    assert trace.find(settings).text.endswith("the routing rule 'lookup 52' diverts them")
     route.assert_called_once_with("192.0.2.1", "10.0.2.1", "", config.mark)
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which unattended upgrades a host takes: none that restarts the cluster where the interface is."""
+"""Unattended upgrades never restart the cluster daemons on the active node."""
 
 from __future__ import annotations
 
@@ -141,13 +141,13 @@ def test_services_with_replaced_libraries_are_told_until_they_are_new(
     (host / "OLD").write_text(needs_restart.save_suspects())
     assert (host / "OLD").read_text() == "34\n"
     (reason,) = needs_restart.reasons()
-    assert reason == "replaced libraries are in use, as by corosync.service"
+    assert reason == "replaced libraries are in use, for example by corosync.service"
     assert updates.main(["boot"]) == 0
     assert capsys.readouterr().out == f"{reason}\n"
     (host / "PROC" / "34" / "maps").write_text(f"{LIBRARY}\n")  # it was restarted
     assert needs_restart.reasons() == []
     (host / "REQUIRED").touch()
-    assert needs_restart.reasons() == ["a package that was upgraded asks for a boot"]
+    assert needs_restart.reasons() == ["an upgraded package requires a reboot"]
 
 
 def test_a_boot_that_waits_is_a_trouble_with_its_remedy() -> None:
@@ -168,7 +168,7 @@ def test_a_boot_is_asked_for_by_what_is_so_now(
     assert updates.main(["boot"]) == 0
     assert capsys.readouterr().out.splitlines() == [
         "its kernel is 6.12.9-amd64, and 6.12.10-amd64 is installed",
-        "replaced libraries are in use, as by corosync.service",
+        "replaced libraries are in use, for example by corosync.service",
     ]
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command `evernat` for people: what is mistyped is named, and a host says where the others are."""
+"""Usability of `evernat`: help, suggestions for typos, and the details that identify each node."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def test_critical_is_red_on_a_terminal_alone(
     ):  # fmt: skip
         monkeypatch.setattr(status.sys.stdout, "isatty", lambda terminal=terminal: terminal, raising=False)
         monkeypatch.setattr(status.os, "environ", environment)
-        assert status._likes_colour() == likes
+        assert status._use_color() == likes
         assert (status.main(["status"]), status.RED in capsys.readouterr().out) == (2, likes)
 
 
@@ -125,7 +125,7 @@ def test_who_has_rules_of_his_own_reads_why_there_is_no_fast_path() -> None:
     found = seen("nat-a")
     found.fast_path_yields_to = ["ip filter FORWARD"]
     text = "\n".join(status.as_text([found], troubles.find(found), 0.0))
-    assert "No fast path, because your firewall rules are to see all packets (ip filter FORWARD)." in text
+    assert "The fast path is off so that your firewall rules see all packets (ip filter FORWARD)." in text
     assert "Nothing needs attention." in text
     assert status.as_data([found], [])["fast_path_gives_way_to"] == ["ip filter FORWARD"]
 
@@ -156,14 +156,14 @@ def test_a_test_event_tells_whether_it_came(
     monkeypatch.setitem(delivery.SENDERS, spool.WEBHOOK, refuse)
     assert events.main(["--test"]) == 1
     told = capsys.readouterr()
-    assert told.out == "The SNS topic has taken the test event.\n"
-    assert told.err == "The webhook did not take the test event: the webhook answered HTTP 404\n"
+    assert told.out == "The SNS topic accepted the test event.\n"
+    assert told.err == "The webhook did not accept the test event: the webhook answered HTTP 404\n"
     assert (sent[0]["event"], sent[0]["pair"], sent[0]["host"]) == ("test", "nat", "nat-a")
-    assert (type(sent[0]["at"]), sent[0]["text"]) == (int, "This is a test by nat-a. Nothing is wrong")
+    assert (type(sent[0]["at"]), sent[0]["text"]) == (int, "This is a test from nat-a. Nothing is wrong")
     for error in (ApiError("Timeout"), OSError("no route to host")):
         monkeypatch.setitem(delivery.SENDERS, spool.WEBHOOK, Mock(side_effect=error))
         assert events.main(["--test"]) == 1
-        assert capsys.readouterr().err == f"The webhook did not take the test event: {error}\n"
+        assert capsys.readouterr().err == f"The webhook did not accept the test event: {error}\n"
     monkeypatch.setitem(delivery.SENDERS, spool.WEBHOOK, lambda event, known: sent.append(event))
     assert events.main(["--test"]) == 0
     assert events.main([]) == 0
@@ -185,7 +185,10 @@ def test_no_error_has_the_webhooks_url(url: str) -> None:
 def test_root_alone_is_shown_where_events_go_and_nothing_is_sent_for_that(
     settings: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    nobody = "Events are sent to nobody. Set monitoring_webhook or monitoring_topic_arn in pair.yml, and run site.\n"
+    nobody = (
+        "No notification target is configured."
+        " Set monitoring_webhook or monitoring_topic_arn in pair.yml, and run site.\n"
+    )
     assert (events.main([]), capsys.readouterr().out) == (0, nobody)
     settings.write_text(json.dumps({"webhook": SECRET}))
     monkeypatch.delitem(delivery.SENDERS, spool.WEBHOOK)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `evernat status` and the page for who is on call advise never costs connections or NAT, in whatever state."""
+"""No fix in `evernat status` or docs/troubleshooting.md breaks connections or NAT, in any state."""
 
 from __future__ import annotations
 
@@ -229,7 +229,7 @@ def test_the_page_says_beside_each_risky_command_when_it_is_none() -> None:
 
 def test_the_page_leads_from_an_outage_to_each_reason() -> None:
     section = RUNBOOK.read_text().partition("### `unserved`")[2].partition("###")[0]
-    assert {*re.findall(r"\]\(#([\w-]+)\)", section)} == {*outage.OF_PAIR, *outage.OF_HOST}
+    assert {*re.findall(r"\]\(#([\w-]+)\)", section)} == {*outage.CLUSTER_CAUSES, *outage.NODE_CAUSES}
 
 
 def lost_in_maintenance() -> Snapshot:
@@ -249,7 +249,7 @@ def test_in_an_outage_nobody_is_told_to_restart_the_replication() -> None:
     found.no_replication = "no answer within 2 s"
     named = troubles.find(found)
     assert [each.kind for each in named] == ["unserved", "maintenance", "host-lost"]
-    assert named[0].text == "nobody serves the interface, because Pacemaker is in maintenance mode"
+    assert named[0].text == "no node serves the interface, because Pacemaker is in maintenance mode"
     assert "--name maintenance-mode --delete" in named[0].remedy
     assert not named[0].passes
 
@@ -280,7 +280,7 @@ REASONS: dict[str, tuple[Callable[[Snapshot], object], str, str]] = {
         "no watcher runs on nat-b", "watch-clone",
     ),
     "a host that can't be fenced": (
-        lambda found: found.cluster.fencing.append("nat-a"), "nat-a is to be fenced", "stop protection",
+        lambda found: found.cluster.fencing.append("nat-a"), "nat-a is waiting to be fenced", "stop protection",
     ),
     "nothing but the lost host": (lambda found: None, "nat-a is not in the cluster", "start nat-a"),
 }  # fmt: skip
@@ -295,7 +295,7 @@ def test_who_is_woken_reads_the_reason_and_its_remedy_first(name: str) -> None:
     change(found)
     first = troubles.find(found)[0]
     assert first.kind == "unserved"
-    assert first.text.startswith(f"nobody serves the interface, because {text}")
+    assert first.text.startswith(f"no node serves the interface, because {text}")
     assert remedy in first.remedy
 
 
@@ -305,7 +305,7 @@ def test_a_fence_device_says_why_it_does_not_run() -> None:
     found.cluster.idle_fences = ["gone"]
     found.cluster.hosts["nat-b"].failed = "gone monitor: i-1 is protected from being stopped"
     (trouble,) = troubles.find(found)
-    why = "because of gone monitor: i-1 is protected from being stopped: a lost host may not be fenced"
+    why = "because of gone monitor: i-1 is protected from being stopped: a lost node might not be fenced"
     assert trouble.text == f"the fence device gone does not run, {why}"
 
 
@@ -316,11 +316,11 @@ def test_a_start_that_fails_again_and_again_is_no_reason_to_wait() -> None:
     assert troubles.find(found)[0].remedy.startswith("wait")
     found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "UnauthorizedOperation: no"}
     first = troubles.find(found)[0]
-    assert first.text.endswith("yet: nat-b is taking it. The last try on nat-b failed: UnauthorizedOperation: no")
+    assert first.text.endswith("yet: nat-b is taking it. The last attempt on nat-b failed: UnauthorizedOperation: no")
     assert first.remedy.startswith("fix this reason")
     found.cluster.step, found.cluster.takers = None, {"nat-a": True, "nat-b": True}
     found.cluster.hosts["nat-a"].online = True
-    assert "nat-a or nat-b will take it. The last try on nat-b failed" in troubles.find(found)[0].text
+    assert "nat-a or nat-b will take it. The last attempt on nat-b failed" in troubles.find(found)[0].text
 
 
 @pytest.mark.parametrize("why", snapshot.SERVED_ELSEWHERE)
@@ -330,25 +330,25 @@ def test_a_lost_host_that_serves_is_left_running(why: str) -> None:
     found.cluster.is_maintained, found.barred_why = False, f"it is silent, but {why}"
     found.cluster.takers = {"nat-a": True, "nat-b": True}
     (trouble,) = troubles.find(found)
-    assert trouble.text == "nat-a serves the interface, but the hosts do not hear each other"
+    assert trouble.text == "nat-a serves the interface, but the nodes cannot reach each other"
     assert trouble.remedy.startswith("leave nat-a running")
     assert troubles.is_ready(found, "nat-b") != (why == PARTITIONED)  # that host leaves it alone for ten minutes
-    for port in ("5405", "3780", "4789", "ICMP echo", "the interface's address"):
+    for port in ("5405", "3780", "4789", "ICMP echo", "the floating ENI's address"):
         assert port in trouble.remedy
     found.cluster.is_quorate = False  # it has booted since, and must not be told to serve alone
     assert [each.kind for each in troubles.find(found)] == ["host-lost"]
 
 
 def test_of_three_hosts_it_is_said_whose_clients_nobody_could_take_over() -> None:
-    """The one that is ready stood beside "nobody could take over"."""
-    surveys = seen_in_zones("nat-a")
-    for found in surveys:
+    """The one that is ready stood beside "no standby could take over"."""
+    snapshots = seen_in_zones("nat-a")
+    for found in snapshots:
         assert found.cluster
         found.cluster.hosts["nat-b"].online = False
         found.cluster.holder = "nat-a"
-    (trouble,) = (each for each in troubles.find_all(surveys) if each.kind == "host-lost")
-    assert trouble.text == "nat-b is not in the cluster: nobody could take over the clients of nat-a and nat-b"
-    surveys[1].cluster = seen_in_zones("nat-a")[0].cluster  # two hosts that are there
-    (trouble,) = (each for each in troubles.find_all(surveys) if each.kind == "host-lost")
-    assert trouble.text == "nat-b is not in the cluster: nobody could take over the clients of nat-a"
-    assert status.exit_code(surveys[0], [trouble]) == 1
+    (trouble,) = (each for each in troubles.find_all(snapshots) if each.kind == "host-lost")
+    assert trouble.text == "nat-b is not in the cluster: no standby could take over the clients of nat-a and nat-b"
+    snapshots[1].cluster = seen_in_zones("nat-a")[0].cluster  # two hosts that are there
+    (trouble,) = (each for each in troubles.find_all(snapshots) if each.kind == "host-lost")
+    assert trouble.text == "nat-b is not in the cluster: no standby could take over the clients of nat-a"
+    assert status.exit_code(snapshots[0], [trouble]) == 1

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Troubles as events: who has a webhook alone is told of an outage, too. Once, by one host, and when it is over."""
+"""Problem notifications: one node reports a lasting problem once, and again when it is resolved."""
 
 from __future__ import annotations
 
@@ -51,19 +51,19 @@ def test_what_lasts_is_told_once_and_so_is_its_end() -> None:
 
 def test_the_end_of_a_trouble_has_no_remedy() -> None:
     memory = {"broken": {"told": True, "seen": 0.0, "event": {"text": "broken", "remedy": "mend it"}}}
-    assert [event["remedy"] for event in notify.follow(memory, {}, notify.OVER)[1]] == [""]
+    assert [event["remedy"] for event in notify.follow(memory, {}, notify.RESOLVE_AFTER)[1]] == [""]
 
 
 def test_it_lasts_as_long_as_for_an_alert() -> None:
     times = dict(re.findall(r"alert: Evernat(Critical|Warning)\n.*\n\s+for: (\w+)", RULES.read_text()))
     assert times == {"Critical": "30s", "Warning": "2m"}
-    assert notify.LASTS == {catalog.CRITICAL: 30, catalog.WARNING: 120}
+    assert notify.MIN_DURATION == {catalog.CRITICAL: 30, catalog.WARNING: 120}
 
 
-def tellers(surveys: dict[str, list[Snapshot]]) -> dict[str, list[str]]:
+def tellers(snapshots: dict[str, list[Snapshot]]) -> dict[str, list[str]]:
     """By each trouble's kind the hosts that tell it."""
     found: dict[str, list[str]] = {}
-    for name, own in surveys.items():
+    for name, own in snapshots.items():
         for trouble in troubles.find_all(own):
             found.setdefault(trouble.kind, []).extend([name] if notify._is_ours(trouble, own) else [])
     return found
@@ -143,7 +143,7 @@ def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.Mon
         ("trouble", "nat-b", "4"),
     ]
     assert {line["SYSLOG_IDENTIFIER"] for line in lines} == {"evernat"}
-    assert lines[1]["MESSAGE"] == f"It is over: {lines[0]['MESSAGE']}"
+    assert lines[1]["MESSAGE"] == f"Resolved: {lines[0]['MESSAGE']}"
 
 
 def test_the_same_trouble_is_told_for_each_service_and_each_host(
@@ -154,7 +154,7 @@ def test_the_same_trouble_is_told_for_each_service_and_each_host(
         found.append(catalog.Trouble("broken", host, "a rule is missing"))
         found[-1].service = service
     found.append(catalog.Trouble(catalog.ELSEWHERE, "nat-gone", "what that host says of itself"))
-    monkeypatch.setattr(troubles, "find_all", lambda surveys: found)
+    monkeypatch.setattr(troubles, "find_all", lambda snapshots: found)
     monkeypatch.setattr(
         spool, "enqueue_for_all", lambda event, settings: told.append((event["host"], event["service"]))
     )

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Why nobody serves, and whether that ends by itself."""
+"""The reported cause of an outage, and whether it is marked as transient."""
 
 from __future__ import annotations
 

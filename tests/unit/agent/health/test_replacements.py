@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host says of another one that AWS is to replace."""
+"""The status of a lost node that Auto Scaling should replace."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `evernat status` sees of a host: each source ends up in its own field of the survey."""
+"""Each data source of `evernat status` fills its own field of the snapshot."""
 
 from __future__ import annotations
 
@@ -188,7 +188,7 @@ def test_what_cannot_be_read_is_no_health(here: Host) -> None:
 @pytest.mark.parametrize(
     ("changes", "trouble", "barred"),
     [
-        ({"watcher": None}, "its daemon does not run", None),
+        ({"watcher": None}, "its daemon is not running", None),
         ({"beat": None}, "its daemon hangs", None),
         ({"beat": Beat(0.0, 1, 1, None)}, "its daemon hangs", None),
         ({"is_outdated": True}, "still runs the code of another release", 0),
@@ -326,13 +326,13 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
 
 def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) -> None:
     here.outputs.update(ZONES)
-    surveys = snapshot.take(True)
-    assert [each.service.name for each in surveys] == ["nat-a", "nat-b"]
-    assert [each.elastic_ip for each in surveys] == [each.settings.public_ip for each in surveys]
+    snapshots = snapshot.take(True)
+    assert [each.service.name for each in snapshots] == ["nat-a", "nat-b"]
+    assert [each.elastic_ip for each in snapshots] == [each.settings.public_ip for each in snapshots]
     assert here.files == [FILE.format("barred-nat-a"), FILE.format("barred-nat-b")]
-    assert snapshot.by_link(surveys) == surveys[:1]
-    surveys[0].replication = surveys[1].cluster = None
-    assert snapshot.by_link(surveys) == surveys[1:]
+    assert snapshot.by_link(snapshots) == snapshots[:1]
+    snapshots[0].replication = snapshots[1].cluster = None
+    assert snapshot.by_link(snapshots) == snapshots[1:]
 
 
 def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:

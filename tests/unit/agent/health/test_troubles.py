@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which facts make a trouble, and which make none. That no remedy does harm is in test_catalog_fixes.py."""
+"""The conditions that count as a problem. test_catalog_fixes.py checks that the fixes are safe."""
 
 from __future__ import annotations
 
@@ -90,13 +90,13 @@ def test_without_pacemaker_a_host_still_tells_its_own_troubles() -> None:
 @pytest.mark.parametrize(
     ("facts", "words"),
     [
-        ({"b": UNBARRED}, "it would take the interface from nat-a, which serves"),
+        ({"b": UNBARRED}, "it would take the interface from nat-a, which is active"),
         ({"a": {"attributes": {"barred": "1"}}}, "the cluster may take the interface from it"),
         ({"b": {"leaves": True}}, "nat-b is shutting down"),
         ({"b": {"is_given_up": True}}, "nat-b failed too often; for now, Pacemaker does not start the interface there"),
         ({"pair": NO_TAKER}, "Pacemaker would not start the interface there"),
         ({"b": {"leaves": True, "joins": True, "online": False}}, "nat-b is not in the cluster"),
-        ({"b": {"online": False}}, "nat-b is not in the cluster: nobody could take over the interface"),
+        ({"b": {"online": False}}, "nat-b is not in the cluster: no standby could take over the interface"),
         ({"b": {"joins": True, "online": False}}, "nat-b is joining the cluster: it could not take over yet"),
         ({"pair": {"is_maintained": True}}, "maintenance mode: the standby would not take over"),
         ({"b": STANDBY}, "nat-b is in Pacemaker's standby mode: it would not take over"),
@@ -156,7 +156,7 @@ def test_a_host_that_aws_replaces_wakes_nobody(facts: dict[str, Any]) -> None:
 def test_in_maintenance_mode_a_broken_host_is_not_left_to_pacemaker() -> None:
     def remedies(is_maintained: bool) -> list[bool]:
         found = troubles.find(changed(pair={"is_maintained": is_maintained}, faults=["link ens6 is down"]))
-        return [each.remedy.endswith("Pacemaker repairs nothing before") for each in found]
+        return [each.remedy.endswith("Pacemaker repairs nothing until then") for each in found]
 
     assert (remedies(True), remedies(False)) == ([True, False], [False])
 
@@ -186,27 +186,27 @@ def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
     ("facts", "said", "passes"),
     [
         ({"pair": {**NOBODY, "step": Step("start", "nat-b", NOW)}}, " yet: nat-b is taking it", True),
-        ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, ": no host may take it", True),
-        ({"pair": {**NOBODY, "preferred": ["nat-a"]}}, ": no host may take it", True),
+        ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, ": no node may take it", True),
+        ({"pair": {**NOBODY, "preferred": ["nat-a"]}}, ": no node may take it", True),
         ({"pair": {**NOBODY, "takers": {"nat-b": True}, "idle_fences": ["gone"]}}, " yet: nat-b will take it", True),
         ({"pair": NOBODY, "a": STANDBY}, ", because nat-a is in Pacemaker's standby mode", False),
     ],
 )
 def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> None:
     trouble = troubles.find(changed("nat-b", barred_why="", **facts))[0]
-    assert (trouble.message, trouble.passes) == (f"nobody serves the interface{said}", passes)
+    assert (trouble.message, trouble.passes) == (f"no node serves the interface{said}", passes)
     assert (trouble.remedy == outage.WAIT) == ("yet" in said)
 
 
 @pytest.mark.parametrize(
     ("facts", "remedy"),
     [
-        ({"drift": [ACL]}, "change that back in AWS"),
-        ({"b": {"monitor_message": ACL}}, "change that back in AWS"),
+        ({"drift": [ACL]}, "revert the change in AWS: the playbook site"),
+        ({"b": {"monitor_message": ACL}}, "revert the change in AWS: the playbook site"),
         ({"drift": [ACL, CHECK]}, "evernat.aws.site"),
         ({"b": {"monitor_message": "not-forwarding: the route table of subnet-1"}}, "evernat trace"),
         ({"pair": {"banned": {"nat-b": "my-own"}}}, "rsc_location[@id='my-own']"),
-        ({"here": "nat-b", "pair": {"fencing": ["nat-a"]}}, "let UDP 5405, 3780 and 4789"),  # it serves, unheard
+        ({"here": "nat-b", "pair": {"fencing": ["nat-a"]}}, "allow UDP 5405, 3780 and 4789"),  # it serves, unheard
         ({"no_replication": "it does not run", "blocked_by": ["ip filter INPUT"]}, "systemctl start conntrackd"),
         ({"limits": ["pps"], "instance_type": "t4g.micro"}, "provision_instance_type: t4g.small"),
         ({"limits": ["linklocal"], "instance_type": "t3.micro"}, "larger types have the same limit"),

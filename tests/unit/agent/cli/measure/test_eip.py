@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat measure` of a service: EC2's times are found out, and whatever happens the Elastic IP is back."""
+"""`evernat measure` in multi-AZ times EC2's steps and always restores the Elastic IP."""
 
 from __future__ import annotations
 
@@ -119,7 +119,7 @@ def test_without_interrupt_ec2_is_only_asked_whether_it_would(aws: Aws, subject:
     assert (on["AllocationId"], on["NetworkInterfaceId"], on["PrivateIpAddress"]) == ("eipalloc-1", *OURS.values())
     assert {each["RouteTableId"]: each["NetworkInterfaceId"] for each in routes} == {"rtb-1": "eni-1", "rtb-2": "eni-1"}
     aws.holder = {"interface_id": "eni-2", "private_ip": "10.0.101.20"}
-    with pytest.raises(Refused, match="does not show the Elastic IP on this host"):
+    with pytest.raises(Refused, match="does not show the Elastic IP on this node"):
         subject.dry_run()
 
 
@@ -135,7 +135,7 @@ def test_what_an_error_has_interrupted_is_put_back(aws: Aws, subject: Measuremen
 
 def test_another_host_that_has_taken_it_keeps_it(aws: Aws, subject: Measurement) -> None:
     aws.holder = {"interface_id": "eni-2", "private_ip": "10.0.101.20"}
-    with pytest.raises(Refused, match="another host"):
+    with pytest.raises(Refused, match="another node"):
         subject.bring_back()
     assert aws.routes == []
 
@@ -143,7 +143,7 @@ def test_another_host_that_has_taken_it_keeps_it(aws: Aws, subject: Measurement)
 def test_packets_that_take_another_way_tell_nothing(aws: Aws, subject: Measurement) -> None:
     aws.time = 1000.0
     subject._flows = lambda: True
-    with pytest.raises(Refused, match="another way"):
+    with pytest.raises(Refused, match="another path"):
         subject.move_off_and_on()
     assert aws.time > 1020
     subject.bring_back()
@@ -166,13 +166,13 @@ def both(monkeypatch: pytest.MonkeyPatch) -> Mock:
         each.configure_mock(name=name, what=name, steps={"on": ""}, instance_type="t3.small", settings=SETTINGS)
         each.move_off_and_on.return_value = {"on": took}
     monkeypatch.setattr(command, "_open", lambda service: [made.a, made.b])
-    monkeypatch.setattr(command, "_tell_pacemaker", Mock())
+    monkeypatch.setattr(command, "_set_maintenance", Mock())
     monkeypatch.setattr(command, "PAUSE", 0.0)
     return made
 
 
 def test_each_service_is_rehearsed_measured_and_put_back(both: Mock, capsys: Any, tmp_path: Path) -> None:
-    assert (command.main([]), "allow this host to nat-b." in capsys.readouterr().out) == (0, True)
+    assert (command.main([]), "allow this node to nat-b." in capsys.readouterr().out) == (0, True)
     both.reset_mock()
     assert command.main(["--interrupt", "--runs", "1", "--out", str(tmp_path / "out")]) == 0
     assert [each[0] for each in both.mock_calls] == [
@@ -210,16 +210,16 @@ def test_each_service_that_is_here_is_measured_or_the_one_that_is_named() -> Non
     assert choose([own, other], "nat-a") == [own]
     assert choose([own, seen("nat-b", True)], "")[1].service.name == "nat-b"
     assert choose([interface], "") == [interface]
-    for surveys, name, why in (
+    for snapshots, name, why in (
         ([own, other], "nat-b", "run it on the one that serves the clients of nat-b"),
-        ([own, other], "nat-c", "no service nat-c: the hosts serve the clients of nat-a and the clients of nat-b"),
-        ([interface], "nat-a", "no service nat-a: the hosts serve the interface"),
+        ([own, other], "nat-c", "no service nat-c: the nodes serve the clients of nat-a and the clients of nat-b"),
+        ([interface], "nat-a", "no service nat-a: the nodes serve the interface"),
         ([seen("", False)], "", "the one that serves the interface"),
         ([seen("", True, cluster=None)], "", "evernat status"),
         ([seen("", True, settings=None)], "", "evernat status"),
     ):
         with pytest.raises(Refused, match=why):
-            choose(surveys, name)
+            choose(snapshots, name)
 
 
 def test_its_table_has_its_own_steps() -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat measure` of a shared interface, from its command line: whenever it ends, the interface serves again."""
+"""`evernat measure` in single-AZ restores the floating ENI however the command ends."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class Host:
         client.may_attach = self.may_attach = Mock(side_effect=lambda *asked: self.steps.append("may attach"))
         patch.setattr(command.os, "geteuid", lambda: 0)
         patch.setattr(snapshot, "take", lambda is_root: [found] if is_root else [])
-        patch.setattr(troubles, "find_all", lambda surveys: self.troubles)
+        patch.setattr(troubles, "find_all", lambda snapshots: self.troubles)
         patch.setattr(session, "ec2_client", self.connect)
         patch.setattr(eni, "Metadata", lambda: SimpleNamespace(own=OWN, item=lambda name, seconds: "t3.small"))
         patch.setattr(command, "run", self.run)
@@ -83,7 +83,7 @@ def test_without_interrupt_ec2_is_only_asked(here: Host, capsys: Any) -> None:
     here.may_detach.assert_called_once_with("eni-attach-1", ANY)
     here.may_attach.assert_called_once_with(ENI, OWN, 1, ANY)
     told = capsys.readouterr().out
-    assert "detach and attach the interface.\nWith --interrupt, the clients lose NAT 10 times" in told
+    assert "detach and attach the floating ENI.\nWith --interrupt, the clients lose NAT 10 times" in told
     assert told.endswith("Established connections survive.\n")
 
 
@@ -110,7 +110,7 @@ def test_after_ctrl_c_the_interface_is_back(here: Host, capsys: Any, seconds: fl
     """An interface that is being detached still shows its attachment."""
     here.interrupt_at, here.model.fate = seconds, lambda caller, action: Fate(age=age)
     assert command.main(["--interrupt"]) == 1
-    assert "all is back as it was" in capsys.readouterr().err
+    assert "everything was restored" in capsys.readouterr().err
     assert here.writes() == [DETACH, ATTACH]
     assert here.steps[-2:] == ["configure", "maintenance-mode --delete"]
     assert here.prepared
@@ -126,7 +126,7 @@ def test_after_a_signal_pacemaker_looks_again(here: Host, monkeypatch: pytest.Mo
         told.append(change[0])
 
     signal.signal(number, lambda *given: pytest.fail("the signal would have ended the command"))
-    monkeypatch.setattr(command, "_tell_pacemaker", tell)
+    monkeypatch.setattr(command, "_set_maintenance", tell)
     assert (command.main(["--interrupt"]), told) == (1, ["--delete"])
 
 
@@ -139,7 +139,7 @@ def test_a_hangup_that_comes_twice_interrupts_once() -> None:
 
 def test_under_nohup_it_goes_on_after_a_hangup(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
-    monkeypatch.setattr(command, "_tell_pacemaker", lambda *change: signal.raise_signal(signal.SIGHUP))
+    monkeypatch.setattr(command, "_set_maintenance", lambda *change: signal.raise_signal(signal.SIGHUP))
     assert command.main(["--interrupt", "--runs", "1"]) == 0
 
 
@@ -150,8 +150,8 @@ def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: 
     here.model.set(0.0, attachment=here.model.interface.attachment._replace(instance_id="i-b"))
     assert command.main(["--interrupt"]) == 1
     assert capsys.readouterr().err.splitlines() == [
-        "evernat measure: the pair has troubles: nat-b is lost",
-        "evernat measure: EC2 does not show the interface on this host",
+        "evernat measure: the cluster has problems: nat-b is lost",
+        "evernat measure: EC2 does not show the floating ENI on this node",
     ]
     assert here.steps == []
 
@@ -159,7 +159,7 @@ def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: 
 def test_an_interface_that_no_host_has_is_not_measured(here: Host, capsys: Any) -> None:
     here.model.set(0.0, status="available", attachment=None)
     assert (command.main(["--interrupt"]), here.steps) == (1, [])
-    assert "EC2 does not show the interface on this host" in capsys.readouterr().err
+    assert "EC2 does not show the floating ENI on this node" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("action", [DETACH, ATTACH])
@@ -174,7 +174,7 @@ def test_the_interface_comes_back_after_a_write_whose_answer_was_lost(here: Host
 def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, capsys: Any) -> None:
     here.model.later(here.began + 6.0, lambda: here.model.set(here.began + 6.0, status="available", attachment=None))
     assert command.main(["--interrupt"]) == 1
-    assert "somebody else has detached the interface" in capsys.readouterr().err
+    assert "something else has detached the floating ENI" in capsys.readouterr().err
     assert here.writes() == [DETACH, ATTACH, ATTACH]
     assert here.clock.now() - here.began < 10
 
@@ -182,7 +182,7 @@ def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, 
 @pytest.mark.parametrize("out", ["missing/out.json", "."])
 def test_no_client_loses_nat_for_a_file_that_has_no_place(here: Host, capsys: Any, tmp_path: Path, out: str) -> None:
     assert (command.main(["--interrupt", "--out", str(tmp_path / out)]), here.steps) == (1, [])
-    assert "name a file in a folder that exists" in capsys.readouterr().err
+    assert "name a file in an existing directory" in capsys.readouterr().err
 
 
 def test_with_a_full_disk_the_times_are_on_the_screen(here: Host, capsys: Any) -> None:
@@ -217,14 +217,14 @@ def test_nothing_is_detached_unless_pacemaker_looks_away(
 def test_a_link_that_does_not_come_ends_it(here: Host, capsys: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: None)
     assert command.main(["--interrupt"]) == 1
-    assert "link did not come back" in capsys.readouterr().err
+    assert "link did not reappear" in capsys.readouterr().err
     assert here.steps[2:] == ["maintenance-mode --update true", "maintenance-mode --delete"]
 
 
 def test_a_run_whose_link_comes_too_late_has_no_times(here: Host, capsys: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(netconfig, "wait_for_link", Mock(side_effect=[None, "link"]))
     assert command.main(["--interrupt", "--runs", "1"]) == 1
-    assert "link did not come within 120 s" in capsys.readouterr().err
+    assert "link did not appear within 120 s" in capsys.readouterr().err
 
 
 def test_a_link_that_comes_after_ec2s_answer_is_waited_for(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
