@@ -1,3 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF agent watch and its daemon: may this host have the interface?"""
+"""The watcher: the OCF agent `watch` and its daemon, which decides whether this node may become active.
+
+Start reading at loop.py.
+"""

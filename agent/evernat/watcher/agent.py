@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF agent ocf:evernat:watch, a clone: runs the watcher's daemon on each host of a cluster."""
+"""The OCF agent ocf:evernat:watch, which starts, stops and monitors the watcher daemon.
+
+Pacemaker runs this agent as a clone, on every node. The daemon (daemon.py, loop.py) maintains the node attribute
+`barred`: while it is 1, Pacemaker does not make this node active.
+"""
 
 from __future__ import annotations
 
@@ -23,18 +27,19 @@ if TYPE_CHECKING:
     from evernat.kernel.data_path import DataPath
 
 
-BEAT_PATIENCE = 1.5  # after a thaw, the daemon's next heartbeat may come just after us
-TERM_SECONDS = 2.0
-END_SECONDS = 15.0  # whom SIGKILL has not ended by then waits for the kernel: more patience does not help
-WRITTEN_SECONDS = 1.0  # within which a new value is in the CIB
-REPLACE_SECONDS = 10.0  # a start takes 1 or 2
+BEAT_WAIT_SECONDS = 1.5  # after the instance resumes from a pause, the monitor may run just before the next heartbeat
+TERM_SECONDS = 2.0  # grace period between SIGTERM and SIGKILL
+END_SECONDS = 15.0  # a process that has survived SIGKILL this long is blocked in the kernel; waiting longer is useless
+CIB_WRITE_SECONDS = 1.0  # time for a new attribute value to reach the CIB
+REPLACE_SECONDS = 10.0  # timeout for replacing the daemon; a start takes 1 or 2 s
 
 
 def monitor(call: Call) -> int:
-    """0, or 7 where none was started; a probe raises Failure for a daemon that hangs. A recurring monitor replaces it.
+    """Check the daemon. Return OCF_SUCCESS (0), or OCF_NOT_RUNNING (7) if it was not started.
 
-    Pacemaker's recovery begins with a stop, which deletes the attribute: with the ring cut this host would then try to
-    take the ENI from who serves it, in vain, and be kept off it for that when it is needed.
+    If the daemon hangs, a probe raises Failure, but a recurring monitor replaces the daemon itself. Pacemaker's
+    recovery would begin with a stop, which deletes `barred`. With the Corosync link down, this node would then try to
+    take the ENI from the active node and fail, and that failed start would block a later, necessary failover.
     """
     if call.is_probe:
         return _probe(call)
@@ -45,15 +50,15 @@ def monitor(call: Call) -> int:
         _replace_daemon(call, trouble)
     elif heartbeat.is_outdated(_path(call)):
         _renew_daemon(call)
-    _keep_attributes(call)
-    return _keep_data_path(call)
+    _restore_attributes(call)
+    return _monitor_data_path(call)
 
 
 def start(call: Call) -> int:
-    """Start the daemon, and wait until its first answer is Pacemaker's attribute."""
+    """Start the daemon and wait until it has written its first verdict to the node attribute."""
     path = _path(call)
     if lock_holder(path) is not None:
-        if heartbeat.fresh_beat(path, call.deadline.part(BEAT_PATIENCE)) is not None:
+        if heartbeat.fresh_beat(path, call.deadline.part(BEAT_WAIT_SECONDS)) is not None:
             return ocf.OCF_SUCCESS
         _end_daemon(path, call.deadline)
     from evernat.watcher import daemon
@@ -73,11 +78,11 @@ def start(call: Call) -> int:
 
 
 def stop(call: Call) -> int:
-    """End the daemon, and delete its attributes: a stale 1 would bar a takeover."""
+    """Stop the daemon and delete its attributes, because a stale `barred` of 1 would block a failover."""
     _end_daemon(_path(call), call.deadline)
     heartbeat.forget_beat(_path(call))
     _delete(call, call.settings.attribute)
-    for name in (REPLICA, PATH):  # also where they have just been switched off
+    for name in (REPLICA, PATH):  # even if their features have just been disabled
         _delete(call, call.settings.attribute_like(name))
     if call.settings.home_after:
         _delete(call, call.settings.attribute_like(WANTED))
@@ -85,7 +90,7 @@ def stop(call: Call) -> int:
 
 
 def reload_agent(call: Call) -> int:
-    """Another daemon, with the new values, in the old one's place. The attributes stay, and with them who may start."""
+    """Restart the daemon with the new parameters. Keep the attributes, so that resource placement is unaffected."""
     _end_daemon(_path(call), call.deadline)
     for name, is_used in ((REPLICA, call.settings.replication), (PATH, call.settings.path_targets)):
         if not is_used:
@@ -94,9 +99,9 @@ def reload_agent(call: Call) -> int:
 
 
 def validate_all(call: Call) -> int:
-    """Level 0: the parameters' syntax, checked before any action. Level 10: the role's rights for the slow check.
+    """Verify the IAM permissions for the drift check at level 10. Level 0, the syntax check, precedes every action.
 
-    The daemon tells what it has found until its next look, some minutes later. What is over by now is forgotten here.
+    Level 10 also clears resolved findings, which would otherwise be reported until the next scan, minutes later.
     """
     if call.check_level >= 10 and call.settings.checks_drift:
         from _evernat_core.api import ApiError
@@ -106,14 +111,14 @@ def validate_all(call: Call) -> int:
             clock = drift_scan.build_scanner(call.settings).dry_run()
             _refresh_findings(call.settings)
         except ApiError as error:
-            raise Failure(f"the slow check cannot ask EC2 what it needs: {error}") from error
+            raise Failure(f"an EC2 call that the drift check needs failed: {error}") from error
         if clock:
             raise Failure(clock)
     return ocf.OCF_SUCCESS
 
 
 def _refresh_findings(settings: Settings) -> None:
-    """Raises ApiError."""
+    """Scan again and replace the stored findings, if there are any. Raises ApiError."""
     from _evernat_core import drift
     from evernat.state import findings
     from evernat.watcher.checks import drift_scan
@@ -132,7 +137,7 @@ def _path(call: Call) -> str:
 
 def _probe(call: Call) -> int:
     trouble = _trouble(call)
-    if lock_holder(_path(call)) is None:  # asked last: it may have died meanwhile
+    if lock_holder(_path(call)) is None:  # checked last, because the daemon may have died meanwhile
         return ocf.OCF_NOT_RUNNING
     if trouble:
         raise Failure(trouble)
@@ -141,83 +146,86 @@ def _probe(call: Call) -> int:
 
 
 def _trouble(call: Call) -> str:
-    """What is wrong with the daemon; empty if it works."""
+    """Return what is wrong with the daemon, or "" if it is healthy."""
     path = _path(call)
     if lock_holder(path) is None:
         return "the watcher has died"
-    if heartbeat.fresh_beat(path, call.deadline.part(BEAT_PATIENCE)) is None:
+    if heartbeat.fresh_beat(path, call.deadline.part(BEAT_WAIT_SECONDS)) is None:
         return f"the watcher hangs: no heartbeat for {heartbeat.BEAT_MAX_AGE:.0f} s"
     return ""
 
 
 def _replace_daemon(call: Call, trouble: str) -> None:
-    """Another daemon in the place of one that is of no use. The attributes stay meanwhile. Raises Failure."""
-    start(_hurried(call))
+    """Replace a dead or hung daemon, keeping its attributes. Raises Failure."""
+    start(_with_short_deadline(call))
     _data_path(call).record_repair()
     call.log("warning", action=call.action, repaired=trouble, seconds=call.deadline.spent())
 
 
 def _renew_daemon(call: Call) -> None:
-    """This release's daemon in the place of another one's, which is no repair. The attributes stay. Raises Failure."""
-    reload_agent(_hurried(call))
+    """Replace another release's daemon, keeping its attributes. This does not count as a repair. Raises Failure."""
+    reload_agent(_with_short_deadline(call))
     call.log("notice", action=call.action, renewed="the watcher ran another release", seconds=call.deadline.spent())
 
 
-def _hurried(call: Call) -> Call:
-    """In vain, it is soon over, and Pacemaker's stop deletes the attributes: a stale 1 would bar a takeover."""
+def _with_short_deadline(call: Call) -> Call:
+    """Return the call with its deadline limited to REPLACE_SECONDS.
+
+    A replacement must fail quickly, so that Pacemaker's stop deletes the attributes: a stale 1 would block a failover.
+    """
     return Call(call.action, call.environ, call.settings, call.deadline.part(REPLACE_SECONDS), call.log)
 
 
 def _end_daemon(path: str, deadline: Deadline) -> None:
-    """SIGTERM, then SIGKILL to its process group, so that no write of the attribute comes late. Raises Failure."""
+    """Send SIGTERM to the daemon, then SIGKILL to its group to prevent late attribute writes. Raises Failure."""
     deadline = deadline.part(END_SECONDS)
-    polite = deadline.part(min(TERM_SECONDS, deadline.left() / 2))
-    told = 0
+    grace = deadline.part(min(TERM_SECONDS, deadline.left() / 2))
+    signaled_pid = 0
     while True:
         pid = lock_holder(path)
         if pid is None:
             return
-        if told != pid:
-            told = pid
+        if signaled_pid != pid:
+            signaled_pid = pid
             _signal(pid, signal.SIGTERM)
-        elif polite.left() <= 0:
-            _signal(0 - pid, signal.SIGKILL)  # its group
+        elif grace.left() <= 0:
+            _signal(0 - pid, signal.SIGKILL)  # the whole process group
         if deadline.left() <= 0:
-            raise Failure(f"the watcher (process {pid}) could not be ended within {deadline.spent():.0f} s")
+            raise Failure(f"the watcher (process {pid}) could not be stopped within {deadline.spent():.0f} s")
         time.sleep(heartbeat.POLL)
 
 
 def _signal(pid: int, number: signal.Signals) -> None:
     try:
         if pid < 0 and os.getpgid(-pid) != -pid:
-            pid = -pid  # not a group's leader yet: it is only just starting
+            pid = -pid  # the daemon is still starting and does not lead a process group yet
         os.kill(pid, number)
     except ProcessLookupError:
         pass
 
 
-def _keep_attributes(call: Call) -> None:
-    """Have Pacemaker write what its CIB lacks of the daemon's attributes.
+def _restore_attributes(call: Call) -> None:
+    """Write the daemon's attributes again if they are missing from the CIB.
 
-    Its attribute daemon forgets them when it is restarted alone. After a short break of the ring it may know them while
-    the CIB lacks them for good: what has not changed is written again only by a refresh.
+    pacemaker-attrd loses them when it is restarted on its own. After a brief Corosync outage it may still have them
+    while the CIB lacks them permanently, because only a refresh rewrites unchanged values.
     """
-    lacking = _lacking(call)
-    if lacking:
-        time.sleep(min(WRITTEN_SECONDS, call.deadline.left()))
-        still = _lacking(call)
-        lacking = {name: value for name, value in lacking.items() if still.get(name) == value}
-    if not lacking:
+    missing = _missing_attributes(call)
+    if missing:
+        time.sleep(min(CIB_WRITE_SECONDS, call.deadline.left()))
+        still = _missing_attributes(call)
+        missing = {name: value for name, value in missing.items() if still.get(name) == value}
+    if not missing:
         return
-    for name, value in lacking.items():
+    for name, value in missing.items():
         if attrd(["--name", name, "--update", str(value)], call.deadline)[0]:
-            why = "the planned move is over" if name.startswith(WANTED) else "Pacemaker had lost it"
+            why = "the switchover has finished" if name.startswith(WANTED) else "Pacemaker had lost it"
             call.log("notice", action="monitor", attribute=name, value=value, why=why)
     attrd(["--refresh"], call.deadline)
 
 
-def _lacking(call: Call) -> dict[str, int]:
-    """The daemon's attributes that the CIB has not, or with another value. None that is just being written."""
+def _missing_attributes(call: Call) -> dict[str, int]:
+    """Return the daemon's attributes that are absent from the CIB or differ there, except those being written."""
     settings, beat = call.settings, read_beat(_path(call))
     if beat is None:
         return {}
@@ -229,12 +237,15 @@ def _lacking(call: Call) -> dict[str, int]:
         return {}
     wanted = settings.attribute_like(WANTED)
     if known.get(wanted) == "1" and _is_here(settings) and not is_locked(str(settings.service_id)):
-        settled[wanted] = 0  # the host that had asked for the planned move was lost meanwhile
+        settled[wanted] = 0  # the node that requested the switchover was lost before it could clear the request
     return {name: value for name, value in settled.items() if known.get(name) != str(value)}
 
 
-def _keep_data_path(call: Call) -> int:
-    """The data path of a host without the ENI is ours; with it, it is the agent eni's. 190 for what is not right."""
+def _monitor_data_path(call: Call) -> int:
+    """Check the data path on the standby, and return 190 (degraded) for a problem.
+
+    On the active node, the agent `eni` does this instead.
+    """
     from evernat.kernel import data_path
 
     settings = call.settings
@@ -245,7 +256,7 @@ def _keep_data_path(call: Call) -> int:
         if _is_here(settings) or (path.is_unchanged() and not path.repair_warnings()):
             return ocf.OCF_SUCCESS
     except (OSError, data_path.PathError):
-        pass  # told by what follows
+        pass  # monitor_standby() reports the error
     from evernat.resources import repair
 
     return repair.monitor_standby(call, path)
@@ -273,11 +284,11 @@ def _delete(call: Call, name: str) -> None:
 
 AGENT = Agent(
     name="watch",
-    shortdesc="Bars a host from an Elastic Network Interface that is served elsewhere",
-    longdesc="""Probes the address of an Elastic Network Interface (ENI) by the primary link several times a second, and
-writes a transient node attribute. It is 1 while the ENI answers from another host, or is silent while this host cannot
-reach the EC2 endpoint. Otherwise it is 0. A location rule for this attribute keeps a host that has lost contact with
-the other one from taking the ENI. Run the agent as a clone.""",
+    shortdesc="Keeps a node from taking an Elastic Network Interface that is active on another node",
+    longdesc="""Probes the address of an Elastic Network Interface (ENI) over the primary link several times a second
+and writes a transient node attribute. The attribute is 1 if the ENI responds from another node, or if it does not
+respond and this node cannot reach the EC2 endpoint. Otherwise it is 0. A location rule on this attribute keeps a node
+that has lost contact with its peer from taking the ENI. Run the agent as a clone.""",
     settings=Settings,
     actions=[
         Action("start", 20, start),

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Node attributes of Pacemaker, by which the watcher's answers reach the cluster."""
+"""Publish the watcher's verdicts as Pacemaker node attributes, without blocking the watcher's loop."""
 
 from __future__ import annotations
 
@@ -17,18 +17,20 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-UPDATE_SECONDS, UPDATE_AGAIN_SECONDS = 5.0, 1.0
+UPDATE_SECONDS, UPDATE_RETRY_SECONDS = 5.0, 1.0  # timeout for attrd_updater; minimum time between attempts
 
-NOT_WHOLE_SECONDS = 10.0  # each write of an attribute is work for Pacemaker, and a planned move is over by then
+# Delay before the replica of the peer's conntrack table is reported as incomplete. Every attribute write creates load
+# on Pacemaker, and a switchover finishes within this time.
+INCOMPLETE_GRACE_SECONDS = 10.0
 
 
 class Attribute:
-    """The node attribute, written by `attrd_updater` in the background, and only when its value changes."""
+    """A node attribute, written by an `attrd_updater` child process whenever its value changes."""
 
     def __init__(self, name: str, log: Log, now: Callable[[], float] = time.monotonic) -> None:
         self.name = name
         self.written: int | None = None
-        self.why = ""  # the present reason for the value that was written last
+        self.why = ""  # the current reason for the last written value
         self._log = log
         self._now = now
         self._verdict: Verdict | None = None
@@ -36,11 +38,11 @@ class Attribute:
         self._child_verdict: Verdict | None = None
         self._child_until = 0.0
         self._not_before = 0.0
-        self._complained = False
+        self._warned = False
 
     @property
     def settled(self) -> int | None:
-        """The value that Pacemaker has; None while it is being written, or where the fate of a write is not known."""
+        """The value that Pacemaker has, or None while a write is in progress or its outcome is unknown."""
         return self.written if self._child is None else None
 
     def set(self, verdict: Verdict) -> None:
@@ -49,14 +51,14 @@ class Attribute:
             self.why = verdict.why
 
     def tick(self) -> None:
-        """Start, look after, or end the child; never waits."""
+        """Start, poll or kill the `attrd_updater` process. Never blocks."""
         if self._child is not None:
-            self._look_after(self._child)
+            self._poll_child(self._child)
         if self._child is None and self._verdict is not None and self._verdict.value != self.written:
             self._begin(self._verdict)
 
     def close(self) -> None:
-        """No write of ours may come after this."""
+        """Kill a write in progress, so that the attribute does not change after this call."""
         if self._child is not None:
             self._child.kill()
             self._child.wait()
@@ -65,9 +67,9 @@ class Attribute:
     def _begin(self, verdict: Verdict) -> None:
         if self._now() < self._not_before:
             return
-        import subprocess  # a monitor needs the attributes' names alone
+        import subprocess  # imported late, because a monitor needs only the attribute names
 
-        self._not_before = self._now() + UPDATE_AGAIN_SECONDS
+        self._not_before = self._now() + UPDATE_RETRY_SECONDS
         try:
             self._child = subprocess.Popen(
                 update_command(self.name, verdict.value),
@@ -76,35 +78,35 @@ class Attribute:
                 stderr=subprocess.DEVNULL,
             )
         except OSError as error:
-            self._complain(str(error))
+            self._warn_once(str(error))
             return
         self._child_verdict = verdict
         self._child_until = self._now() + UPDATE_SECONDS
 
-    def _look_after(self, child: subprocess.Popen[bytes]) -> None:
+    def _poll_child(self, child: subprocess.Popen[bytes]) -> None:
         code = child.poll()
         if code is None and self._now() < self._child_until:
             return
-        self.written = None  # until it has ended well, Pacemaker may have either value
+        self.written = None  # unless the command succeeded, Pacemaker may have either value
         if code is None:
             self.close()
-            self._complain(f"attrd_updater did not end within {UPDATE_SECONDS:.0f} s")
+            self._warn_once(f"attrd_updater did not finish within {UPDATE_SECONDS:.0f} s")
             return
         self._child = None
         verdict = self._child_verdict
         if code != 0 or verdict is None:
-            self._complain(f"attrd_updater ended with {code}")
+            self._warn_once(f"attrd_updater exited with code {code}")
             return
         self.written, self.why = verdict.value, verdict.why
         self._not_before = 0.0
-        self._complained = False
+        self._warned = False
         self._log("notice", attribute=self.name, value=verdict.value, why=verdict.why)
 
-    def _complain(self, reason: str) -> None:
-        """Once per trouble: Pacemaker may be away for long."""
-        if not self._complained:
+    def _warn_once(self, reason: str) -> None:
+        """Log only the first of consecutive failures, because Pacemaker may be down for a long time."""
+        if not self._warned:
             self._log("warning", attribute=self.name, reason=reason)
-        self._complained = True
+        self._warned = True
 
 
 def update_command(name: str, value: int) -> list[str]:
@@ -112,7 +114,7 @@ def update_command(name: str, value: int) -> list[str]:
 
 
 class Replica:
-    """What is known of the other host's connections here, as a node attribute: 1 if they are whole, 0 if not."""
+    """The node attribute `replica`: 1 if this node has a complete copy of the peer's conntrack table, else 0."""
 
     def __init__(self, follower: Follower, attribute: Attribute, now: Callable[[], float] = time.monotonic) -> None:
         self.attribute = attribute
@@ -121,12 +123,12 @@ class Replica:
         self._whole_at: float | None = None
 
     def tick(self, here: bool, answers: bool) -> None:
-        """Tell the follower what was observed, and Pacemaker what it found. Never waits."""
+        """Pass the probe results to the follower and publish its replication state. Never blocks."""
         follower = self._follower
         follower.observe(here, answers)
         if follower.whole:
             self._whole_at = self._now()
-        is_news = self._whole_at is None or self._now() - self._whole_at > NOT_WHOLE_SECONDS
-        if follower.why and (follower.whole or is_news):
+        grace_expired = self._whole_at is None or self._now() - self._whole_at > INCOMPLETE_GRACE_SECONDS
+        if follower.why and (follower.whole or grace_expired):
             self.attribute.set(Verdict(int(follower.whole), follower.why))
         self.attribute.tick()

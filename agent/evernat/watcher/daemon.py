@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watcher's process, and what its loop looks after on this host, by the parameters of the agent watch."""
+"""Start the watcher daemon: fork it, build the components that its parameters enable, and run the loop.
+
+The start action of the OCF agent `watch` (agent.py) calls `spawn()`.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +33,7 @@ if TYPE_CHECKING:
 
 
 def spawn(call: Call, path: str) -> None:
-    """Fork the daemon, away from Pacemaker's pipes, in a session of its own."""
+    """Fork the daemon into its own session, detached from Pacemaker's pipes. `path` is its heartbeat file."""
     child = os.fork()
     if child:
         os.waitpid(child, 0)
@@ -38,10 +41,10 @@ def spawn(call: Call, path: str) -> None:
     try:
         os.setsid()
         if os.fork() == 0:
-            os.setpgid(0, 0)  # so that its children can be ended with it
+            os.setpgid(0, 0)  # so that its children can be killed with it
             _detach_from_caller()
             _run_daemon(call, path)
-    except BaseException as error:  # there is nobody to raise it to
+    except BaseException as error:  # the daemon has no caller to handle the exception
         call.log("error", action="start", reason=f"{type(error).__name__}: {error}")
     finally:
         os._exit(0)
@@ -59,7 +62,7 @@ def _detach_from_caller() -> None:
 
 
 def _run_daemon(call: Call, path: str) -> None:
-    last = read_beat(path)  # before the lock is taken: to close the file again would end it
+    last = read_beat(path)  # read before locking, because closing the file would release the lock
     file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     settings = call.settings
@@ -70,11 +73,12 @@ def _run_daemon(call: Call, path: str) -> None:
 
     def beat(value: int | None, replica: int | None, path: int | None) -> None:
         write_beat(file, value, replica, path, barred.why)
-        # The `site` of an earlier release removes this library, and its monitor replaces only what has ended.
+        # Exit if this library is gone. The `site` playbook of an earlier release removes it, and that release's monitor
+        # replaces only a daemon that has exited.
         daemon.stopping = daemon.stopping or not os.path.exists(__file__)
 
     follower, claims, dual_active = mode_of(settings).build_components(call)
-    check = _check_drift(call) if settings.checks_drift else None
+    check = _build_drift_check(call) if settings.checks_drift else None
     daemon = Watcher(
         Probes(settings, settings.hosts or ()),
         settings.interval_ms / 1000,
@@ -84,17 +88,17 @@ def _run_daemon(call: Call, path: str) -> None:
         barred,
         beat,
         lambda: _is_starting(settings.service_id),
-        replica=_follow_replica(call, follower) if settings.replication else None,
+        replica=_build_replica(call, follower) if settings.replication else None,
         check=check,
-        path=_follow_path(call) if settings.path_targets else None,
+        path=_build_uplink_check(call) if settings.path_targets else None,
         claims=claims,
-        failback=_go_home(call) if settings.home_after else None,
-        holder=_remember_holder(call),
-        forwarding=_follow_forwarding(call, check) if settings.data_path and settings.service_id else None,
+        failback=_build_failback(call) if settings.home_after else None,
+        holder=_build_holder_recorder(call),
+        forwarding=_build_forwarding_check(call, check) if settings.data_path and settings.service_id else None,
         dual_active=dual_active,
-        throttling=_look_for_throttling(),
-        hold_off=_doubt_silence(call, last) if claims is None and settings.interface_id else None,
-        fast_path=_watch_fast_path(call, one_of_several=claims is not None)
+        throttling=_build_throttling_check(),
+        hold_off=_build_hold_off(call, last) if claims is None and settings.interface_id else None,
+        fast_path=_build_fast_path_check(call, shares_link=claims is not None)
         if settings.data_path and settings.service_id
         else None,
     )
@@ -112,19 +116,19 @@ def _is_starting(service_id: str) -> bool:
 
 
 def _may_leave(service_id: str | None) -> bool:
-    """Whether it is no loss if the ENI leaves: an agent of this host has stopped it. True where that cannot be known.
+    """Return whether a detach of the ENI is expected because this node stopped it. Return True if that is unknown.
 
-    AWS may end that attachment only once the next start here is under way.
+    AWS may not finish the detach until the next start on this node is already running.
     """
     return not service_id or last_action(service_id) == "stop" or _is_starting(service_id)
 
 
-def _follow_replica(call: Call, follower: Follower) -> Replica:
+def _build_replica(call: Call, follower: Follower) -> Replica:
     follower.start()
     return Replica(follower, Attribute(call.settings.attribute_like(REPLICA), call.log))
 
 
-def _follow_path(call: Call) -> Any:
+def _build_uplink_check(call: Call) -> Any:
     from evernat.watcher.checks import uplink
 
     settings = call.settings
@@ -140,13 +144,13 @@ def _follow_path(call: Call) -> Any:
     return uplink.UplinkCheck(health, prober.ask, Attribute(settings.attribute_like(PATH), call.log), call.log)
 
 
-def _follow_forwarding(call: Call, check: Any) -> Any:
+def _build_forwarding_check(call: Call, check: Any) -> Any:
     from evernat.kernel.data_path import DataPath
     from evernat.watcher.checks import forwarding
 
     settings = call.settings
     path = DataPath(settings.data_path, settings.service_id)
-    service = settings.attribute_like("")[1:]  # as its attributes end
+    service = settings.attribute_like("")[1:]  # the service name is the suffix of its attribute names
     return forwarding.Forwarding(
         settings.service_id,
         lambda: "".join(path.query("counters")),
@@ -156,14 +160,14 @@ def _follow_forwarding(call: Call, check: Any) -> Any:
     )
 
 
-def _look_for_throttling() -> Any:
+def _build_throttling_check() -> Any:
     from evernat.watcher.checks import throttling
 
     return throttling.Throttling(throttling.poll_counters)
 
 
-def _doubt_silence(call: Call, last: Beat | None) -> Any:
-    """last: the heartbeat of the daemon before this one, with its reason."""
+def _build_hold_off(call: Call, last: Beat | None) -> Any:
+    """Build the hold-off, and resume it if `last`, the previous daemon's heartbeat, shows a network partition."""
     from evernat.pacemaker.commands import sees_others
     from evernat.watcher.partition import eni_witness
     from evernat.watcher.partition.hold_off import HoldOff
@@ -178,7 +182,7 @@ def _doubt_silence(call: Call, last: Beat | None) -> Any:
     )
 
 
-def _watch_fast_path(call: Call, one_of_several: bool) -> Any:
+def _build_fast_path_check(call: Call, shares_link: bool) -> Any:
     from evernat.kernel import netconfig
     from evernat.kernel.netlink import Netlink
     from evernat.util.process import run
@@ -189,20 +193,20 @@ def _watch_fast_path(call: Call, one_of_several: bool) -> Any:
             link = netconfig.find_link(call.settings.mac_address, kernel.links())
         return link.name if link else ""
 
-    def run_router(word: str) -> object:
-        return run([str(call.settings.data_path), "fast-path", word], fast_path.ROUTER_SECONDS)
+    def run_router(argument: str) -> object:
+        return run([str(call.settings.data_path), "fast-path", argument], fast_path.ROUTER_SECONDS)
 
-    is_chosen = fast_path.Choice().is_mine if one_of_several else None
+    is_chosen = fast_path.Choice().is_mine if shares_link else None
     return fast_path.FastPath(find_link, run_router, call.log, is_chosen=is_chosen)
 
 
-def _go_home(call: Call) -> Any:
+def _build_failback(call: Call) -> Any:
     from evernat.watcher.failback import Failback
 
     return Failback(call.settings.home_after, Attribute(call.settings.attribute_like(WANTED), call.log))
 
 
-def _remember_holder(call: Call) -> Any:
+def _build_holder_recorder(call: Call) -> Any:
     from evernat.watcher import last_holder
 
     name, host = call.settings.attribute_like(HOLDER), call.environ.get("OCF_RESKEY_CRM_meta_on_node")
@@ -211,9 +215,11 @@ def _remember_holder(call: Call) -> Any:
     )
 
 
-def _check_drift(call: Call) -> Any:
+def _build_drift_check(call: Call) -> Any:
     from evernat.watcher.checks import drift
 
     settings = call.settings
-    ec2 = drift_scan.build_scanner(settings)
-    return drift.DriftCheck(settings.service_id, settings.check_interval, ec2.scan, ec2.scan_from_standby, call.log)
+    scanner = drift_scan.build_scanner(settings)
+    return drift.DriftCheck(
+        settings.service_id, settings.check_interval, scanner.scan, scanner.scan_from_standby, call.log
+    )

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""May this host have the interface? `decide()` decides from what was observed, without I/O.
+"""Decide whether this node may take the floating ENI (FREE) or not (BARRED). Called by the loop; does no I/O.
 
-A ring that is cut makes both hosts believe they are alone. An active host that still answers on the interface's
-address, asked by the primary link, proves that it serves, and is left alone. One that is silent altogether may stand
-still for a moment: it is given the time that Corosync gives it.
+When the Corosync link fails, each node considers itself the only survivor. The standby therefore pings the ENI's
+address over its primary interface. A reply proves that the peer is still active, so the standby is barred. A peer that
+does not reply at all may only be paused, so it gets as much time as Corosync gives it.
 """
 
 from __future__ import annotations
@@ -16,9 +16,11 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-TAKEN_SECONDS = 10.0  # a takeover takes about 5 s
+TAKEN_SECONDS = 10.0  # time allowed for the peer to finish taking the ENI; a failover takes about 5 s
 
-FREE, BARRED = 0, 1
+FREE, BARRED = 0, 1  # values of the node attribute `barred`
+# Reasons for a verdict; "it" is the ENI or Elastic IP. Do not reword them: they are stored in the heartbeat file, and
+# the next release compares ELSEWHERE, CLAIMED and PARTITIONED with that text during an upgrade.
 ELSEWHERE = "it answers elsewhere"
 CLAIMED = "the other host has told EC2 that it serves"
 UNKNOWN = "EC2 does not say whether the other host serves"
@@ -27,16 +29,18 @@ PARTITIONED = "the other host has taken it, but this host does not hear that one
 
 
 class Verdict:
+    """A value for a node attribute, with the reason for it."""
+
     def __init__(self, value: int, why: str) -> None:
         self.value = value
         self.why = why
 
 
 class ProbeThresholds:
-    """After how many unanswered probes in a row the ENI counts as silent.
+    """The numbers of consecutive unanswered probes after which the ENI counts as down.
 
-    peer_up: while its host answers, which has given it up or lost it. peer_silent: while its host is silent too: it
-    may be dead, or stand still for a moment.
+    peer_up: applies while the peer replies on its own address, so it has released or lost the ENI.
+    peer_silent: applies while the peer does not reply either; it may be dead or only paused.
     """
 
     def __init__(self, peer_up: int, peer_silent: int) -> None:
@@ -44,7 +48,7 @@ class ProbeThresholds:
         self.peer_silent = peer_silent
 
     def for_lossy_link(self) -> ProbeThresholds:
-        """Some lost probes are no news there: a verdict that changes each second is work for Pacemaker."""
+        """Return thresholds that tolerate packet loss, because a verdict that flaps every second loads Pacemaker."""
         return ProbeThresholds(self.peer_silent, self.peer_silent)
 
 
@@ -60,16 +64,17 @@ def decide(
     claimed: Callable[[], str] = lambda: "",
     partitioned: bool = False,
 ) -> Verdict | None:
-    """The answer to what was observed; None while it is too early to tell: the last answer holds.
+    """Return the verdict for these observations, or None if it is too early to change the previous verdict.
 
-    here: the ENI's link is on this host. silent_probes: how many of our last requests in a row had no answer.
-    host_answers: whether the other host answered on its own address at the same time.
-    reaches_ec2: whether this host can reach the EC2 endpoint; asked only where it matters.
-    given_up: this host's path to the internet is lost and the other one's is fine: it lets the ENI go, and keeps off.
-    taken: the other host is just taking the ENI (see Loss).
-    partitioned: it has, and is not heard (see partition/hold_off.py).
-    lost, claimed: who has an Elastic IP, as far as EC2 tells (see claims.py). claimed is asked only where it matters,
-    and says why this host must leave it alone: CLAIMED or UNKNOWN.
+    here: the ENI is attached to this node.
+    silent_probes: the number of consecutive unanswered probes of the ENI.
+    host_answers: the peer replied on its own address in this round.
+    reaches_ec2: tests whether this node can reach the EC2 endpoint. Called only when needed.
+    given_up: only the peer has internet access, so this node releases the ENI and must not take it back.
+    taken: the peer is taking the ENI right now (see Loss).
+    lost: EC2 reports that the peer has the Elastic IP (see partition/claims.py).
+    claimed: returns CLAIMED or UNKNOWN if this node must not take the Elastic IP. Called only when needed.
+    partitioned: the peer has taken the ENI and is unreachable (see partition/hold_off.py).
     """
     if given_up:
         return Verdict(BARRED, "it is given up to the other host")
@@ -93,10 +98,10 @@ def decide(
 
 
 class Loss:
-    """The ENI that leaves this host without a stop here: the other host is taking it, and is given the time to.
+    """Detector for an ENI that is detached without a local stop: the peer is taking it and needs time to finish.
 
-    Pacemaker may think that the ENI is active here until the next monitor. If the hosts meet again before that, it
-    keeps it running where it is not barred, and stops it on the other one.
+    Until the next monitor, Pacemaker may consider the ENI active here. If the nodes rejoin before then, Pacemaker keeps
+    the resource on the node that is not barred and stops it on the other.
     """
 
     def __init__(
@@ -110,7 +115,7 @@ class Loss:
         self._until = 0.0
 
     def tick(self, here: bool, eni_answers: bool, host_answers: bool) -> bool:
-        """What a round saw; returns whether the ENI is on its way to the other host."""
+        """Record one round of probes and return whether the ENI is moving to the peer."""
         if self._was_here and not here and not self._was_stopped():
             self._until = self._now() + TAKEN_SECONDS
             self._host_silent = 0

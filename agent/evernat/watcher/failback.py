@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A service goes home: to the host whose clients it has, once that one has been well again for long enough."""
+"""Request automatic failback of a service (an egress IP and its routes) to its home node.
+
+The home node is the one in the Availability Zone of the service's clients. Its watcher requests a switchover once the
+node has been healthy for `home_after` seconds.
+"""
 
 from __future__ import annotations
 
@@ -15,40 +19,43 @@ if TYPE_CHECKING:
     from evernat.watcher.attributes import Attribute
 
 
-AGAIN_SECONDS = 60.0  # Pacemaker has forgotten the request then, or could not fulfil it: the time begins anew
+# After this long, Pacemaker has lost the request or could not fulfill it, and the waiting period restarts.
+REQUEST_TIMEOUT_SECONDS = 60.0
 
 
 class Failback:
-    """The node attribute `wanted` of the host that is the service's home: 1 while it wants the service back.
+    """The home node's attribute `wanted`, which is 1 while the node requests its service back.
 
-    A rule of the cluster has the service moved there by plan. seconds: how long the host must have been able to serve.
+    A cluster rule then triggers a switchover. `seconds` is how long the node must have been ready to take over.
     """
 
     def __init__(self, seconds: float, attribute: Attribute, now: Callable[[], float] = time.monotonic) -> None:
         self.attribute = attribute
         self._seconds = seconds
         self._now = now
-        self._well_since: float | None = None
-        self._asked_at = 0.0
+        self._healthy_since: float | None = None
+        self._requested_at = 0.0
 
     def tick(self, here: bool, served: bool, ready: bool) -> None:
-        """What a round saw. served: by the other host. ready: this one has all its connections, and could take it.
+        """Update the attribute after a round of probes. Never blocks.
 
-        Never waits.
+        here: this node is active.
+        served: the peer is active.
+        ready: this node has replicated all connections and could take over.
         """
         now = self._now()
         if here or not served or not ready:
-            self._well_since = None
-        elif self._well_since is None:
-            self._well_since = now
+            self._healthy_since = None
+        elif self._healthy_since is None:
+            self._healthy_since = now
         if here:
-            self.attribute.set(Verdict(0, "it is here"))
-        elif self._well_since is not None and now - self._well_since >= self._seconds:
-            if self.attribute.written == 1 and now - self._asked_at >= AGAIN_SECONDS:
-                self._well_since = now
-                self.attribute.set(Verdict(0, f"it did not come within {AGAIN_SECONDS:.0f} s"))
+            self.attribute.set(Verdict(0, "the service is active on this node"))
+        elif self._healthy_since is not None and now - self._healthy_since >= self._seconds:
+            if self.attribute.written == 1 and now - self._requested_at >= REQUEST_TIMEOUT_SECONDS:
+                self._healthy_since = now
+                self.attribute.set(Verdict(0, f"no failback within {REQUEST_TIMEOUT_SECONDS:.0f} s"))
             else:
                 if self.attribute.written != 1:
-                    self._asked_at = now
-                self.attribute.set(Verdict(1, f"this host could have served it for {self._seconds:.0f} s"))
+                    self._requested_at = now
+                self.attribute.set(Verdict(1, f"this node has been ready to take over for {self._seconds:.0f} s"))
         self.attribute.tick()

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file in /run by which the watcher's daemon shows that it works.
+"""Read and write the watcher daemon's heartbeat file in /run.
 
-The daemon holds a lock on it and writes a heartbeat into it. So the kernel tells whether it lives and which process it
-is, and the heartbeat whether it still works.
+The daemon locks the file and rewrites it in every round. The lock shows that the daemon is alive and gives its PID; the
+timestamp shows that it is not hung. The OCF agent `watch` and `evernat status` check both.
 """
 
 from __future__ import annotations
@@ -17,17 +17,18 @@ import time
 from evernat.pacemaker.ocf import Failure
 from evernat.util.deadline import Deadline
 
-FILE = "/run/evernat-{}.watch"
-BEAT_MAX_AGE = 3.0
-POLL = 0.05
-WHY_MAX = 80
+FILE = "/run/evernat-{}.watch"  # {} is the name of the watcher's node attribute
+BEAT_MAX_AGE = 3.0  # seconds without a heartbeat after which the daemon counts as hung
+POLL = 0.05  # seconds between reads while waiting for the daemon
+WHY_MAX = 80  # characters reserved for the reason
 _FLOCK = "hhqqi4x"  # struct flock: type, whence, start, length, pid
 
 
 class Beat:
-    """The heartbeat: when (monotonic seconds), and the attributes' values; None for one that is not settled.
+    """One heartbeat: its time (monotonic seconds) and the node attributes, each None until it has been written.
 
-    why: of the first value, which bars this host or does not.
+    value, why: the attribute `barred` (1 if this node must not become active) and the reason for it.
+    replica, path: the attributes for conntrack replication and internet access.
     """
 
     def __init__(self, at: float, value: int | None, replica: int | None, path: int | None, why: str = "") -> None:
@@ -42,7 +43,7 @@ class Beat:
 
 
 def lock_holder(path: str) -> int | None:
-    """The process that holds the daemon's lock, by the kernel; None if nobody does. Raises Failure."""
+    """Return the PID that holds the daemon's lock, or None if the file is not locked. Raises Failure."""
     query = struct.pack(_FLOCK, fcntl.F_WRLCK, os.SEEK_SET, 0, 0, 0)
     try:
         file = os.open(path, os.O_RDWR | os.O_CLOEXEC)
@@ -60,14 +61,14 @@ def lock_holder(path: str) -> int | None:
 
 
 def is_outdated(path: str) -> bool:
-    """Whether the daemon runs the code of another release than this process. Raises Failure."""
+    """Return whether the daemon runs a different release than this process. Raises Failure."""
     pid = lock_holder(path)
-    theirs = _library_of(pid) if pid else ""
-    return theirs not in ("", _library_of("self"))
+    daemon_library = _library_of(pid) if pid else ""
+    return daemon_library not in ("", _library_of("self"))
 
 
 def _library_of(process: int | str) -> str:
-    """The folder whose code a process runs: the first path that its starter gave to Python. Empty if it has ended."""
+    """Return the library directory of a process: the first path among Python's arguments, or "" if it has exited."""
     try:
         with open(f"/proc/{process}/cmdline") as file:
             return next((each for each in file.read().split("\0")[1:] if each.startswith("/")), "")
@@ -76,25 +77,25 @@ def _library_of(process: int | str) -> str:
 
 
 def read_beat(path: str) -> Beat | None:
-    """The last heartbeat; None if there is none yet."""
+    """Return the last heartbeat, or None if there is none yet."""
     try:
         with open(path) as file:
             beat, _unused, why = file.read().partition("\n")
         at, *values = beat.split()
-        value, replica, way = (int(text) if text.isdigit() else None for text in [*values, "-", "-"][:3])
-        return Beat(float(at), value, replica, way, why.strip())
+        value, replica, uplink = (int(text) if text.isdigit() else None for text in [*values, "-", "-"][:3])
+        return Beat(float(at), value, replica, uplink, why.strip())
     except (OSError, ValueError):
         return None
 
 
 def write_beat(file: int, value: int | None, replica: int | None, path: int | None = None, why: str = "") -> None:
     values = " ".join("-" if each is None else str(each) for each in (value, replica, path))
-    # Of one length, so that nothing of a longer one before it is left.
+    # The record has a fixed length, so that it overwrites the previous one completely.
     os.pwrite(file, f"{time.monotonic():020.3f} {values}\n{why[:WHY_MAX]:{WHY_MAX}}\n".encode(), 0)
 
 
 def forget_beat(path: str) -> None:
-    """The last heartbeat tells a monitor that a daemon which is gone has died, and was not stopped."""
+    """Clear the heartbeat after a stop. Otherwise a monitor would conclude that the daemon has died."""
     with contextlib.suppress(OSError):
         os.truncate(path, 0)
 
@@ -102,7 +103,7 @@ def forget_beat(path: str) -> None:
 def fresh_beat(path: str, deadline: Deadline) -> Beat | None:
     while True:
         beat = read_beat(path)
-        if beat is not None and abs(beat.age()) < BEAT_MAX_AGE:  # a time to come is no heartbeat either
+        if beat is not None and abs(beat.age()) < BEAT_MAX_AGE:  # a timestamp in the future is invalid too
             return beat
         if deadline.left() <= 0:
             return None

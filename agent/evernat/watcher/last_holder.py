@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which host has taken the service last: Pacemaker leaves that one alone when two hosts meet again that both have it.
+"""Record the holder of a service: the node that most recently took over its egress IP and routes.
 
-A host that stood still believes that it serves. Node attributes can't tell it from the one that took over: its own are
-old by then, and Pacemaker deletes those of the other one as the hosts meet. So the name stands in the configuration.
+A node that resumes from a pause still considers itself active. When two active nodes rejoin, Pacemaker keeps the
+service on the holder. Node attributes cannot identify the holder: the paused node's are stale, and Pacemaker deletes
+the other node's on rejoining. The watcher therefore stores the name in the cluster configuration.
 """
 
 from __future__ import annotations
@@ -20,14 +21,14 @@ if TYPE_CHECKING:
 
     from evernat.util.log import Log
 
-WRITE_SECONDS, AGAIN_SECONDS = 5.0, 1.0
-ALONE_SECONDS = 3.0  # after which the other host, which served as well, has stopped
+WRITE_SECONDS, RETRY_SECONDS = 5.0, 1.0  # timeout for a write; delay after a failed write
+PEER_STOPPED_SECONDS = 3.0  # a peer that was also active counts as stopped after this long without a reply
 
 
 class HolderRecorder:
-    """Has a service's new host written down, in the background.
+    """Watcher component that records this node as the holder, in a background thread.
 
-    write: is told whether another name is to be replaced. Returns what went wrong, or nothing.
+    write: stores the name; its argument is whether to overwrite an existing one. Returns an error message or "".
     """
 
     def __init__(self, write: Callable[[bool], str], log: Log, now: Callable[[], float] = time.monotonic) -> None:
@@ -36,15 +37,15 @@ class HolderRecorder:
         self._now = now
         self._background: Background[str] = Background()
         self._was_here: bool | None = None
-        self._other_served_at: float | None = None  # since this host serves
+        self._other_served_at: float | None = None  # when both nodes were last active at once
         self._due: float | None = None
-        self._replaces = False  # a watcher that starts where the service is knows nothing of the time before
-        self._has_complained = False
+        self._replaces = False  # a watcher that starts on an active node has no evidence of which node took over last
+        self._warned = False
 
     def tick(self, here: bool, answers: bool) -> None:
-        """What a round saw. answers: the other host serves, too. Never waits."""
+        """Record the holder if needed. `here`: this node is active; `answers`: the peer is. Never blocks."""
         now = self._now()
-        self._take(now, here)
+        self._collect_result(now, here)
         if not here:
             self._due = self._other_served_at = None
         elif self._was_here is None:
@@ -53,30 +54,30 @@ class HolderRecorder:
             self._due, self._replaces = now, True
         elif answers:
             self._other_served_at = now
-        elif self._other_served_at is not None and now - self._other_served_at >= ALONE_SECONDS:
-            self._other_served_at, self._due, self._replaces = None, now, True  # a planned move has failed, say
+        elif self._other_served_at is not None and now - self._other_served_at >= PEER_STOPPED_SECONDS:
+            self._other_served_at, self._due, self._replaces = None, now, True  # for example, after a failed switchover
         self._was_here = here
         if self._due is not None and now >= self._due and self._background.thread is None:
             self._due = None
             replaces = self._replaces
             self._background.begin(here, lambda: self._write(replaces))
 
-    def _take(self, now: float, here: bool) -> None:
-        """Look how the last write ended. It is told once per trouble: Pacemaker may be away for long."""
+    def _collect_result(self, now: float, here: bool) -> None:
+        """Schedule a retry if the last write failed. Warn only once, because Pacemaker may be down for a long time."""
         problem = self._background.take(here)
         if problem is None:
             return
         if problem:
-            self._due = now + AGAIN_SECONDS
-            if not self._has_complained:
+            self._due = now + RETRY_SECONDS
+            if not self._warned:
                 self._log("warning", action="remember", reason=problem)
-        self._has_complained = bool(problem)
+        self._warned = bool(problem)
 
 
 def write(name: str, host: str, replaces: bool) -> str:
-    """Make `host` the value of a default of all resources, which a rule compares with the hosts' names."""
+    """Set the resource default `name`, which a rule compares with node names, to `host`. Return an error or ""."""
     deadline, default = Deadline(WRITE_SECONDS), ["crm_attribute", "--type", "rsc_defaults", "--name", name]
     if not replaces and commands.end(commands.begin([*default, "--query"]), deadline)[0] == 0:
         return ""
     code, output = commands.end(commands.begin([*default, "--update", host]), deadline)
-    return f"crm_attribute ended with {code}: {output.strip()}" if code else ""
+    return f"crm_attribute exited with code {code}: {output.strip()}" if code else ""

@@ -1,8 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watcher's loop: observe, judge, tell Pacemaker. Start reading here.
+"""The main loop of the watcher daemon, which daemon.py builds and runs. Start reading here.
 
-Ten times a second it looks who serves, and decides whether this host may. What else it looks after, it asks by the way.
+In each round (100 ms by default), the loop probes the peer, decides whether this node may become active, and ticks the
+background checks. The decision goes into the node attribute `barred`: while it is 1, Pacemaker keeps the service (the
+egress IP and its routes) off this node.
+
+Throughout this package, `here` means that the service is active on this node, `answers` that the peer replied on the
+service's address, and `host_answers` that the peer replied on its own address.
 """
 
 from __future__ import annotations
@@ -31,7 +36,8 @@ if TYPE_CHECKING:
     from evernat.watcher.partition.hold_off import HoldOff
 
 
-LOSSY_SECONDS = 60.0  # for which a link is not trusted: it lost so many probes that the service seemed given up
+# How long the higher probe threshold applies after packet loss made an active peer appear to have stopped.
+LOSSY_SECONDS = 60.0
 
 
 def _never() -> bool:
@@ -43,9 +49,10 @@ def _unclaimed() -> str:
 
 
 class Watcher:
-    """Observes, judges, writes. `beat` is called once a round with the attributes' values, None if not settled.
+    """The loop that probes, decides and publishes the verdict.
 
-    The keyword-only parameters are the optional components, which it ticks once a round.
+    `beat` is called once per round with the attribute values (None for a value that is not confirmed as written). The
+    keyword-only parameters are optional components, each ticked once per round.
     """
 
     def __init__(
@@ -94,13 +101,13 @@ class Watcher:
         self._silent = 0
         self._seemed_free = False
         self._lossy_until = 0.0
-        self._served = False  # by another host
+        self._served = False  # whether the peer is active
 
     def run(self) -> None:
-        """Until `stopping` is set."""
+        """Run rounds until `stopping` is set, then close the components."""
         due = time.monotonic()
         while not self.stopping:
-            # After a freeze the rounds that were missed are not made up for.
+            # Skip the rounds that were missed during a pause.
             due = max(due + self.interval, time.monotonic())
             self.round(due)
             self.beat(*[attribute.settled if attribute else None for attribute in self._attributes()])
@@ -109,16 +116,16 @@ class Watcher:
                 attribute.close()
         if self.failback is not None:
             self.failback.attribute.close()
-        for looks in (self.check, self.forwarding):
-            if looks is not None:
-                looks.close()
+        for component in (self.check, self.forwarding):
+            if component is not None:
+                component.close()
 
     def _attributes(self) -> tuple[Attribute, Attribute | None, Attribute | None]:
         replica = None if self.replica is None else self.replica.attribute
         return self.attribute, replica, None if self.path is None else self.path.attribute
 
     def round(self, until: float) -> None:
-        """One observation; takes until the given monotonic time."""
+        """Run one round, which lasts until the monotonic time `until`."""
         self.ec2.refresh()
         here = self.probes.is_here()
         answers = host_answers = False
@@ -129,17 +136,17 @@ class Watcher:
             for each in (self.holder, self.dual_active):
                 if each is not None:
                     each.tick(here, answers)
-            self._judge(here, answers, host_answers)
-            self._look_after(here)
+            self._update_verdict(here, answers, host_answers)
+            self._tick_components(here)
         self.attribute.tick()
 
-    def _judge(self, here: bool, answers: bool, host_answers: bool) -> None:
-        """Whether this host is barred. answers: another one serves. host_answers: it is there."""
+    def _update_verdict(self, here: bool, answers: bool, host_answers: bool) -> None:
+        """Decide whether this node is barred, and set the attribute."""
         now = time.monotonic()
-        # The other host is back while this one takes over. A verdict that is soon taken back may be what Pacemaker
-        # knows as the hosts meet. Then both are barred, and it would stop both.
+        # Keep the verdict if the peer comes back while this node is taking over. Pacemaker might see a short-lived
+        # BARRED just as the nodes rejoin, find both nodes barred, and stop the service on both.
         undecided = not here and answers and self._seemed_free and self.is_starting()
-        if answers and self._seemed_free and self._silent < 2 * self.thresholds.peer_up:  # no start is so quick
+        if answers and self._seemed_free and self._silent < 2 * self.thresholds.peer_up:  # no start is this fast
             self._lossy_until = now + LOSSY_SECONDS
         if not undecided:
             self._silent = 0 if here or answers else self._silent + 1
@@ -167,19 +174,19 @@ class Watcher:
             self.attribute.set(verdict)
             self._seemed_free = not here and verdict.value == FREE
 
-    def _look_after(self, here: bool) -> None:
+    def _tick_components(self, here: bool) -> None:
         served = self._is_served_elsewhere(here)
         if self.replica is not None:
             self.replica.tick(here, served)
         if self.failback is not None:
             whole = self.replica is None or self.replica.attribute.written == 1
             self.failback.tick(here, served, whole and not (self.check is not None and self.check.has_trouble()))
-        for looks in (self.check, self.forwarding, self.throttling, self.fast_path):
-            if looks is not None:
-                looks.tick(here)
+        for component in (self.check, self.forwarding, self.throttling, self.fast_path):
+            if component is not None:
+                component.tick(here)
 
     def _is_served_elsewhere(self, here: bool) -> bool:
-        """One probe that was lost does not end it."""
+        """Return whether the peer is active, tolerating isolated lost probes."""
         if here or self._silent >= self.thresholds.peer_up:
             self._served = False
         elif self._silent == 0:

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What can be seen from here: the interface's link, its answers, and those of the other host."""
+"""Find out which node is active: check this node's interfaces, and ping the floating ENI and the peer.
+
+The watcher's loop does this in every round; `evernat move` uses the same probes.
+"""
 
 from __future__ import annotations
 
@@ -20,24 +23,24 @@ if TYPE_CHECKING:
     from evernat.watcher.settings import Settings as WatchSettings
 
 
-PRIMARY_SECONDS = 5.0  # how long what is known of the primary link is taken for true
+PRIMARY_CACHE_SECONDS = 5.0  # how long the primary interface's details and the ICMP sockets are reused
 
 
 class Probes:
-    """What can be seen from here: whether this host serves; else, by the primary link, the answers of who does.
+    """A local check of whether this node is active, and ICMP probes of the peer over the primary interface.
 
-    hosts: the cluster's hosts' own addresses, this one's among them.
+    hosts: the primary addresses of all cluster nodes, including this one.
     """
 
     def __init__(self, settings: Settings | WatchSettings, hosts: Sequence[str] = ()) -> None:
-        self._settings: Any = settings  # only a watcher's know the kind of the service
+        self._settings: Any = settings  # is_here() needs the watcher's settings, which determine the mode
         self._hosts = hosts
         self._kernel: Netlink | None = None
-        self._echoes: list[icmp.Echo] = []  # the first is the ENI's
+        self._echoes: list[icmp.Echo] = []  # the first one probes the ENI
         self._echoes_until = 0.0
 
     def is_here(self) -> bool | None:
-        """None if the kernel did not tell."""
+        """Return whether this node is active, or None if the netlink query failed."""
         try:
             if self._kernel is None:
                 self._kernel = Netlink()
@@ -47,7 +50,7 @@ class Probes:
             return None
 
     def ask(self, until: float) -> tuple[bool, bool]:
-        """Whether the ENI answers, and whether another host does; waits for the ENI, until a monotonic time at most."""
+        """Return whether the ENI and another node replied. Wait for the ENI no later than `until` (monotonic)."""
         try:
             self._open()
             if not self._echoes:
@@ -55,7 +58,7 @@ class Probes:
             eni, *others = self._echoes
             eni.send()
             for other in others:
-                with contextlib.suppress(OSError):  # an unreachable host must not hide the ENI's answer
+                with contextlib.suppress(OSError):  # an unreachable node must not mask the ENI's reply
                     other.send()
             answered = eni.answered(max(0.0, until - time.monotonic()))
             return eni.drain() or answered, any(other.drain() for other in others)
@@ -73,7 +76,7 @@ class Probes:
         if source is not None:
             for target in [self._settings.ip_elsewhere, *(each for each in self._hosts if each != source.ip)]:
                 self._echoes.append(icmp.Echo(source, target))
-            self._echoes_until = now + PRIMARY_SECONDS
+            self._echoes_until = now + PRIMARY_CACHE_SECONDS
 
 
 def pause(until: float) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a server can be reached from here: by a TCP connection, no API call."""
+"""Test whether a server accepts TCP connections. The watcher probes the EC2 endpoint and internet targets with it."""
 
 from __future__ import annotations
 
@@ -16,34 +16,34 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-CONNECT_SECONDS = 0.5
-CONNECT_ADDRESSES = 2
-REACHABLE_SECONDS, UNREACHABLE_SECONDS = 5.0, 0.5  # how long the result of a connect holds
-RESOLVE_SECONDS, RESOLVE_AGAIN_SECONDS = 300.0, 5.0
+CONNECT_SECONDS = 0.5  # timeout per address
+CONNECT_ADDRESSES = 2  # maximum number of addresses to try
+REACHABLE_SECONDS, UNREACHABLE_SECONDS = 5.0, 0.5  # how long a success and a failure are cached
+RESOLVE_SECONDS, RESOLVE_RETRY_SECONDS = 300.0, 5.0  # time between DNS lookups: normally, and after a failure
 
 
 class TcpProbe:
-    """A server, such as the EC2 endpoint. It is reachable if it takes a TCP connection: that is no API call.
+    """A reachability test for one server. It only opens a TCP connection and makes no API call.
 
-    Names are resolved in a thread and ahead of need: the resolver may hang just when the answer counts.
+    The name is resolved in advance, in a thread, because DNS may hang just when the result is needed.
     """
 
     def __init__(self, name: str, port: int, now: Callable[[], float] = time.monotonic) -> None:
         self._name = name
         self._port = port
         self._now = now
-        known = resolver.cached_address(name)  # also from before a reboot
+        known = resolver.cached_address(name)  # this cache survives a reboot
         self._addresses: list[Any] = [(known, port)] if known else []
         self._thread: threading.Thread | None = None
         self._resolved_at: float | None = None
-        self._failed = False  # a connection since then: the name may have another address by now
+        self._failed = False  # a connection failed since the last lookup, so the address may have changed
         self._open = False
-        self._good_until = 0.0
+        self._cached_until = 0.0
 
     def refresh(self) -> None:
-        """Resolve the name anew if it is time; returns at once."""
-        holds = RESOLVE_SECONDS if self._addresses and not self._failed else RESOLVE_AGAIN_SECONDS
-        is_fresh = self._resolved_at is not None and self._now() < self._resolved_at + holds
+        """Start a DNS lookup in the background if one is due."""
+        max_age = RESOLVE_SECONDS if self._addresses and not self._failed else RESOLVE_RETRY_SECONDS
+        is_fresh = self._resolved_at is not None and self._now() < self._resolved_at + max_age
         if is_fresh or (self._thread is not None and self._thread.is_alive()):
             return
         self._resolved_at, self._failed = self._now(), False
@@ -52,13 +52,13 @@ class TcpProbe:
 
     def is_reachable(self) -> bool:
         now = self._now()
-        if now >= self._good_until:
+        if now >= self._cached_until:
             self._open = self.answers()
-            self._good_until = self._now() + (REACHABLE_SECONDS if self._open else UNREACHABLE_SECONDS)
+            self._cached_until = self._now() + (REACHABLE_SECONDS if self._open else UNREACHABLE_SECONDS)
         return self._open
 
     def answers(self, source: str = "") -> bool:
-        """Whether it answers right now, to a source address; waits CONNECT_SECONDS for each address at most."""
+        """Return whether a connection from the address `source` succeeds. Waits up to CONNECT_SECONDS per address."""
         answered = any(self._connects(address, source) for address in self._addresses[:CONNECT_ADDRESSES])
         self._failed = not answered
         return answered
@@ -67,7 +67,7 @@ class TcpProbe:
         try:
             found = socket.getaddrinfo(self._name, self._port, socket.AF_INET, socket.SOCK_STREAM)
         except OSError:
-            return  # the last known addresses stay
+            return  # keep the last known addresses
         self._addresses = [entry[-1] for entry in found]
 
     @staticmethod

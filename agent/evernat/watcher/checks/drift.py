@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The slow check: asks EC2 now and then, in a thread, and keeps what was found. EC2's silence is no finding."""
+"""Schedule the drift check, which compares the cluster's AWS resources with their expected configuration.
+
+The watcher's loop ticks `DriftCheck`, which runs the scans of drift_scan.py in a thread and stores the findings for the
+monitor and `evernat status`. A failed EC2 call does not count as drift.
+"""
 
 from __future__ import annotations
 
@@ -20,32 +24,33 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-# Shares of the interval. They differ each time, so that pairs that were started together do not ask together for ever.
-SERVING = 0.2, 0.24  # on the host that serves: an alert for what cuts the clients off comes within two minutes
-FIRST = 0.3, 0.5  # after the ENI went elsewhere
-JITTER = 1.0, 1.2  # on the standby; and on either host while EC2 gives no answer
-NEWS = 0.2  # of the interval: what has just changed is looked at again soon
-EXPIRY = 3  # intervals without an answer, after which findings are no longer told as they were
-RIGHTS = "rights"  # the kind of a note: what the role of an earlier release lacks for a part of a look
-LEAST_SECONDS = 10.0  # between two looks, but for an interval that is shorter
-HURRY_SECONDS = 30.0  # from one look to the next, however often somebody asks for one
+# Delays between scans, as fractions of `check_interval`. Each delay is drawn at random from its range, so that clusters
+# that were started together do not keep calling EC2 at the same time.
+ACTIVE_DELAY = 0.2, 0.24  # on the active node: drift that cuts off the clients raises an alert within two minutes
+FIRST_STANDBY_DELAY = 0.3, 0.5  # after this node became the standby
+STANDBY_DELAY = 1.0, 1.2  # on the standby, and on either node while EC2 does not respond
+RECHECK_DELAY = 0.2  # after a scan found a change
+EXPIRY_INTERVALS = 3  # findings are marked as stale after this many intervals without a response from EC2
+RIGHTS = "rights"  # the kind of finding for IAM permissions that a role from an earlier release lacks
+MIN_DELAY_SECONDS = 10.0  # minimum time between scans, unless `check_interval` is shorter
+ON_DEMAND_SECONDS = 30.0  # minimum time from the previous scan to one that run_now() requests
 
 
 class Record:
-    """What is known, and since when it has not been confirmed."""
+    """The latest findings and the time at which EC2 last confirmed them."""
 
     def __init__(self, interval: float) -> None:
-        self._expiry = EXPIRY * interval
+        self._expiry = EXPIRY_INTERVALS * interval
         self._reasons: list[str] = []
         self._at = 0.0
 
     def take(self, found: Iterable[drift.Finding], now: float) -> tuple[list[str], list[str]]:
-        """The reasons that are new, and those that are gone."""
+        """Store a scan's findings. Return the reasons that are new and those that are resolved."""
         before, self._reasons, self._at = self._reasons, drift.reasons(found), now
         return [r for r in self._reasons if r not in before], [r for r in before if r not in self._reasons]
 
     def reasons(self, now: float) -> list[str]:
-        """What to tell: an old finding may not be so any more, and that is said."""
+        """Return the reasons to report, marked as stale if EC2 has not confirmed them recently."""
         if not self._reasons or now - self._at <= self._expiry:
             return self._reasons
         seen = "; ".join(self._reasons)
@@ -53,16 +58,16 @@ class Record:
 
 
 class DriftCheck:
-    """Looks now and then, by one way while the ENI is here and by another elsewhere, and writes down what was found.
+    """Watcher component that periodically scans EC2 and stores the findings.
 
-    `tick()` never waits.
+    It calls `scan` on the active node and `scan_from_standby` on the standby. `tick()` never blocks.
     """
 
     def __init__(
         self,
         service_id: str,
         interval: float,
-        look: Callable[[], Outcome],
+        scan: Callable[[], Outcome],
         scan_from_standby: Callable[[], Outcome],
         log: Log,
         now: Callable[[], float] = time.monotonic,
@@ -70,71 +75,71 @@ class DriftCheck:
     ) -> None:
         self._interface_id = service_id
         self._interval = interval
-        self._look = look
-        self._look_from_standby = scan_from_standby
+        self._scan = scan
+        self._scan_from_standby = scan_from_standby
         self._log = log
         self._now = now
         self._share = share
         self._here: bool | None = None
         self._due = self._begun = 0.0
-        self._is_wanted = False
+        self._is_requested = False
         self._background: Background[Outcome] = Background()
         self._record = Record(interval)
         self._kinds: frozenset[str] = frozenset()
-        self._told: list[str] | None = None  # None: the file may be an earlier daemon's
-        self._noted = ("", "", "")
+        self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
+        self._warnings = ("", "", "")
 
     def tick(self, here: bool) -> None:
-        """Start a look, or take what one has brought. here: the ENI's link is on this host."""
+        """Start a scan if one is due, or collect its outcome. `here` is whether this node is active."""
         now = self._now()
         if here != self._here:
             self._here = here
             self._record = Record(self._interval)
             self._kinds = frozenset()
-            self._due = now + self._wait(SERVING if here else FIRST)
+            self._due = now + self._delay(ACTIVE_DELAY if here else FIRST_STANDBY_DELAY)
         outcome = self._background.take(here)
         if outcome is not None:
-            self._take(outcome, now)
-        elif self._background.thread is None and self._is_time(here, now):
-            self._is_wanted, self._begun = False, now
-            look = self._look if here else self._look_from_standby
-            self._background.begin(here, lambda: self._run(look))
-        self._tell(self._record.reasons(now))
+            self._handle_outcome(outcome, now)
+        elif self._background.thread is None and self._is_due(here, now):
+            self._is_requested, self._begun = False, now
+            scan = self._scan if here else self._scan_from_standby
+            self._background.begin(here, lambda: self._run(scan))
+        self._publish(self._record.reasons(now))
 
     def run_now(self) -> None:
-        """The clients are not as they were: the host that serves is to look now. Any thread may say so."""
-        self._is_wanted = True
+        """Request an early scan on the active node because client traffic has changed. Safe to call from any thread."""
+        self._is_requested = True
 
-    def _wait(self, shares: tuple[float, float]) -> float:
-        """Seconds until the next look: somewhere between these shares of the interval."""
-        return max(self._interval * self._share(*shares), min(self._interval, LEAST_SECONDS))
+    def _delay(self, fractions: tuple[float, float]) -> float:
+        """Return the seconds until the next scan: a random fraction of the interval within the given range."""
+        return max(self._interval * self._share(*fractions), min(self._interval, MIN_DELAY_SECONDS))
 
-    def _is_time(self, here: bool, now: float) -> bool:
-        return now >= self._due or (here and self._is_wanted and now >= self._begun + HURRY_SECONDS)
+    def _is_due(self, here: bool, now: float) -> bool:
+        return now >= self._due or (here and self._is_requested and now >= self._begun + ON_DEMAND_SECONDS)
 
     def finds(self, kind: str) -> bool:
-        """Whether the last look that EC2 answered found something of this kind."""
+        """Return whether the last successful scan had a finding of this kind."""
         return kind in self._kinds
 
     def has_trouble(self) -> bool:
-        """Whether something went wrong in the last look: on the standby, that EC2 would not let it take over."""
-        return bool(self._noted[0])
+        """Return whether the last scan had an error. On the standby, that means a failover would fail."""
+        return bool(self._warnings[0])
 
     def close(self) -> None:
-        """Nothing found is told after this."""
-        self._tell([])
-        self._note(Outcome([]))
+        """Clear the stored findings and warnings."""
+        self._publish([])
+        self._publish_warnings(Outcome([]))
 
-    def _run(self, look: Callable[[], Outcome]) -> Outcome:
+    def _run(self, scan: Callable[[], Outcome]) -> Outcome:
         try:
-            return look()
-        except Exception as error:  # a fault of ours is no finding either
+            return scan()
+        except Exception as error:  # an internal error is not drift
             return Outcome(None, f"{type(error).__name__}: {error}")
 
-    def _take(self, outcome: Outcome, now: float) -> None:
-        is_news = bool(outcome.repaired or (outcome.trouble and not self.has_trouble()))
-        self._told = None  # what could not be written is tried again
-        self._note(outcome)
+    def _handle_outcome(self, outcome: Outcome, now: float) -> None:
+        has_changed = bool(outcome.repaired or (outcome.trouble and not self.has_trouble()))
+        self._published = None  # retry a write that may have failed
+        self._publish_warnings(outcome)
         for reason in outcome.repaired:
             self._log("notice", action="check", repaired=reason)
         if outcome.found is not None:
@@ -144,26 +149,28 @@ class DriftCheck:
                 self._log("warning", action="check", found=reason)
             for reason in gone:
                 self._log("notice", action="check", gone=reason)
-            is_news = is_news or bool(new or gone)
+            has_changed = has_changed or bool(new or gone)
         is_answered = self._here and outcome.found is not None
-        self._due = now + self._wait((NEWS, NEWS) if is_news else SERVING if is_answered else JITTER)
+        self._due = now + self._delay(
+            (RECHECK_DELAY, RECHECK_DELAY) if has_changed else ACTIVE_DELAY if is_answered else STANDBY_DELAY
+        )
 
-    def _tell(self, reasons: list[str]) -> None:
-        if reasons == self._told:
+    def _publish(self, reasons: list[str]) -> None:
+        if reasons == self._published:
             return
         try:
             findings.write(self._interface_id, reasons)
         except OSError as error:
-            self._log("warning", action="check", reason=f"what was found could not be written: {error}")
-        self._told = list(reasons)
+            self._log("warning", action="check", reason=f"could not store the findings: {error}")
+        self._published = list(reasons)
 
-    def _note(self, outcome: Outcome) -> None:
-        """What is no finding about the interface: `evernat status` has it."""
-        notes = (outcome.trouble, outcome.clock, outcome.lacking)
-        for reason in notes:
-            if reason and reason not in self._noted:
+    def _publish_warnings(self, outcome: Outcome) -> None:
+        """Log the problems that are not drift (errors, clock skew, permissions) and store them for `evernat status`."""
+        warnings = (outcome.trouble, outcome.clock, outcome.lacking)
+        for reason in warnings:
+            if reason and reason not in self._warnings:
                 self._log("warning", action="check", reason=reason)
-        self._noted = notes
-        for kind, reason in zip((findings.TROUBLE, findings.CLOCK, RIGHTS), notes):
-            with contextlib.suppress(OSError):  # it is in the log
+        self._warnings = warnings
+        for kind, reason in zip((findings.TROUBLE, findings.CLOCK, RIGHTS), warnings):
+            with contextlib.suppress(OSError):  # the problem is already logged
                 findings.write(self._interface_id, [reason] if reason else [], kind)

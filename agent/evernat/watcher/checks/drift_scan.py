@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2, asked for what the slow check looks at: the interface, its Elastic IP, and who in the VPC keeps back packets.
+"""Scan EC2 for drift in the ENI, its Elastic IP, and the VPC settings that can block client traffic.
 
-The standby rehearses the takeover: one that EC2 would refuse is to be known before it is needed.
+The active node reports drift and makes the repairs that `repair_drift` allows. The standby instead makes a dry run of a
+failover, to find out in advance whether EC2 would refuse it. drift.py schedules the scans.
 """
 
 from __future__ import annotations
@@ -30,16 +31,19 @@ if TYPE_CHECKING:
     from evernat.watcher.settings import Settings
 
 
-CHECK_SECONDS = 20.0  # for one look, with its repairs
-METADATA_SECONDS = 1.0  # for each question to the metadata service
-CLOCK_MAX = 60.0  # seconds that this host's clock and EC2's may differ without a word about it
+CHECK_SECONDS = 20.0  # timeout for one scan, including its repairs
+METADATA_SECONDS = 1.0  # timeout for each instance metadata request
+CLOCK_MAX = 60.0  # seconds of clock skew against EC2 above which a warning is reported
 
 
 class Outcome:
-    """What one look brought: the findings, or None where EC2 could not be asked. trouble: what went wrong, if any.
+    """The result of one scan.
 
-    repaired: the reasons for which a call was made that EC2 took. clock: how far this host's is off, or empty.
-    lacking: rights without which a part is not looked at, or empty.
+    found: the findings, or None if EC2 could not be queried.
+    trouble: an error message, or "".
+    repaired: the reasons for the repair calls that EC2 accepted.
+    clock: a warning about this node's clock skew, or "".
+    lacking: a warning about missing IAM permissions that left part of the scan undone, or "".
     """
 
     def __init__(
@@ -58,7 +62,7 @@ class Outcome:
 
 
 class DriftScanner:
-    """EC2, asked with a client of its own each time: a connection or credentials would be too old by the next."""
+    """Scanner for one service. Each scan uses a new client, as connections and credentials expire between scans."""
 
     def __init__(
         self,
@@ -70,94 +74,94 @@ class DriftScanner:
         path_check: VpcPath | None = None,
         now: Callable[[], float] = time.monotonic,
     ) -> None:
-        """rehearse: a takeover by this instance. mac: of the interface, by which EC2 finds it."""
+        """Set up the scanner. `dry_run` tests a failover to this instance; `mac` is used to find the ENI in EC2."""
         self.expected = expected
         self._mac = mac
-        self._rehearse = dry_run
+        self._dry_run_takeover = dry_run
         self._allowed = allowed
-        self._connect = connect  # the client, and what tells this instance's id within some seconds
+        self._connect = connect  # returns a client, and a function that gets this instance's ID within a timeout
         self._now = now
         self._path_check = path_check or VpcPath()
 
     def scan(self) -> Outcome:
-        """One look, and a second one where something was put right. Ends within CHECK_SECONDS."""
+        """Scan, make the allowed repairs, and scan again if there were any. Takes at most CHECK_SECONDS."""
         from _evernat_core.api import ApiError
 
         end = self._now() + CHECK_SECONDS
         try:
             client, instance_id = self._connect()
-            here = instance_id(end - self._now())
-            found = self._judge(client, end, here)
+            own_id = instance_id(end - self._now())
+            found = self._find_drift(client, end, own_id)
         except ApiError as error:
             return Outcome(None, str(error))
-        repaired, wrong = [], list[str]()
+        repaired, errors = [], list[str]()
         for repair, reason in drift.calls(found, self._allowed):
             try:
                 client.ask(repair, end - self._now())
                 repaired.append(reason)
             except ApiError as error:
-                wrong.append(f"{repair['Action']}: {error}")
+                errors.append(f"{repair['Action']}: {error}")
         if repaired:
             try:
-                found = self._judge(client, end, here)
+                found = self._find_drift(client, end, own_id)
             except ApiError as error:
-                wrong.append(str(error))
-        return Outcome(found, "; ".join(wrong), repaired, _clock(client.clock_error), self._path_check.lacking)
+                errors.append(str(error))
+        return Outcome(found, "; ".join(errors), repaired, _clock_warning(client.clock_error), self._path_check.lacking)
 
     def find(self) -> list[Finding]:
-        """What is wrong now. Puts nothing right. Raises ApiError."""
+        """Return the current findings without repairing anything. Raises ApiError."""
         end = self._now() + CHECK_SECONDS
         client, instance_id = self._connect()
-        return self._judge(client, end, instance_id(end - self._now()))
+        return self._find_drift(client, end, instance_id(end - self._now()))
 
-    def _judge(self, client: Ec2, end: float, here: str) -> list[Finding]:
-        """Raises ApiError."""
-        with _as_expected():
+    def _find_drift(self, client: Ec2, end: float, own_id: str) -> list[Finding]:
+        """Read the ENI and its VPC path, and return the differences from the expected state. Raises ApiError."""
+        with _reject_malformed():
             seen, reader = self.read(client, end), Reader(client, lambda: end - self._now())
-            around = self._path_check.evaluate(reader, self.expected, seen, self._now())
-        return [*drift.compare(self.expected, seen, here), *around]
+            path_findings = self._path_check.evaluate(reader, self.expected, seen, self._now())
+        return [*drift.compare(self.expected, seen, own_id), *path_findings]
 
     def scan_from_standby(self) -> Outcome:
-        """Whether EC2 would let this host take the ENI: the read that a move begins with, and an attach as DryRun.
+        """Test whether EC2 would let this node take over: make a failover's first read, then its writes with DryRun.
 
-        What it would refuse is trouble. A finding is what only makes a takeover worse.
+        A refusal is returned in `trouble`. Problems that would only degrade a failover are returned as findings.
         """
         from _evernat_core.api import ApiError
 
         end = self._now() + CHECK_SECONDS
         try:
             client, instance_id = self._connect()
-            here = instance_id(end - self._now())
+            own_id = instance_id(end - self._now())
             self._describe(client, end)
-            found = self._rehearse(client, here, end - self._now())
+            found = self._dry_run_takeover(client, own_id, end - self._now())
         except ApiError as error:
             return Outcome([], f"this host could not take over: {error}")
-        return Outcome(found, clock=_clock(client.clock_error))
+        return Outcome(found, clock=_clock_warning(client.clock_error))
 
     def dry_run(self) -> str:
-        """Whether all that a look may need is permitted: reads, and repairs as DryRun. Raises ApiError.
+        """Verify the IAM permissions for a scan by making its reads, and its repairs with DryRun. Raises ApiError.
 
-        Returns how far this host's clock is off, empty if it is not.
+        Return a warning about this node's clock skew, or "".
         """
         end = self._now() + CHECK_SECONDS
         client, _unused = self._connect()
-        with _as_expected():
+        with _reject_malformed():
             attachment = self.read(client, end).attachment_id
-        target = "" if self.expected.may_create_routes else "another target"  # CreateRoute, or ReplaceRoute
+        target = "" if self.expected.may_create_routes else "another target"  # selects CreateRoute or ReplaceRoute
         worst = Seen(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, target))
         for repair, _why in drift.calls(drift.compare(self.expected, worst, ""), self._allowed):
             client.dry_run(repair, end - self._now())
-        return _clock(client.clock_error)
+        return _clock_warning(client.clock_error)
 
     def read(self, client: Ec2, end: float) -> Seen:
-        """The ENI, and the VPC's routes. By filter, as `describe_interface_call` says why."""
+        """Read the ENI and the VPC's route tables. `describe_interface_call` explains why filters are used."""
         from _evernat_core.api import DENIED, ApiError
 
         item = self._describe(client, end)
         reader = Reader(client, lambda: end - self._now())
         tables = reader.read("DescribeRouteTables", {"vpc-id": [_text(item, "vpcId")]})
         if reader.denied and self.expected.tables:
-            raise ApiError(DENIED, f"this host's role may not call {reader.denied[0]}")
+            raise ApiError(DENIED, f"this instance's IAM role may not call {reader.denied[0]}")
         routes = {table["RouteTableId"]: led_to(table.get("Routes") or ()) for table in tables}
         return _seen(item, routes, self.expected.private_ip, tables)
 
@@ -175,18 +179,18 @@ class DriftScanner:
 
 
 @contextmanager
-def _as_expected() -> Iterator[None]:
-    """Raises ApiError where EC2 describes something in another form than ever: a part is missing, or no number."""
+def _reject_malformed() -> Iterator[None]:
+    """Raise ApiError if an EC2 response cannot be processed, for example because a field is missing or not a number."""
     from _evernat_core.api import ApiError
 
     try:
         yield
     except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise ApiError("BadAnswer", f"EC2 described the VPC in a form that nobody knows: {error!r}") from error
+        raise ApiError("BadAnswer", f"EC2 described the VPC in an unexpected format: {error!r}") from error
 
 
-def _clock(error: float) -> str:
-    """What is to be said of this host's clock. Calls are signed by EC2's, once it has refused one for that."""
+def _clock_warning(error: float) -> str:
+    """Return a warning about clock skew, or "". After EC2 rejects a call for skew, calls are signed with its time."""
     if abs(error) <= CLOCK_MAX:
         return ""
     return f"this host's clock is {abs(error) / 60:.0f} min {'behind' if error > 0 else 'ahead of'} EC2's"
@@ -214,7 +218,7 @@ def _text(element: Any, path: str) -> str:
 
 
 def build_scanner(settings: Settings) -> DriftScanner:
-    """The one that the parameters of the agent watch name."""
+    """Build a scanner from the parameters of the agent `watch`."""
 
     def connect() -> tuple[Any, Callable[[float], str]]:
         from evernat.aws import session
@@ -236,17 +240,17 @@ def build_scanner(settings: Settings) -> DriftScanner:
     path = DataPath(settings.data_path, settings.service_id)
 
     def clients() -> list[str]:
-        """Of all services that this host may have: their interface lets all of them in."""
+        """Return the client CIDRs of all services that can run on this node, since its ENI must admit them all."""
         return sorted({line.split()[0] for line in path.query("clients") if line.strip()})
 
     def count() -> tuple[int, int] | None:
         found = COUNTERS.search("".join(path.query("counters")))
         return (int(found.group(1)), int(found.group(2))) if found else None
 
-    def some_clients() -> list[str]:
+    def sample_clients() -> list[str]:
         from evernat.kernel.conntrack_sample import client_addresses
 
-        return client_addresses(clients(), silent_clients.MOST)
+        return client_addresses(clients(), silent_clients.SAMPLE_SIZE)
 
     def host() -> PrimaryInterface:
         from _evernat_core.api import ApiError
@@ -257,10 +261,10 @@ def build_scanner(settings: Settings) -> DriftScanner:
             own = [metadata.item(name, METADATA_SECONDS) for name in ("mac", "local-ipv4")]
             groups = metadata.item(f"network/interfaces/macs/{own[0]}/security-group-ids", METADATA_SECONDS)
         except ApiError:
-            return PrimaryInterface()  # what the hosts hear of each other is told by Corosync and the probes, too
+            return PrimaryInterface()  # Corosync and the probes also detect blocked traffic between the nodes
         return PrimaryInterface(groups.split(), (each for each in settings.hosts or () if each not in own))
 
     dry_run = partial(mode_of(settings).dry_run_takeover, settings)
     allowed = settings.repair_drift or ()
-    path_check = VpcPath(clients, host, silent_clients.ActiveClients(count, some_clients))
+    path_check = VpcPath(clients, host, silent_clients.ActiveClients(count, sample_clients))
     return DriftScanner(expected, allowed, connect, dry_run, settings.mac_address, path_check)

@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fast path, by which packets of known connections skip the host's rules (role router), is watched here.
+"""Monitor the fast path: the nftables flowtable that lets established connections bypass the firewall rules.
 
-New kernels have broken it before. Where packets come and none leave, the host does without it for a moment. If they
-leave then, it stays off until an operator wants it again.
+The role `router` sets up the fast path, and kernel updates have broken it before. If packets arrive but do not leave,
+the watcher disables it as a test. If traffic then flows, it stays off until an operator enables it again.
 
-It also gives way to firewall rules of others. Whether there are any is judged by evernat-router, which is asked again
-whenever the host's ruleset has changed.
+The fast path also yields to firewall rules from other software. `evernat-router` detects those, so the watcher runs it
+again whenever the ruleset changes.
 """
 
 from __future__ import annotations
@@ -27,72 +27,84 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-GIVEN_UP = "/run/evernat-fast-path.given-up"  # there while it is off; why, unless it is just being tried
-OTHERS = "/run/evernat-fast-path.others"  # chains of others that it gives way to, one a line (evernat-router)
-CHOSEN = "/run/evernat-fast-path.lock"
+GIVEN_UP = "/run/evernat-fast-path.given-up"  # exists while disabled; holds the reason, or is empty during a test
+OTHERS = "/run/evernat-fast-path.others"  # other software's chains, one per line, written by evernat-router
+CHOSEN = "/run/evernat-fast-path.lock"  # locked by the one watcher on this node that runs this check
 COUNTERS = "/proc/net/dev"
 TABLE = "evernat_fast"
-ROUTER_SECONDS = 20.0  # some for each 100,000 connections
-INTERVAL = 1.0  # seconds between two looks
-LOOKS = 3  # that are judged together
-FEW = 2  # packets that came meanwhile, and tell nothing
-RULES_SECONDS = 10.0  # at least, between two questions about others' rules
-REPAIR_SECONDS = 10.0  # until the link is looked at again, after it had no filters
-STUCK, FLOWING = 0.25, 0.5  # of the bytes that came, have left
-QUIET_SECONDS = 60.0  # after packets did not leave without it either
+ROUTER_SECONDS = 20.0  # timeout for evernat-router, which needs a few seconds per 100,000 connections
+INTERVAL = 1.0  # seconds between counter samples
+WINDOW_SAMPLES = 3  # number of samples that are evaluated together
+MIN_PACKETS = 2  # a window with fewer incoming packets is inconclusive
+RULES_SECONDS = 10.0  # minimum time between checks for other software's rules
+REPAIR_SECONDS = 10.0  # delay before the next sample after the link's tc filters were found missing
+STUCK, FLOWING = 0.25, 0.5  # thresholds for the ratio of bytes sent to bytes received
+QUIET_SECONDS = 60.0  # delay before another test if disabling the fast path did not help
 ON, OFF, BROKEN = "on", "off", "broken"
-AGAIN = "again"  # for evernat-router: do something only if rules of others have come or gone
+AGAIN = "again"  # argument for evernat-router: act only if other software's rules were added or removed
 
 
 class FiltersGone(Exception):
-    """The link exchanges no addresses, so what takes the fast path leaves with a wrong one."""
+    """The link's address-rewriting tc filters are missing, so fast path packets leave with the wrong address."""
 
 
-class Look:
-    """What was counted until now. packets: that came for clients or from them. received, sent: how much came and left,
-    in bytes or in packets. slow: packets that the rules have seen. So those that strangers send are no packets of the
-    fast path. counted: the kernel's numbers behind these, each of which only grows until it begins anew."""
+class Sample:
+    """One reading of the cumulative traffic counters.
+
+    packets: incoming packets from or for clients.
+    received, sent: incoming and outgoing traffic, in bytes or in packets.
+    slow: packets that went through the rules. Subtracting them keeps unsolicited traffic out of the fast path's count.
+    counted: the underlying kernel counters, which only increase unless they are reset.
+    """
 
     def __init__(self, packets: int, received: int, sent: int, slow: int, counted: Sequence[int]) -> None:
         self.packets, self.received, self.sent, self.slow = packets, received, sent, slow
         self.counted = counted
 
-    def is_anew(self, last: Look) -> bool:
+    def was_reset(self, last: Sample) -> bool:
         return any(number < before for number, before in zip(self.counted, last.counted))
 
 
-class Judge:
-    """Pure: whether the fast path swallows packets. `take` returns what is to be done, or an empty text."""
+class StallDetector:
+    """Detector for a fast path that drops packets. `take()` returns ON, OFF, BROKEN, or "" for no change. No I/O."""
 
     def __init__(self) -> None:
-        self._seen: list[Look] = []
-        self._is_tried = False  # it is off, to see whether packets leave then
+        self._samples: list[Sample] = []
+        self._is_testing = False  # the fast path is off, to test whether packets leave without it
         self._quiet_until = 0.0
 
-    def take(self, look: Look, now: float) -> str:
-        if self._seen and look.is_anew(self._seen[-1]):
-            self._seen = []
-        # Whoever gets no answer asks more and more seldom. So all that comes is counted while it is tried.
-        self._seen = [*(self._seen if self._is_tried else self._seen[-LOOKS:]), look]
-        first, is_over = self._seen[0], len(self._seen) > LOOKS
-        came, share = look.packets - first.packets, (look.sent - first.sent) / max(1, look.received - first.received)
-        if self._is_tried:
-            if came >= FEW and share >= FLOWING:
+    def take(self, sample: Sample, now: float) -> str:
+        if self._samples and sample.was_reset(self._samples[-1]):
+            self._samples = []
+        # Clients back off when they get no reply, so the window covers the whole duration of a test.
+        self._samples = [*(self._samples if self._is_testing else self._samples[-WINDOW_SAMPLES:]), sample]
+        first, is_window_full = self._samples[0], len(self._samples) > WINDOW_SAMPLES
+        arrived, share = (
+            sample.packets - first.packets,
+            (sample.sent - first.sent) / max(1, sample.received - first.received),
+        )
+        if self._is_testing:
+            if arrived >= MIN_PACKETS and share >= FLOWING:
                 return self._begin(BROKEN)
-            if came >= FEW and is_over:
+            if arrived >= MIN_PACKETS and is_window_full:
                 self._quiet_until = now + QUIET_SECONDS
                 return self._begin(ON)
-        elif is_over and came - (look.slow - first.slow) >= FEW and share < STUCK and now >= self._quiet_until:
+        elif (
+            is_window_full
+            and arrived - (sample.slow - first.slow) >= MIN_PACKETS
+            and share < STUCK
+            and now >= self._quiet_until
+        ):
             return self._begin(OFF)
         return ""
 
-    def _begin(self, what: str) -> str:
-        self._seen, self._is_tried = [], what == OFF
-        return what
+    def _begin(self, action: str) -> str:
+        self._samples, self._is_testing = [], action == OFF
+        return action
 
 
 class Choice:
-    """The first one of a host's watchers that asks. Another one follows when its process is over."""
+    """Election of one of a node's watchers by file lock. Another one takes over when the winner exits."""
 
     def __init__(self) -> None:
         self._file = os.open(CHOSEN, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
@@ -106,27 +118,27 @@ class Choice:
 
 
 class Rules:
-    """The host's whole ruleset, which each change gives a new number."""
+    """Change detector for the node's nftables ruleset, based on its generation number."""
 
     def __init__(self) -> None:
-        self._number: int | None = None
+        self._generation: int | None = None
         self._due = 0.0
 
     def have_changed(self, now: float) -> bool:
-        """Since the last time that this was told. Now and then it is not looked at."""
+        """Return whether the ruleset has changed. After a change, skip the check for RULES_SECONDS."""
         if now < self._due:
             return False
-        last = self._number
-        with contextlib.suppress(OSError, ValueError):  # then the next look tells
-            self._number = netlink.ruleset_generation()
-        if self._number == last:
+        last = self._generation
+        with contextlib.suppress(OSError, ValueError):  # the next call tries again
+            self._generation = netlink.ruleset_generation()
+        if self._generation == last:
             return False
         self._due = now + RULES_SECONDS
         return last is not None
 
 
 class FastPath:
-    """Looks while the interface is here. `tick()` never waits."""
+    """Watcher component that monitors the fast path while the ENI is attached. `tick()` never blocks."""
 
     def __init__(
         self,
@@ -136,23 +148,25 @@ class FastPath:
         now: Callable[[], float] = time.monotonic,
         is_chosen: Callable[[], bool] | None = None,
     ) -> None:
-        """find_link: the name of the interface's link. run_router: runs `evernat-router fast-path`, with a word.
+        """Set up the check.
 
-        is_chosen: where several watchers have one link, which is always here, whether this one is to look after it.
+        find_link: returns the name of the ENI's link.
+        run_router: runs `evernat-router fast-path` with one argument.
+        is_chosen: if several watchers share a permanently attached link, returns whether this one monitors it.
         """
         self._find_link = find_link
-        self._tell_router = run_router
+        self._run_router = run_router
         self._log = log
         self._now = now
         self._is_chosen = is_chosen
         self._here = False
         self._due = 0.0
         self._rules = Rules()
-        self._judge = Judge()
+        self._detector = StallDetector()
         self._background: Background[object] = Background()
 
     def tick(self, here: bool) -> None:
-        """here: the interface is on this host."""
+        """Run the check if it is due. `here` is whether the ENI is attached to this node."""
         now = self._now()
         self._background.take(here)
         if self._background.thread is not None or now < self._due:
@@ -162,65 +176,65 @@ class FastPath:
         if not os.path.exists(FAST_PATH):
             self._here = False
             return
-        if here and not self._here:  # its link is new, and the flowtable has lost the last one
-            self._judge = Judge()
+        if here and not self._here:  # the ENI has a new link, and the flowtable has dropped the old one
+            self._detector = StallDetector()
             self._rules.have_changed(now)
-            self._background.begin(here, lambda: self._tell_router(""))
+            self._background.begin(here, lambda: self._run_router(""))
         elif here and self._rules.have_changed(now):
-            self._background.begin(here, lambda: self._tell_router(AGAIN))
+            self._background.begin(here, lambda: self._run_router(AGAIN))
         elif here and not why_off():
-            self._look(now)
+            self._check_counters(now)
         self._here = here
 
-    def _look(self, now: float) -> None:
+    def _check_counters(self, now: float) -> None:
         try:
-            look = read_counters(self._find_link())
+            sample = read_counters(self._find_link())
         except FiltersGone:
             self._due = now + REPAIR_SECONDS
-            self._background.begin(True, lambda: self._tell_router(""))
+            self._background.begin(True, lambda: self._run_router(""))
             return
-        wanted = self._judge.take(look, now) if look else ""
+        wanted = self._detector.take(sample, now) if sample else ""
         if wanted:
             self._background.begin(True, lambda: self._change(wanted))
 
     def _change(self, wanted: str) -> None:
         if wanted != BROKEN:
-            self._tell_router(wanted)
-        else:  # it is off already
-            self._judge = Judge()
-            text = "packets of known connections came and did not leave, so the fast path is off"
+            self._run_router(wanted)
+        else:  # the test has already disabled the fast path
+            self._detector = StallDetector()
+            text = "packets of established connections arrived but were not forwarded, so the fast path is off"
             self._log("error", action="fast-path", found=text)
-            with contextlib.suppress(OSError), open(GIVEN_UP, "w") as file:  # it is in the log
+            with contextlib.suppress(OSError), open(GIVEN_UP, "w") as file:  # the reason is already logged
                 file.write(f"{text}\n")
 
 
 def why_off() -> str:
-    """Why this host does without the fast path; empty where it has it, or never had."""
+    """Return why the fast path was disabled, or "" if it is enabled or was never configured."""
     with contextlib.suppress(OSError, ValueError), open(GIVEN_UP) as file:
         return file.read().strip()
     return ""
 
 
 def yields_to() -> list[str]:
-    """The chains of others that are to see all packets, as `nft list chain` takes them."""
+    """Return other software's chains that must see every packet, as arguments for `nft list chain`."""
     with contextlib.suppress(OSError, ValueError), open(OTHERS) as file:
         return file.read().splitlines()
     return []
 
 
-def read_counters(link: str) -> Look | None:
-    """None if the kernel has no such link, or no fast path. Raises FiltersGone."""
+def read_counters(link: str) -> Sample | None:
+    """Read the traffic counters. Return None if the link or the fast path does not exist. Raises FiltersGone."""
     with contextlib.suppress(OSError, ValueError, IndexError, KeyError):
         counted = netlink.counters(TABLE)
         slow = counted["slow"]
-        if "own_in" in counted:  # the link has packets of the host itself, too
+        if "own_in" in counted:  # the link also carries the node's own traffic
             seen_in, seen_out = (netlink.seen_by_filters(link, place) for place in (netlink.INGRESS, netlink.EGRESS))
             if seen_in is None or seen_out is None:
                 raise FiltersGone
-            came, went = seen_in - counted["own_in"], seen_out - counted["own_out"]
-            return Look(came, came, went, slow, [seen_in, seen_out, *counted.values()])
+            arrived, departed = seen_in - counted["own_in"], seen_out - counted["own_out"]
+            return Sample(arrived, arrived, departed, slow, [seen_in, seen_out, *counted.values()])
         with open(COUNTERS) as file:
             (line,) = [line for line in file if line.partition(":")[0].strip() == link]
         numbers = [int(word) for word in line.partition(":")[2].split()]
-        return Look(numbers[1], numbers[0], numbers[8], slow, [numbers[1], slow])
+        return Sample(numbers[1], numbers[0], numbers[8], slow, [numbers[1], slow])
     return None

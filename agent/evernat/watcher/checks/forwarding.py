@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Do the clients get answers? Somebody else's rules, or a change in AWS, may cut them off while this host looks sound.
+"""Detect clients that get no replies although this node appears healthy, and find the cause.
 
-The data path counts the clients' connections, and that is read every few seconds. Counters prove nothing: servers may
-be dead, clients may sleep or scan ports. So they only say when to look. Then `evernat trace` tries a server that is
-known to answer, and the slow check asks EC2 who keeps packets back. Only a cause that was found is told.
+Other software's firewall rules or a change in AWS can cut clients off. The active node's watcher reads the counters of
+connection attempts (`asked`) and replies (`answered`) every few seconds. Counters alone prove nothing, because servers
+may be down and clients may be idle or scanning ports. An anomaly therefore only triggers a diagnosis: `evernat trace`
+probes a server that is known to respond, and the drift check searches the VPC for what blocks the traffic. A problem is
+reported only if a cause is found.
 """
 
 from __future__ import annotations
@@ -26,32 +28,32 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-INTERVAL = 10.0  # seconds between two readings
-SILENT_SECONDS = 20.0  # since the last answer to any client
-ASKED = 3  # SYNs since then: as many as one client sends in that time
-AGAIN_SECONDS = 30.0  # between two traces
-TRACE_SECONDS = 30.0
+INTERVAL = 10.0  # seconds between counter readings
+SILENT_SECONDS = 20.0  # time without a reply to any client that triggers a trace
+MIN_SYNS = 3  # unanswered SYNs required in that time; a single client sends this many
+TRACE_INTERVAL = 30.0  # minimum seconds between traces
+TRACE_SECONDS = 30.0  # timeout for `evernat trace`
 COUNTERS = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
 
-RECENT_SECONDS = 30.0  # over which the share of answers is taken
-HISTORY_SECONDS = 600.0  # over which it is known how often clients ask
-MISSED = 8.0  # connections that should have come: by chance, none comes in one of 3,000 such times
-FEWER = 0.75  # of the answers that there should be
-CHANCE = 3.5  # standard deviations
+RECENT_SECONDS = 30.0  # window for the reply ratio
+HISTORY_SECONDS = 600.0  # window for the usual connection rate
+MIN_MISSING_CONNECTIONS = 8.0  # if this many are expected, the probability that none arrives is 1 in 3,000
+LOW_REPLY_RATIO = 0.75  # replies count as low below this fraction of the expected number
+NOISE_SIGMAS = 3.5  # standard deviations that are attributed to chance
 
 
 class Silence:
-    """How long clients have asked without an answer. No I/O. Times are monotonic seconds."""
+    """Detector for periods in which no connection attempt gets a reply. No I/O. Times are monotonic seconds."""
 
     def __init__(self) -> None:
-        self.is_over = True  # somebody was answered, or nobody counts
+        self.is_over = True  # a client got a reply, or there are no counters
         self._since: float | None = None
         self._asked = self._answered = 0
 
     def take(self, counters: str, now: float) -> bool:
-        """Whether it is time to ask why. counters: as the data path tells them, since its rules were loaded."""
+        """Record the counters (totals since the rules were loaded) and return whether a diagnosis is due."""
         found = COUNTERS.search(counters)
-        if found is None:  # an earlier release's rules count nothing
+        if found is None:  # an earlier release's rules have no counters
             self.is_over, self._since = True, None
             return False
         asked, answered = map(int, found.groups())
@@ -59,15 +61,15 @@ class Silence:
         self.is_over = answered > (0 if is_new else self._answered)
         if self._since is None or is_new or self.is_over:
             self._since, self._asked, self._answered = now, asked, answered
-        return now - self._since >= SILENT_SECONDS and asked - self._asked >= ASKED
+        return now - self._since >= SILENT_SECONDS and asked - self._asked >= MIN_SYNS
 
     def forget(self) -> None:
-        """It was harmless, and begins anew."""
+        """Restart the period after a trace found no problem."""
         self._since = None
 
 
 class Reading:
-    """The data path's counters at some moment."""
+    """One timestamped reading of the connection counters."""
 
     def __init__(self, at: float, asked: int, answered: int) -> None:
         self.at = at
@@ -75,49 +77,49 @@ class Reading:
         self.answered = answered
 
 
-class Habit:
-    """Do the clients ask, and get answers, as they did until now? No I/O. Times are monotonic seconds."""
+class TrafficBaseline:
+    """The clients' usual connection rate and reply ratio. No I/O. Times are monotonic seconds."""
 
     def __init__(self) -> None:
-        self.gets_fewer = False  # answers than until now, by the last reading
-        self.is_low = False  # the share of answers since the reading before
-        self._readings: deque[Reading] = deque()  # those at which the clients had asked again
-        self._share: float | None = None  # of connections that were answered, until now
-        self._is_missed = False  # that nobody asks was said already
+        self.gets_fewer = False  # at the last reading, the reply ratio was significantly below the baseline
+        self.is_low = False  # the reply ratio between the last two readings was below LOW_REPLY_RATIO
+        self._readings: deque[Reading] = deque()  # only readings with new connection attempts
+        self._share: float | None = None  # the baseline fraction of connections that get a reply
+        self._idle_reported = False  # the current idle period has been reported
 
     def take(self, counters: str, now: float) -> bool:
-        """Whether something has changed that a cut would explain, too."""
+        """Record the counters and return whether traffic has changed as it would if clients were blocked."""
         self.gets_fewer = self.is_low = False
         found = COUNTERS.search(counters)
-        if found is None:  # an earlier release's rules count nothing
+        if found is None:  # an earlier release's rules have no counters
             self._readings.clear()
             return False
         seen = Reading(now, *map(int, found.groups()))
-        if self._readings and seen.asked < self._readings[-1].asked:  # the rules were loaded anew
+        if self._readings and seen.asked < self._readings[-1].asked:  # the rules were reloaded
             self._readings.clear()
         before = self._readings[-1] if self._readings else None
         if before is not None and seen.asked == before.asked:
-            return self._misses(now)
-        self._is_missed = False
+            return self._has_gone_idle(now)
+        self._idle_reported = False
         self._readings.append(seen)
         while now - self._readings[0].at > HISTORY_SECONDS:
             self._readings.popleft()
         if before is not None:
-            self.is_low = seen.answered - before.answered < FEWER * (seen.asked - before.asked)
+            self.is_low = seen.answered - before.answered < LOW_REPLY_RATIO * (seen.asked - before.asked)
             self.gets_fewer = self._compare(seen)
         return self.gets_fewer
 
-    def _misses(self, now: float) -> bool:
-        """Whether many connections should have come since the last one. It is said once."""
+    def _has_gone_idle(self, now: float) -> bool:
+        """Return True, once per idle period, if many connections should have arrived since the last one."""
         first, last = self._readings[0], self._readings[-1]
         rate = (last.asked - first.asked) / max(last.at - first.at, HISTORY_SECONDS / 10)
-        if self._is_missed or rate * (now - last.at) < MISSED:
+        if self._idle_reported or rate * (now - last.at) < MIN_MISSING_CONNECTIONS:
             return False
-        self._is_missed = True
+        self._idle_reported = True
         return True
 
     def _compare(self, seen: Reading) -> bool:
-        """Whether the share of answers has dropped. What it drops to is believed step by step."""
+        """Return whether the reply ratio has dropped, and move the baseline gradually toward the new ratio."""
         began = next(each for each in self._readings if seen.at - each.at <= RECENT_SECONDS)
         count, answers = seen.asked - began.asked, seen.answered - began.answered
         if count <= 0:
@@ -126,14 +128,14 @@ class Habit:
         if self._share is None:
             self._share = share
         expected = self._share * count
-        by_chance = CHANCE * math.sqrt(count * self._share * max(0.0, 1 - self._share) + 1)
-        is_other = abs(expected - answers) > by_chance
-        self._share += (share - self._share) * (0.5 if is_other else 0.1)
-        return is_other and answers < FEWER * expected
+        noise = NOISE_SIGMAS * math.sqrt(count * self._share * max(0.0, 1 - self._share) + 1)
+        is_significant = abs(expected - answers) > noise
+        self._share += (share - self._share) * (0.5 if is_significant else 0.1)
+        return is_significant and answers < LOW_REPLY_RATIO * expected
 
 
 class Forwarding:
-    """Looks while the service is here, and writes down why its clients get no answers. `tick()` never waits."""
+    """Watcher component that diagnoses on the active node why clients get no replies. `tick()` never blocks."""
 
     def __init__(
         self,
@@ -144,9 +146,11 @@ class Forwarding:
         now: Callable[[], float] = time.monotonic,
         ask_ec2: Callable[[], object] = lambda: None,
     ) -> None:
-        """count: the data path's counters, empty if it has none. trace: why, and what to do; nothing if all is well.
+        """Set up the check.
 
-        ask_ec2: has the slow check look soon. It is called in another thread.
+        count: returns the data path's counters, or "" if it has none.
+        trace: returns the cause and its fix, or an empty list if traffic passes.
+        ask_ec2: requests an early drift check. Called from a background thread.
         """
         self._service_id = service_id
         self._count = count
@@ -156,70 +160,73 @@ class Forwarding:
         self._now = now
         self._here: bool | None = None
         self._due = self._next_trace = 0.0
-        self._silence, self._habit = Silence(), Habit()
+        self._silence, self._baseline = Silence(), TrafficBaseline()
         self._background: Background[list[str]] = Background()
         self._found: list[str] = []
-        self._told: list[str] | None = None  # None: the file may be an earlier daemon's
+        self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
 
     def tick(self, here: bool) -> None:
-        """here: the service is on this host."""
+        """Collect the last poll's result and start the next if it is due. `here` is whether this node is active."""
         now = self._now()
         if here != self._here:
             self._here, self._due = here, now + INTERVAL
-            self._silence, self._habit, self._found = Silence(), Habit(), []
+            self._silence, self._baseline, self._found = Silence(), TrafficBaseline(), []
         found = self._background.take(here)
         if found is not None:
             self._found = found
         if here and self._background.thread is None and now >= self._due:
             self._due = now + INTERVAL
-            silence, habit, known = self._silence, self._habit, self._found
-            self._background.begin(here, lambda: self.look(silence, habit, known))
-        self._tell()
+            silence, baseline, known = self._silence, self._baseline, self._found
+            self._background.begin(here, lambda: self.poll(silence, baseline, known))
+        self._publish()
 
     def close(self) -> None:
-        """Nothing found is told after this."""
+        """Clear the stored finding."""
         self._found = []
-        self._tell()
+        self._publish()
 
-    def look(self, silence: Silence, habit: Habit, known: list[str]) -> list[str]:
-        """What is to be told now. known: what was found before, and stands until clients are answered as before."""
+    def poll(self, silence: Silence, baseline: TrafficBaseline, known: list[str]) -> list[str]:
+        """Read the counters, run a trace if needed, and return the finding to report.
+
+        `known` is the previous finding. It remains until replies return to normal or a new trace replaces it.
+        """
         now, counters = self._now(), self._count()
-        is_silent, is_changed = silence.take(counters, now), habit.take(counters, now)
+        is_silent, is_changed = silence.take(counters, now), baseline.take(counters, now)
         if is_silent or is_changed:
             self._ask_ec2()
-        if silence.is_over and not habit.gets_fewer and not (known and habit.is_low):
+        if silence.is_over and not baseline.gets_fewer and not (known and baseline.is_low):
             return []
-        if now < self._next_trace or not (is_silent or habit.gets_fewer or known):
+        if now < self._next_trace or not (is_silent or baseline.gets_fewer or known):
             return known
-        self._next_trace = now + AGAIN_SECONDS
+        self._next_trace = now + TRACE_INTERVAL
         found = list(self._trace())
         if not found:
             silence.forget()
         return found
 
-    def _tell(self) -> None:
-        """Keep it for `evernat status` and the monitor, and say it once in the log."""
-        if self._found == self._told:
+    def _publish(self) -> None:
+        """Store a changed finding for `evernat status` and the monitor, and log it once."""
+        if self._found == self._published:
             return
-        with contextlib.suppress(OSError):  # it is in the log
+        with contextlib.suppress(OSError):  # the finding is logged below
             findings.write(self._service_id, self._found, findings.NOT_FORWARDING)
         if self._found:
             self._log("error", action="forwarding", found=self._found[0])
-        elif self._told:
-            self._log("notice", action="forwarding", gone=self._told[0])
-        self._told = self._found
+        elif self._published:
+            self._log("notice", action="forwarding", gone=self._published[0])
+        self._published = self._found
 
 
 def trace(service: str) -> list[str]:
-    """What `evernat trace` finds for one of this host's services; nothing if it cannot tell.
+    """Run `evernat trace` and return the cause and fix if `service` is blocked, or an empty list if none was found.
 
-    A process of its own: this one keeps the modules of the release that has started it.
+    The trace runs as a subprocess, because the daemon keeps the modules of the release that started it.
     """
     import json
 
     try:
-        told = json.loads(run(["/usr/local/bin/evernat", "trace", "--json"], TRACE_SECONDS).stdout or "[]")
+        results = json.loads(run(["/usr/local/bin/evernat", "trace", "--json"], TRACE_SECONDS).stdout or "[]")
     except ValueError:
         return []
-    blocked = (each for each in told if (each["service"] or "") == service and not each["passes"])
+    blocked = (each for each in results if (each["service"] or "") == service and not each["passes"])
     return next(([f"{findings.NOT_FORWARDING}: {each['text']}", each["remedy"]] for each in blocked), [])

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients that talked until now, and all fell silent: may they still send? Their own security groups decide that.
+"""Detect clients that have all stopped sending because their own security groups block outbound traffic.
 
-A group without any way out may be meant so, as for databases. But whoever has talked was not meant to be silent. So
-only those are looked at that had connections here, and only while nobody begins one.
+A group without outbound rules may be intentional, for example for databases. The drift check (vpc_path.py) therefore
+examines only clients that have had connections through this node, and only while no client opens a new one.
 """
 
 from __future__ import annotations
@@ -18,16 +18,20 @@ if TYPE_CHECKING:
     from _evernat_core.routes import Raw
 
 
-MOST = 20  # clients that stand for all
+SAMPLE_SIZE = 20  # maximum number of clients to examine
 
 
 class ActiveClients:
-    """What became of the clients' connections since the last look, and who had some."""
+    """A sample of recently active clients, and the change in their traffic since the last poll."""
 
     def __init__(self, count: Callable[[], tuple[int, int] | None], sample: Callable[[], Iterable[str]]) -> None:
-        """count: how many connections clients have begun, and answers. None if nobody counts. sample: some clients."""
-        self.are_answered = False  # since the last look
-        self.missed: list[str] = []  # addresses of those who talked, if nobody has begun a connection since then
+        """Set up the tracker.
+
+        count: returns the totals of connection attempts and replies, or None if there are no counters.
+        sample: returns the addresses of some clients that have connections.
+        """
+        self.are_answered = False  # a client got a reply since the last poll
+        self.missed: list[str] = []  # the sampled addresses, if no connection was opened since the last poll
         self._count = count
         self._sample = sample
         self._seen: tuple[int, int] | None = None
@@ -43,17 +47,17 @@ class ActiveClients:
 
 
 def evaluate(interfaces: Sequence[Raw], groups: Mapping[str, Raw]) -> list[Finding]:
-    """interfaces: of clients that talked. A finding if none of them may send any more."""
-    own = [[each["GroupId"] for each in interface.get("Groups") or ()] for interface in interfaces]
-    if not own or any(_may_send([groups[each] for each in ids if each in groups]) for ids in own):
+    """Return a finding if none of the previously active clients' `interfaces` may send to the internet."""
+    group_ids = [[each["GroupId"] for each in interface.get("Groups") or ()] for interface in interfaces]
+    if not group_ids or any(_may_send([groups[each] for each in ids if each in groups]) for ids in group_ids):
         return []
-    names = ", ".join(sorted({each for ids in own for each in ids}))
-    text = f"the clients fell silent, because their own security groups let nothing out to the internet: {names}"
+    names = ", ".join(sorted({each for ids in group_ids for each in ids}))
+    text = f"the clients fell silent because their own security groups allow no traffic to the internet: {names}"
     return [Finding(SECURITY_GROUPS, text, cuts_off=True)]
 
 
 def _may_send(groups: Sequence[Raw]) -> bool:
-    """Whether something may go to a public address. Without groups that EC2 has shown, that is not known."""
+    """Return whether the groups allow traffic to a public address. Assume so if EC2 returned no groups."""
     return not groups or any(
         (rule.lets(firewalls.TCP) or rule.lets(firewalls.UDP))
         and (rule.cidr is None or not any(rule.cidr.subnet_of(each) for each in firewalls.PRIVATE))

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clients' own subnets, beside what they were at earlier looks. No I/O.
+"""Detect client subnets that have lost internet access since an earlier drift scan. Used by vpc_path.py; no I/O.
 
-A subnet may be closed on purpose, as one for databases. So what a network ACL or a route table keeps back is told only
-if it let packets pass before, or if all clients are cut off. After a day it counts as meant.
+A subnet may be isolated on purpose, for example for databases. A blocking network ACL or route table is therefore
+reported only if the subnet had access before, or if all clients are cut off.
 """
 
 from __future__ import annotations
@@ -17,44 +17,52 @@ if TYPE_CHECKING:
 
     from _evernat_core.routes import Raw
 
-MEANT_SECONDS = 86400.0
+EXPIRY_SECONDS = 86400.0  # after a day without access, a subnet counts as intentionally isolated
 
 
 class SubnetBaseline:
-    """When each subnet was last seen with a way to the internet through the pair. Times are monotonic seconds."""
+    """The time at which each subnet last had internet access through the cluster, in monotonic seconds."""
 
     def __init__(self) -> None:
-        self._open: dict[str, float] = {}
+        self._last_open: dict[str, float] = {}
 
     def evaluate(self, tables: Sequence[Raw], acls: Sequence[Raw], clients: Sequence[str], now: float) -> list[Finding]:
-        """tables, acls: all of the VPC. clients: ids of the route tables that lead to the pair."""
+        """Update the baseline and return findings for the subnets that are cut off.
+
+        tables, acls: all route tables and network ACLs of the VPC.
+        clients: the IDs of the route tables that point to the cluster.
+        """
         subnets = sorted({subnet for each in (*tables, *acls) for subnet in _subnets(each)})
-        behind = {subnet: routes.table_of(subnet, tables) for subnet in subnets}
-        ours = [subnet for subnet, table in behind.items() if table.get("RouteTableId") in clients]
-        closed = {subnet: gaps for subnet in ours if (gaps := firewalls.acl_of_clients(subnet, acls))}
-        self._open.update({subnet: now for subnet in ours if subnet not in closed})
-        self._open = {subnet: at for subnet, at in self._open.items() if now - at < MEANT_SECONDS and subnet in behind}
-        is_all = len(closed) == len(ours)
+        table_by_subnet = {subnet: routes.table_of(subnet, tables) for subnet in subnets}
+        client_subnets = [subnet for subnet, table in table_by_subnet.items() if table.get("RouteTableId") in clients]
+        closed = {subnet: gaps for subnet in client_subnets if (gaps := firewalls.acl_of_clients(subnet, acls))}
+        self._last_open.update({subnet: now for subnet in client_subnets if subnet not in closed})
+        self._last_open = {
+            subnet: at
+            for subnet, at in self._last_open.items()
+            if now - at < EXPIRY_SECONDS and subnet in table_by_subnet
+        }
+        all_closed = len(closed) == len(client_subnets)
         found = [
             Finding(NETWORK_ACL, gap.text, cuts_off=True)
             for subnet, gaps in closed.items()
-            if is_all or subnet in self._open
+            if all_closed or subnet in self._last_open
             for gap in gaps
         ]
-        return [*found, *self._led_away(behind, clients)]
+        return [*found, *self._reassociated(table_by_subnet, clients)]
 
-    def _led_away(self, behind: dict[str, Raw], clients: Sequence[str]) -> Iterator[Finding]:
-        """Subnets that another route table has taken from the pair, without any way to the internet."""
-        for subnet in [*self._open]:
-            table = behind[subnet]
-            name, led = table.get("RouteTableId"), routes.led_to(table.get("Routes") or ())
+    def _reassociated(self, table_by_subnet: dict[str, Raw], clients: Sequence[str]) -> Iterator[Finding]:
+        """Yield findings for client subnets that were moved to a route table without a working default route."""
+        for subnet in [*self._last_open]:
+            table = table_by_subnet[subnet]
+            name, target = table.get("RouteTableId"), routes.led_to(table.get("Routes") or ())
             if not name or name in clients:
                 continue
-            if not routes.leads_nowhere(led):
-                del self._open[subnet]  # its clients have another way, and are ours no longer
+            if not routes.leads_nowhere(target):
+                del self._last_open[subnet]  # the subnet has another route and no longer uses the cluster
             else:
-                where = f"leads to {led}, which is gone" if led else "has no route for 0.0.0.0/0"
-                text = f"{subnet}, whose clients used the pair, is now associated with {name}, which {where}"
+                where = f"leads to {target}, which is gone" if target else "has no route for 0.0.0.0/0"
+                text = f"{subnet}, whose clients used the cluster, is now associated with {name}, which {where}"
                 yield Finding(ROUTE, text, cuts_off=True)
 
 

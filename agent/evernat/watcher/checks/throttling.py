@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads once a minute what AWS held back of this host's packets, for `evernat status` and the metrics."""
+"""Record how many packets AWS throttled because the instance exceeded its network allowances.
+
+The watcher reads the ENA driver's counters once a minute and stores them for `evernat status` and the metrics.
+"""
 
 from __future__ import annotations
 
@@ -17,27 +20,27 @@ if TYPE_CHECKING:
 
 
 class Throttling:
-    """`tick()` never waits: the device itself answers, which may take long while it leaves."""
+    """Watcher component that polls in a thread, because a device may be slow to respond while it is being detached."""
 
-    def __init__(self, look: Callable[[], None], now: Callable[[], float] = time.monotonic) -> None:
-        self._look = look
+    def __init__(self, poll: Callable[[], None], now: Callable[[], float] = time.monotonic) -> None:
+        self._poll = poll
         self._now = now
         self._due = 0.0
         self._background: Background[None] = Background()
 
     def tick(self, here: bool) -> None:
-        """here: the service is on this host. The other links have a limit too."""
+        """Start a poll if one is due, also on the standby: the limits apply to every interface. Never blocks."""
         self._background.take(here)
         if self._background.thread is None and self._now() >= self._due:
             self._due = self._now() + throttling.INTERVAL
-            self._background.begin(here, self._look)
+            self._background.begin(here, self._poll)
 
     def close(self) -> None:
-        """What was read stays true."""
+        """Do nothing: the stored counters remain valid after the watcher stops."""
 
 
 def poll_counters() -> None:
-    """One reading. Of several watchers on a host, the first one does it for all."""
+    """Read and store the counters, unless another watcher on this node has just done so."""
     now, before = time.monotonic(), throttling.load()
     if before is not None and 0 <= now - before.at < throttling.INTERVAL / 2:
         return

@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Does the internet answer by the path that counts here: from the interface's address on the active host, else by the
-primary link?
+"""Check internet access, and fail over if only the standby has it.
 
-`Health` is what is made of the answers, without I/O: the node attribute `path`, and when the active host gives the
-interface up. `UplinkCheck` asks every few seconds, in a thread. A host gives up only what it had: the internet answered
-here
-since the interface came, it no longer does, and the other host's attribute says that it does there. So a fault that
-follows the interface costs one move, and one that both hosts see costs none.
+Every few seconds, the watcher connects to the `path_targets` in a thread (`UplinkCheck`): from the floating ENI's
+address on the active node, and from the primary interface on the standby. `Health` derives the node attribute `path`
+from the results, without I/O.
+
+The active node releases the ENI only if it has had internet access since the ENI arrived, has lost it, and the peer's
+attribute is GOOD. A fault that follows the ENI thus causes one failover, and a fault on both nodes causes none.
 """
 
 from __future__ import annotations
@@ -30,41 +30,46 @@ if TYPE_CHECKING:
     from evernat.watcher.tcp_probe import TcpProbe
 
 
-LOST, GOOD, UNKNOWN = 0, 1, 2
+LOST, GOOD, UNKNOWN = 0, 1, 2  # values of the node attribute `path`
 WHY = {
-    LOST: "the internet no longer answers",
-    GOOD: "the internet answers",
-    UNKNOWN: "the internet has not answered, or not for long enough",
+    LOST: "the internet is no longer reachable",
+    GOOD: "the internet is reachable",
+    UNKNOWN: "the internet has not been reachable, or not for long enough",
 }
 
-MUTE = {
-    True: "no target has answered from the ENI's address yet: until one does, this host keeps the ENI",
-    False: "no target has answered by the primary link yet, or the EC2 endpoint does not: until they do, the other host"
+# Warnings for a path that has never worked, keyed by whether this node is active.
+NEVER_REACHED = {
+    True: "no target has answered from the ENI's address yet: until one does, this node keeps the ENI",
+    False: "no target has answered over the primary link yet, or the EC2 endpoint does not: until both do, the peer"
     " keeps the ENI",
 }
 
-INTERVAL = 2.0  # seconds between the beginnings of two rounds
-# A standby's attribute falls long before a holder gives up, and rises late: an outage that both see moves nothing.
-LOST_ROUNDS = 5
-GOOD_ROUNDS = 5
-GIVING_UP_SECONDS = 30.0  # as long does the old holder keep off; then it is a host like any other
+INTERVAL = 2.0  # seconds between the starts of two rounds
+# The standby's attribute drops long before the active node releases the ENI, and recovers late, so an outage that
+# affects both nodes causes no failover.
+LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
+GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
+GIVING_UP_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI
 QUERY_SECONDS = 2.0
 
 
 class Health:
-    """What the rounds tell of one host. Times are monotonic seconds; holddown: seconds after the ENI came."""
+    """One node's internet access, derived from the probe rounds. Times are monotonic seconds.
+
+    holddown: the minimum number of seconds for which the node keeps the ENI after taking it.
+    """
 
     def __init__(self, holddown: float) -> None:
-        self.value: int | None = None  # of the attribute; None before the first round: what was told holds
+        self.value: int | None = None  # None before the first round, which leaves the attribute unchanged
         self._holddown = holddown
         self._here: bool | None = None
         self._since = 0.0
-        self._good = self._bad = 0  # rounds in a row
+        self._good = self._bad = 0  # consecutive successful and failed rounds
         self._was_good = False
         self._given_up_at: float | None = None
 
     def place(self, here: bool, now: float) -> None:
-        """Where the ENI is. When it comes or leaves, another path counts, of which nothing is known."""
+        """Record whether the ENI is on this node. A change resets the state, because the probes take another path."""
         if here != self._here:
             self._here, self._since = here, now
             self._good = self._bad = 0
@@ -72,7 +77,7 @@ class Health:
             self.value = None
 
     def count(self, answered: bool) -> None:
-        """One round: whether any target answered."""
+        """Record one round. `answered` is whether any target responded."""
         self._good, self._bad = (self._good + 1, 0) if answered else (0, self._bad + 1)
         self._was_good = self._was_good or answered
         if self._good >= (1 if self._here else GOOD_ROUNDS):
@@ -84,16 +89,16 @@ class Health:
 
     @property
     def is_mute(self) -> bool:
-        """Whether no round has ever been good by the path that counts, for long enough to be told of."""
+        """Whether the current path has never worked and has failed often enough for a warning."""
         return not self._was_good and self._bad >= LOST_ROUNDS
 
     def may_give_up(self, now: float) -> bool:
-        """Whether a holder should ask how the other host is."""
-        is_old = now - self._since >= self._holddown
-        return bool(self._here) and self.value == LOST and is_old and not self.is_giving_up(now)
+        """Return whether this node should release the ENI, provided that the peer has internet access."""
+        holddown_expired = now - self._since >= self._holddown
+        return bool(self._here) and self.value == LOST and holddown_expired and not self.is_giving_up(now)
 
     def give_up(self, now: float) -> None:
-        """Once: if the ENI is still here when the time is over, it counts as having come then."""
+        """Start releasing the ENI. If it is still here after GIVING_UP_SECONDS, the hold-down restarts from then."""
         self._given_up_at = now
         self._since = now + GIVING_UP_SECONDS
 
@@ -102,7 +107,7 @@ class Health:
 
 
 class Round:
-    """What one round brought. trouble: a fault of ours, which is no answer either."""
+    """The result of one probe round. `trouble` describes an internal error, which counts as a failed round."""
 
     def __init__(self, here: bool, answered: bool, other_is_good: bool = False, trouble: str = "") -> None:
         self.here = here
@@ -112,18 +117,18 @@ class Round:
 
 
 class Prober:
-    """Asks the targets, and how the other host is. Blocks: for half a second for each address that is silent."""
+    """Probe of the targets and of the peer's attribute. Blocks for half a second per unresponsive address."""
 
     def __init__(self, mac: str, ip: str, targets: Sequence[TcpProbe], endpoint: TcpProbe, name: str = PATH) -> None:
-        """name: of the node attribute."""
+        """Set up the probe. `name` is the name of the node attribute."""
         self._mac = mac
         self._ip = ip
         self._targets = targets
         self._name = name
-        self._endpoint = endpoint  # a standby that cannot reach it could not take the ENI
+        self._endpoint = endpoint  # a standby that cannot reach the EC2 endpoint could not take the ENI
 
     def ask(self, here: bool, ask_other: bool) -> Round:
-        """ask_other: whether it matters how the other host is; the own attribute is not GOOD then."""
+        """Run one round. If it fails and `ask_other` is set, check whether the peer's attribute is GOOD."""
         source = self._ip if here else self._primary()
         answered = source is not None and self._answered(source, here)
         return Round(here, answered, ask_other and not answered and is_any_good(_query(self._name)))
@@ -142,18 +147,18 @@ class Prober:
 
 
 def is_any_good(output: str) -> bool:
-    """Whether `attrd_updater --query --all` shows a host whose attribute is GOOD."""
+    """Return whether the output of `attrd_updater --query --all` shows a node whose attribute is GOOD."""
     return f'value="{GOOD}"' in output.split()
 
 
 def _query(name: str) -> str:
-    """All hosts' attributes, "" if nobody tells: then the other host is not known to be fine."""
-    told, output = attrd(["--name", name, "--query", "--all"], Deadline(QUERY_SECONDS))
-    return output if told else ""
+    """Return the attribute of all nodes, or "" on failure, so that the peer does not count as healthy."""
+    succeeded, output = attrd(["--name", name, "--query", "--all"], Deadline(QUERY_SECONDS))
+    return output if succeeded else ""
 
 
 class UplinkCheck:
-    """Rounds of probes, their attribute, and the decision. `tick()` never waits."""
+    """Watcher component that runs the probes, publishes `path` and releases the ENI. `tick()` never blocks."""
 
     def __init__(
         self,
@@ -170,15 +175,15 @@ class UplinkCheck:
         self._now = now
         self._due = 0.0
         self._background: Background[Round] = Background()
-        self._told = ""
+        self._last_warning = ""
 
     def tick(self, here: bool) -> bool:
-        """Whether this host gives the ENI up, or has just done so. here: the ENI's link is on this host."""
+        """Return whether this node is releasing the ENI or has just done so. `here` is whether it has the ENI."""
         now = self._now()
         self._health.place(here, now)
-        brought = self._background.take(here)
-        if brought is not None:
-            self._take(brought, now)
+        result = self._background.take(here)
+        if result is not None:
+            self._handle_round(result, now)
         if self._background.thread is None and now >= self._due:
             self._begin(here, now)
         self.attribute.tick()
@@ -186,28 +191,29 @@ class UplinkCheck:
 
     def _begin(self, here: bool, now: float) -> None:
         self._due = now + INTERVAL
-        # Only once the own attribute is no longer GOOD: then one that is GOOD is the other host's.
+        # Wait until this node's attribute is LOST, so that any GOOD value must be the peer's.
         ask_other = self._health.may_give_up(now) and self.attribute.settled == LOST
         self._background.begin(here, lambda: self._run(here, ask_other))
 
     def _run(self, here: bool, ask_other: bool) -> Round:
         try:
             return self._ask(here, ask_other)
-        except Exception as error:  # a standby that cannot ask must not stay good
+        except Exception as error:  # a standby that cannot probe must not stay GOOD
             return Round(here, False, trouble=f"{type(error).__name__}: {error}")
 
-    def _take(self, brought: Round, now: float) -> None:
-        self._health.count(brought.answered)
+    def _handle_round(self, result: Round, now: float) -> None:
+        self._health.count(result.answered)
         value = self._health.value
         if value is not None:
             self.attribute.set(Verdict(value, WHY[value]))
-        self._tell(brought.trouble or (MUTE[brought.here] if self._health.is_mute else ""))
-        if brought.other_is_good and self._health.may_give_up(now):
+        self._warn_once(result.trouble or (NEVER_REACHED[result.here] if self._health.is_mute else ""))
+        if result.other_is_good and self._health.may_give_up(now):
             self._health.give_up(now)
+            # tests/faults/faults.yml matches this message in the journal.
             self._log("warning", action="path", reason="only the other host reaches the internet: the ENI is given up")
 
-    def _tell(self, reason: str) -> None:
-        """Once for as long as it is so."""
-        if reason and reason != self._told:
+    def _warn_once(self, reason: str) -> None:
+        """Log a warning unless the previous round had the same one."""
+        if reason and reason != self._last_warning:
             self._log("warning", action="path", reason=reason)
-        self._told = reason
+        self._last_warning = reason

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who in the VPC keeps back the clients' packets? What stands round the interface, read and judged as `verify` does.
+"""Find route tables, network ACLs and security groups that block client traffic.
 
-A right that the role of an earlier release lacks is named, and all else is judged.
+This part of the drift check (drift_scan.py) applies the same rules as the `verify` playbook. If an IAM role from an
+earlier release lacks a permission, the permission is reported and the remaining checks still run.
 """
 
 from __future__ import annotations
@@ -28,7 +29,8 @@ if TYPE_CHECKING:
     from evernat.aws.ec2 import Ec2
 
 
-LISTS = {
+# The XML element that holds the results of each EC2 action.
+RESULT_ELEMENTS = {
     "DescribeNetworkAcls": "networkAclSet",
     "DescribeNetworkInterfaces": "networkInterfaceSet",
     "DescribeRouteTables": "routeTableSet",
@@ -39,16 +41,16 @@ LISTS = {
 
 
 class Reader:
-    """EC2's lists. denied: what this host's role may not call. Raises ApiError for all else."""
+    """Wrapper for EC2 Describe calls that collects denied actions in `denied` and raises ApiError for other errors."""
 
     def __init__(self, client: Ec2, left: Callable[[], float]) -> None:
-        """left: the seconds that the next call may take."""
+        """Wrap `client`. `left` returns the timeout for the next call, in seconds."""
         self._client = client
         self._left = left
         self.denied: list[str] = []
 
     def read(self, action: str, filters: Mapping[str, Sequence[str]]) -> list[Any]:
-        """All that has one of the values of each filter. Without any value nothing is asked."""
+        """Return the resources that match every filter. If a filter has no values, return [] without calling EC2."""
         if not all(any(values) for values in filters.values()):
             return []
         call = {"Action": action}
@@ -62,11 +64,11 @@ class Reader:
                 raise
             self.denied.append(f"ec2:{action}")
             return []
-        return [from_xml(item) for item in root.findall(f"./{{*}}{LISTS[action]}/{{*}}item")]
+        return [from_xml(item) for item in root.findall(f"./{{*}}{RESULT_ELEMENTS[action]}/{{*}}item")]
 
 
 class PrimaryInterface:
-    """The security groups of this host's own interface, and the addresses of the other hosts."""
+    """The security groups of this node's primary interface, and the addresses of the other nodes."""
 
     def __init__(self, groups: Iterable[str] = (), others: Iterable[str] = ()) -> None:
         self.groups = frozenset(groups)
@@ -74,7 +76,7 @@ class PrimaryInterface:
 
 
 class VpcPath:
-    """Looked at each minute, with what earlier looks showed of the clients."""
+    """Check of the clients' path through the VPC. It runs every minute and keeps client baselines between scans."""
 
     def __init__(
         self,
@@ -82,40 +84,42 @@ class VpcPath:
         host: Callable[[], PrimaryInterface] = PrimaryInterface,
         active_clients: ActiveClients | None = None,
     ) -> None:
-        """clients: their CIDRs. host: what the metadata service tells of this host, without a call to EC2."""
+        """Set up the check. `clients` returns the client CIDRs; `host` reads instance metadata, not the EC2 API."""
         self.clients = clients
         self.host = host
         self.active_clients = active_clients or ActiveClients(lambda: None, tuple)
-        self.lacking = ""  # rights, by the last look
-        self._before = SubnetBaseline()
+        self.lacking = ""  # warning about the IAM permissions that the last scan lacked
+        self._baseline = SubnetBaseline()
 
     def evaluate(self, reader: Reader, expected: Expected, seen: Seen, now: float) -> list[Finding]:
-        """Raises ApiError."""
+        """Read the VPC's configuration and return the findings. Raises ApiError."""
         host, clients = self.host(), self.clients()
         self.active_clients.poll()
         acls = reader.read("DescribeNetworkAcls", {"vpc-id": [seen.vpc_id]})
         groups = reader.read("DescribeSecurityGroups", {"group-id": sorted(seen.groups | host.groups)})
         found = [
-            *_groups([group for group in groups if group["GroupId"] in seen.groups], clients),
-            *_of_gaps(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
-            *drift.way_out(seen.subnet_id, seen.tables, is_of_site=False),
-            *_ways_back(seen, clients),
-            *drift.further_routes(seen.tables, expected.tables, _of_pair(reader, expected, seen)),
-            *self._before.evaluate(seen.tables, acls, expected.tables, now),
+            *_group_findings([group for group in groups if group["GroupId"] in seen.groups], clients),
+            *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
+            *drift.egress_route_findings(seen.subnet_id, seen.tables, is_of_site=False),
+            *_return_route_findings(seen, clients),
+            *drift.further_routes(seen.tables, expected.tables, _pair_interfaces(reader, expected, seen)),
+            *self._baseline.evaluate(seen.tables, acls, expected.tables, now),
         ]
-        of_host = [group for group in groups if group["GroupId"] in host.groups]
-        if of_host and host.others:
-            found += _of_gaps(drift.SECURITY_GROUPS, firewalls.groups_of_hosts(of_host, host.others))
-        found += _silenced(reader, seen.vpc_id, self.active_clients.missed)
-        if not self.active_clients.are_answered:  # it would leave nobody an answer
+        host_groups = [group for group in groups if group["GroupId"] in host.groups]
+        if host_groups and host.others:
+            found += _gap_findings(drift.SECURITY_GROUPS, firewalls.groups_of_hosts(host_groups, host.others))
+        found += _silent_client_findings(reader, seen.vpc_id, self.active_clients.missed)
+        if not self.active_clients.are_answered:  # any reply rules out VPC Block Public Access
             found += _block_public_access(reader, seen)
-        what = " and ".join(dict.fromkeys(reader.denied))
-        self.lacking = f"this host's role may not call {what}: a cut there would not be noticed" if what else ""
+        denied = " and ".join(dict.fromkeys(reader.denied))
+        self.lacking = (
+            f"this instance's IAM role may not call {denied}: blocked traffic may go undetected" if denied else ""
+        )
         return found
 
 
-def _of_pair(reader: Reader, expected: Expected, seen: Seen) -> list[str]:
-    """The interface, and those of the pair's other hosts to which the clients' tables lead."""
+def _pair_interfaces(reader: Reader, expected: Expected, seen: Seen) -> list[str]:
+    """Return the IDs of this ENI and of the cluster's other ENIs that the client route tables point to."""
     own = expected.interface_id
     tables = (table for table in seen.tables if table["RouteTableId"] in expected.tables)
     led_to = {route.get("NetworkInterfaceId") or own for table in tables for route in table.get("Routes") or ()}
@@ -131,21 +135,24 @@ def _of_pair(reader: Reader, expected: Expected, seen: Seen) -> list[str]:
     return [own, *(each for each in led_to - {own} if each in pairs and pairs[each] == pairs.get(own))]
 
 
-def _of_gaps(kind: str, gaps: Iterable[firewalls.Gap]) -> list[Finding]:
+def _gap_findings(kind: str, gaps: Iterable[firewalls.Gap]) -> list[Finding]:
     return [Finding(kind, gap.text, cuts_off=gap.cuts_off) for gap in gaps]
 
 
-def _groups(groups: Sequence[Raw], clients: Sequence[str]) -> list[Finding]:
-    """Of the interface."""
+def _group_findings(groups: Sequence[Raw], clients: Sequence[str]) -> list[Finding]:
+    """Return the findings for the ENI's security groups."""
     if not groups:
         return []
     tracked = firewalls.tracking_problem(groups)
-    found = _of_gaps(drift.SECURITY_GROUPS, firewalls.groups_of_interface(groups, clients))
+    found = _gap_findings(drift.SECURITY_GROUPS, firewalls.groups_of_interface(groups, clients))
     return [*found, Finding(drift.SECURITY_GROUPS, tracked)] if tracked else found
 
 
-def _ways_back(seen: Seen, clients: Sequence[str]) -> Iterator[Finding]:
-    """Clients outside of the VPC, as in an office, need a route back to them. The VPC's own CIDRs are local routes."""
+def _return_route_findings(seen: Seen, clients: Sequence[str]) -> Iterator[Finding]:
+    """Yield findings for clients outside the VPC, such as an office network, that lack a return route.
+
+    The VPC's own CIDRs are taken from its local routes.
+    """
     table = core_routes.table_of(seen.subnet_id, seen.tables)
     routes = table.get("Routes") or ()
     own = [
@@ -155,13 +162,18 @@ def _ways_back(seen: Seen, clients: Sequence[str]) -> Iterator[Finding]:
     ]
     for client in map(ipaddress.IPv4Network, clients if own else ()):
         if not any(client.overlaps(cidr) for cidr in own):
-            problem = core_routes.no_way_back(client, seen.vpc_id, table["RouteTableId"], seen.subnet_id, routes)
+            problem = core_routes.return_route_problem(
+                client, seen.vpc_id, table["RouteTableId"], seen.subnet_id, routes
+            )
             if problem:
-                yield Finding(drift.WAY_OUT, problem, cuts_off=True)
+                yield Finding(drift.EGRESS_ROUTE, problem, cuts_off=True)
 
 
 def _block_public_access(reader: Reader, seen: Seen) -> Iterator[Finding]:
-    """The region's exclusions matter only where it is on. If they can't be read, nothing is sure."""
+    """Yield a finding if VPC Block Public Access blocks the ENI's subnet.
+
+    The Region's exclusions are read only if the feature is on. Without permission to read them, nothing is reported.
+    """
     routes = core_routes.table_of(seen.subnet_id, seen.tables).get("Routes") or ()
     leads_to = core_routes.target(core_routes.default_route(routes))
     for subnet in reader.read("DescribeSubnets", {"subnet-id": [seen.subnet_id]}):
@@ -170,11 +182,11 @@ def _block_public_access(reader: Reader, seen: Seen) -> Iterator[Finding]:
             exclusions = reader.read("DescribeVpcBlockPublicAccessExclusions", {})
             problem = firewalls.block_public_access(subnet, leads_to, exclusions)
             if problem and len(reader.denied) == before:
-                yield Finding(drift.WAY_OUT, problem, cuts_off=True)
+                yield Finding(drift.EGRESS_ROUTE, problem, cuts_off=True)
 
 
-def _silenced(reader: Reader, vpc_id: str, missed: Sequence[str]) -> list[Finding]:
-    """missed: the addresses of clients that talked, and are silent."""
+def _silent_client_findings(reader: Reader, vpc_id: str, missed: Sequence[str]) -> list[Finding]:
+    """Check the security groups of the clients that have stopped sending, whose addresses are in `missed`."""
     if not missed:
         return []
     wanted = {"vpc-id": [vpc_id], "addresses.private-ip-address": missed}

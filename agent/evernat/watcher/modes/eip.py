@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the watcher does for an Elastic IP. Each host has an interface of its own for it, and that one stays."""
+"""Watcher functions for the topology with an Elastic IP per Availability Zone; select.py picks this module or eni.py.
+
+Each node keeps its own ENI, and a failover moves the Elastic IP and the routes.
+"""
 
 from __future__ import annotations
 
@@ -20,15 +23,16 @@ if TYPE_CHECKING:
     from evernat.watcher.partition.dual_active import DualActive
     from evernat.watcher.settings import Settings
 
-RIGHTS = "rights"  # the kind of a finding
+RIGHTS = "rights"  # the kind of finding for missing IAM permissions
 
 
 def is_here(settings: Settings, kernel: Netlink) -> bool:
+    """Return whether this node is active: only then is the service's private address configured."""
     return any(address.ip == settings.private_ip for address in kernel.addresses())
 
 
 def has_interface(mac: str) -> bool:
-    """Whether this host's own interface is attached, serving or not."""
+    """Return whether this node's own ENI is attached, whether or not the node is active."""
     from evernat.kernel.netconfig import find_link
     from evernat.kernel.netlink import Netlink
 
@@ -37,7 +41,10 @@ def has_interface(mac: str) -> bool:
 
 
 def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
-    """As for an interface. A host that can't write tags can take over, and one without its own interface can't."""
+    """Test a failover with DryRun. Raise ApiError if EC2 would refuse it or this node's own ENI is not attached.
+
+    A missing permission to write tags does not prevent a failover, so it is returned as a finding.
+    """
     from _evernat_core.api import DENIED, ApiError
     from _evernat_core.drift import Finding
     from evernat.resources.eip import dry_run
@@ -45,21 +52,21 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     from evernat.resources.eip.client import Client
 
     if not has_interface(settings.mac_address):
-        raise ApiError("NotAttached", f"{settings.interface_id}, this host's interface for the clients, is not here")
+        raise ApiError("NotAttached", f"{settings.interface_id}, this node's ENI for the clients, is not attached")
     end = time.monotonic() + timeout
     seen = Client(client, str(settings.elastic_ip)).describe(timeout)
     if seen.is_elsewhere((settings.private_ip, settings.ip_elsewhere)):
         raise ApiError("NotOurs", f"{seen}: {STRANGER}")
     calls = dry_run.calls(seen, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
     refused = dry_run.refused(client, calls, end - time.monotonic())
-    grave = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAGS)]
-    if grave:
-        raise ApiError(DENIED if DENIED in grave else "Refused", dry_run.format_refusals(refused))
+    fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAGS)]
+    if fatal:
+        raise ApiError(DENIED if DENIED in fatal else "Refused", dry_run.format_refusals(refused))
     return [Finding(RIGHTS, f"{dry_run.NO_TAGS}: {dry_run.format_refusals(refused)}")] if refused else []
 
 
 def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:
-    """The replica's follower, and what two hosts need that may both serve for a moment."""
+    """Build the replication follower and the components needed because both nodes can briefly be active at once."""
     from evernat.replication.follower import MultiServiceFollower
     from evernat.resources.eip import mirror
     from evernat.watcher.partition.claims import Claims
@@ -76,7 +83,7 @@ def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:
 
     follower = MultiServiceFollower(settings.service_id, settings.public_ip, alone, link=settings.link)
     claims = Claims(Witness(settings), is_starting, call.log)
-    # The CIB of an earlier release has no mark for the watcher.
+    # In a CIB from an earlier release, the watcher has no `mark` parameter.
     return (
         follower,
         claims,

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the watcher does for an interface, which has its link with it. eip.py has the same for an Elastic IP."""
+"""Watcher functions for the topology with one floating ENI; select.py picks this module or eip.py."""
 
 from __future__ import annotations
 
@@ -17,15 +17,16 @@ if TYPE_CHECKING:
     from evernat.replication.follower import Follower
     from evernat.watcher.settings import Settings
 
-ANY_INDEX = 1  # of a device: no permission depends on it
+ANY_INDEX = 1  # device index for the dry run; no IAM permission depends on it
 
 
 def is_here(settings: Settings, kernel: Netlink) -> bool:
+    """Return whether this node is active, that is, whether the floating ENI is attached to it."""
     return netconfig.find_link(settings.mac_address, kernel.links()) is not None
 
 
 def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
-    """A takeover as DryRun: ApiError if EC2 would refuse it. Returns what would only make it worse."""
+    """Test a failover with DryRun and raise ApiError if EC2 would refuse it. This mode has no nonfatal findings."""
     from evernat.aws.ec2 import check_permitted
 
     check_permitted(lambda: client.may_attach(str(settings.interface_id), instance_id, ANY_INDEX, timeout))
@@ -33,7 +34,7 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
 
 
 def build_components(call: Call) -> tuple[Follower, None, None]:
-    """The replica's follower, and nothing else: an interface is at one host only, and EC2 says at which."""
+    """Build only the replication follower. EC2 attaches an ENI to one node at a time, so both cannot be active."""
     from evernat.replication.follower import Follower
 
     return Follower(alone=lambda: Lock(call.settings.service_id, Deadline(0.0))), None, None

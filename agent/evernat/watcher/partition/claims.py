@@ -1,15 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who serves, told and asked by way of EC2 while the two hosts cannot hear each other.
+"""Use EC2 as a witness to decide which node keeps an Elastic IP during a network partition.
 
-Two hosts in two availability zones may both be well, and cut off from each other. The one that serves claims the
-Elastic IP (resources/eip/claim_tags.py). The other one asks for claims before it thinks of taking over. A host that has
-lost the
-Elastic IP meanwhile learns it here, and stops. How EC2 is asked, and why its old answers do no harm:
-watcher/partition/eip_witness.py.
+Nodes in different Availability Zones can both be healthy but unable to reach each other. The active node's watcher then
+writes a claim: a lease, stored as a tag on the Elastic IP (resources/eip/claim_tags.py). The standby checks for a claim
+before it takes over. A node that finds it has lost the Elastic IP stops. eip_witness.py makes the EC2 calls and guards
+against stale reads.
 
-The host that serves is *sure* for a while that nobody else has the Elastic IP: while it hears the other host, and
-while EC2 has its claim. After that it *doubts*, until EC2 has said who has it.
+The active node is *sure* that it has the Elastic IP while the peer is reachable or its claim is valid. After that it
+*doubts*, until EC2 confirms which node has the address.
 """
 
 from __future__ import annotations
@@ -27,23 +26,28 @@ if TYPE_CHECKING:
     from evernat.watcher.partition.eip_witness import Witness
 
 
-SILENT_SECONDS = 0.3  # of the other host, until the one that serves says so: three probes
-ASK_AFTER = 0.9  # of silence, so that there was the time for it, and for a second try
-SOONEST, LATEST = 5.0, 30.0  # seconds between two claims: rarer the longer the other host is away
-RENEWAL = 7.0  # seconds that the next claim may take until the last one ends
-ASK_SECONDS, ASK_LATEST = 2.0, 10.0  # between two questions of the host that does not serve: rarer, too
-AT_ONCE, AGAIN_SECONDS = 0.1, 1.0  # after one error, and after many
-# Where EC2 throttles or is away, the host that serves needs time to claim its service. So one answer says too little.
-MORE_ANSWERS, MORE_SECONDS = 2, 0.8
-ENDS_SECONDS = 0.3  # between two questions as a claim ends, because EC2's clock tells whole seconds
-HEARD_SECONDS = 6.0  # until a claim is ended: a bad way between the zones has a short silence every second
-UNHEARD = 1.5  # of silence, or of this host's own standstill: as long as a cluster takes to miss a host
+SILENT_SECONDS = 0.3  # the active node writes a claim once the peer has been silent this long (three probes)
+FIRST_QUERY_SECONDS = 0.9  # the standby waits this long, which leaves time for the claim and one retry
+MIN_RENEW_SECONDS, MAX_RENEW_SECONDS = 5.0, 30.0  # time between claims; grows as the partition lasts
+RENEW_MARGIN_SECONDS = 7.0  # a claim stays valid this long after its renewal is due
+MIN_QUERY_SECONDS, MAX_QUERY_SECONDS = 2.0, 10.0  # time between the standby's queries; grows likewise
+MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.1, 1.0  # backoff after EC2 errors
+# While EC2 is throttling or unavailable, the active node needs longer to write its claim. After an error, the standby
+# therefore confirms the absence of a claim with this many extra queries, this far apart.
+CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
+EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's clock has a resolution of one second
+# The peer must be reachable this long before a claim is withdrawn, because a lossy link between AZs drops out every
+# second.
+WITHDRAW_SECONDS = 6.0
+SURE_SECONDS = 1.5  # a node stays sure through a silence or its own pause this long: the cluster's detection time
 
 
 class Answer:
-    """What came of a question. is_lost: the Elastic IP leads to the other host.
+    """The result of an EC2 query.
 
-    claimed: seconds for which this host has claimed it. others: for which the other one has; None if not asked for.
+    is_lost: the Elastic IP is associated with the peer.
+    claimed: the duration of the claim that this node wrote, in seconds.
+    others: the seconds left on the peer's claim, or None if that was not queried.
     """
 
     def __init__(self, is_lost: bool = False, claimed: float = 0.0, others: float | None = None) -> None:
@@ -53,17 +57,17 @@ class Answer:
 
 
 class NoAnswer:
-    """EC2 has not answered. That says nothing of who serves."""
+    """A failed EC2 query, which gives no evidence of which node is active."""
 
 
 def claim_for(silent_for: float) -> tuple[float, float]:
-    """Seconds until the next claim, and those for which this one is to hold: a lost host does not renew it."""
-    pause = min(LATEST, max(SOONEST, silent_for / 10))
-    return pause, pause + RENEWAL
+    """Return the seconds until the next renewal, and the claim's lifetime, after which a dead node's claim lapses."""
+    pause = min(MAX_RENEW_SECONDS, max(MIN_RENEW_SECONDS, silent_for / 10))
+    return pause, pause + RENEW_MARGIN_SECONDS
 
 
 class Claims:
-    """Asks in the background, only while it matters. `tick()` never waits."""
+    """Watcher component that writes and reads claims in a thread, only when needed. `tick()` never blocks."""
 
     def __init__(
         self,
@@ -73,66 +77,67 @@ class Claims:
         now: Callable[[], float] = time.monotonic,
     ) -> None:
         self._witness = witness
-        self._is_starting = is_starting  # a start may have taken it, and not be done
+        self._is_starting = is_starting  # a start in progress may already have taken the Elastic IP
         self._log = log
         self._now = now
         self._background: Background[Answer | NoAnswer] = Background()
         self._due = self._asked_at = 0.0
         self._asked_in_silence = False
-        # EC2's errors: in a row, whether the log has them, and whether there was one in this silence.
+        # EC2 errors: the consecutive count, whether they were logged, and whether any occurred in this silence.
         self._errors, self._is_logged, self._has_trouble = 0, False, False
-        self._wanted_answers = 0  # more of them, until this host believes that nobody claims it
-        # What this host sees.
+        self._confirmations_left = 0  # extra responses needed before this node accepts that there is no claim
+        # Probe results.
         self._here: bool | None = None
         self._silent_since: float | None = None
-        self._heard_since = now()
+        self._reachable_since = now()
         self._both_serve = self._missed = False
-        # What this host knows while it serves.
+        # State of the active node.
         self._sure_until = 0.0
-        self._claimed_until = self._renewed_at = 0.0  # its own claim's end, and when the next one is due
-        self._lost = self._gives_way = False
-        self._hidden_until = 0.0  # until then, its own claim may stand where the other host's was
-        # And while it does not: the seconds for which the other host claims it, None if that is not known yet.
-        self._others: float | None = None
+        self._claimed_until = self._renewed_at = 0.0  # when this node's claim expires, and when its renewal is due
+        self._lost = self._yields = False
+        self._hidden_until = 0.0  # until then, this node's claim may have overwritten a valid one of the peer
+        # State of the standby: the seconds left on the peer's claim, or None if not yet known.
+        self._peer_claim: float | None = None
 
     def tick(self, here: bool, answers: bool, host_answers: bool, missed: bool = False) -> bool:
-        """What a round saw; returns whether this host has lost what it still serves.
+        """Record one round of probes and return whether this node is active but has lost the Elastic IP.
 
-        missed: the slow check found no Elastic IP here, so somebody may have given it to the other host.
+        missed: the drift check did not find the Elastic IP on this node, so it may have been moved to the peer.
         """
         now = self._now()
         if here != self._here:
-            self._turn(here, host_answers, now)
+            self._change_role(here, host_answers, now)
         found = self._background.take(here)
         if found is not None:
-            self._take(found, now)
+            self._handle_answer(found, now)
         self._missed = here and missed
-        self._hear(here, here and answers, host_answers, now)
+        self._record_probes(here, here and answers, host_answers, now)
         doubts = here and now >= self._sure_until
-        if self._background.thread is None and now >= self._due and self._matters(doubts, now):
-            self._ask(here, doubts, now)
-        # The cluster comes together within a second, and would keep the service where it is not barred. So a host that
-        # doubts gives way as soon as the other one serves, too, and goes on when EC2 says that it may.
-        self._gives_way = doubts and (self._gives_way or (self._both_serve and not self._is_starting()))
-        return here and (self._lost or self._gives_way)
+        if self._background.thread is None and now >= self._due and self._needs_query(doubts, now):
+            self._start_query(here, doubts, now)
+        # The nodes rejoin within a second, and Pacemaker keeps the service on the node that is not barred. A node in
+        # doubt therefore yields as soon as the peer is also active, and resumes if EC2 confirms that it has the
+        # address.
+        self._yields = doubts and (self._yields or (self._both_serve and not self._is_starting()))
+        return here and (self._lost or self._yields)
 
     def is_claimed(self) -> str:
-        """Why this host must leave it alone: CLAIMED or UNKNOWN. Empty if it need not."""
-        if self._others is None:
+        """Return CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise ""."""
+        if self._peer_claim is None:
             return UNKNOWN
-        return CLAIMED if self._others > 0 else ""
+        return CLAIMED if self._peer_claim > 0 else ""
 
-    def _turn(self, here: bool, host_answers: bool, now: float) -> None:
-        """A start or a stop is done. A start serves only after EC2 has associated the Elastic IP."""
-        is_first = self._here is None  # this program is new, and not what it sees
+    def _change_role(self, here: bool, host_answers: bool, now: float) -> None:
+        """Reset the state after a start or stop. A node becomes active only after EC2 has associated the Elastic IP."""
+        is_first = self._here is None  # the daemon has just started; the role itself has not changed
         self._here = here
         self._background = Background()
-        self._lost, self._others = False, None
-        self._sure_until = now + (UNHEARD if here and (host_answers or not is_first) else 0.0)
+        self._lost, self._peer_claim = False, None
+        self._sure_until = now + (SURE_SECONDS if here and (host_answers or not is_first) else 0.0)
         self._claimed_until = self._renewed_at = 0.0
-        self._due = now if here else now + ASK_AFTER
+        self._due = now if here else now + FIRST_QUERY_SECONDS
 
-    def _hear(self, here: bool, both_serve: bool, host_answers: bool, now: float) -> None:
+    def _record_probes(self, here: bool, both_serve: bool, host_answers: bool, now: float) -> None:
         if both_serve and not self._both_serve:
             self._due = now
         self._both_serve = both_serve
@@ -141,121 +146,124 @@ class Claims:
                 self._begin_silence(here, now)
             return
         if self._silent_since is not None:
-            self._silent_since = self._others = None
-            self._heard_since = self._due = now
+            self._silent_since = self._peer_claim = None
+            self._reachable_since = self._due = now
         if here and now < self._sure_until:
-            self._sure_until = max(self._sure_until, now + UNHEARD)
+            self._sure_until = max(self._sure_until, now + SURE_SECONDS)
         if not both_serve and not self._missed:
             self._lost = False
 
     def _begin_silence(self, here: bool, now: float) -> None:
         self._silent_since = now
-        self._errors, self._has_trouble, self._wanted_answers = 0, False, 0  # what was long ago says nothing of EC2 now
-        if not (here and self._asked_in_silence):  # only what a serving host asked in the last silence still counts
+        self._errors, self._has_trouble, self._confirmations_left = 0, False, 0  # old errors are irrelevant
+        if not (here and self._asked_in_silence):  # keep only an active node's query from the previous silence
             self._background = Background()
-        self._due = max(now + SILENT_SECONDS, self._renewed_at) if here else now + ASK_AFTER
+        self._due = max(now + SILENT_SECONDS, self._renewed_at) if here else now + FIRST_QUERY_SECONDS
 
-    def _matters(self, doubts: bool, now: float) -> bool:
+    def _needs_query(self, doubts: bool, now: float) -> bool:
         if self._silent_since is not None or self._both_serve or self._missed or doubts:
             return True
-        return self._claimed_until > 0 and now - self._heard_since >= HEARD_SECONDS
+        return self._claimed_until > 0 and now - self._reachable_since >= WITHDRAW_SECONDS
 
-    def _ask(self, here: bool, doubts: bool, now: float) -> None:
-        """Begin the question that fits."""
+    def _start_query(self, here: bool, doubts: bool, now: float) -> None:
+        """Start the EC2 query or claim that the current state requires."""
         witness, self._asked_at = self._witness, now
         self._asked_in_silence = self._silent_since is not None
         silent_for = 0.0 if self._silent_since is None else now - self._silent_since
         if not here:
-            self._due = now + min(ASK_LATEST, max(ASK_SECONDS, silent_for / 10))
-            if not self._is_starting():  # a start asks for itself
-                is_patient = self._has_trouble  # the first trouble is to be known at once
+            self._due = now + min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, silent_for / 10))
+            if not self._is_starting():  # a start makes its own query
+                is_patient = self._has_trouble  # no retries before the first error, so that it is noticed at once
                 self._begin(lambda: Answer(others=witness.claimed_for(is_patient)))
-        elif self._asked_in_silence and self._lost:  # a claim would be untrue, and hide the other host's
-            self._due = now + ASK_SECONDS
+        elif self._asked_in_silence and self._lost:  # a claim would be false and would overwrite the peer's
+            self._due = now + MIN_QUERY_SECONDS
             self._begin(lambda: Answer(witness.is_lost(False)))
         elif self._asked_in_silence:
             pause, seconds = claim_for(silent_for)
             self._due = self._renewed_at = now + pause
-            asks = doubts or now < self._claimed_until  # the first claim of a silence is enough for a while
-            self._begin(lambda: _claim(witness, seconds, asks, not doubts))
+            verifies = doubts or now < self._claimed_until  # the first claim of a silence needs no verification
+            self._begin(lambda: _claim(witness, seconds, verifies, not doubts))
         elif self._both_serve or self._missed or doubts:
-            self._due = now + (ASK_SECONDS if self._both_serve else LATEST)
+            self._due = now + (MIN_QUERY_SECONDS if self._both_serve else MAX_RENEW_SECONDS)
             is_sure = not doubts and not self._both_serve
             self._begin(lambda: Answer(witness.is_lost(is_sure)))
         else:
             self._claimed_until = self._renewed_at = 0.0
-            self._due = now + ASK_SECONDS
+            self._due = now + MIN_QUERY_SECONDS
             self._begin(lambda: _claim(witness, 0.0, False, True))
 
-    def _begin(self, question: Callable[[], Answer]) -> None:
-        self._background.begin(self._here is True, lambda: self._answer(question))
+    def _begin(self, query: Callable[[], Answer]) -> None:
+        self._background.begin(self._here is True, lambda: self._run_query(query))
 
-    def _answer(self, question: Callable[[], Answer]) -> Answer | NoAnswer:
+    def _run_query(self, query: Callable[[], Answer]) -> Answer | NoAnswer:
         try:
-            return question()
+            return query()
         except Exception as error:
             if not self._is_logged:
                 self._log("warning", action="claim", reason=f"{type(error).__name__}: {error}")
             self._is_logged = True
             return NoAnswer()
 
-    def _take(self, found: Answer | NoAnswer, now: float) -> None:
+    def _handle_answer(self, found: Answer | NoAnswer, now: float) -> None:
         if isinstance(found, NoAnswer):
             self._errors += 1
             self._renewed_at = 0.0
             self._expect_trouble()
             if self._silent_since is not None or self._both_serve:
-                self._due = min(self._due, now + min(AGAIN_SECONDS, AT_ONCE * 2 ** min(self._errors - 1, 10)))
+                self._due = min(
+                    self._due, now + min(MAX_RETRY_SECONDS, MIN_RETRY_SECONDS * 2 ** min(self._errors - 1, 10))
+                )
             return
         self._errors, self._is_logged = 0, False
         if found.others is not None:
-            self._take_others(found.others, now)
+            self._handle_peer_claim(found.others, now)
         elif found.is_lost:
             if not self._is_starting():
                 self._lost, self._sure_until = True, 0.0
                 if found.claimed:
-                    self._hidden_until = self._asked_at + LATEST + RENEWAL
+                    self._hidden_until = self._asked_at + MAX_RENEW_SECONDS + RENEW_MARGIN_SECONDS
                 elif not self._asked_in_silence:
                     self._hidden_until = 0.0
         else:
-            if self._lost and self._silent_since is not None:  # it is back, and not claimed yet
+            if self._lost and self._silent_since is not None:  # the Elastic IP is back but not yet claimed
                 self._due = now
             self._lost = False
             if found.claimed:
                 self._claimed_until = self._asked_at + found.claimed
-            self._sure_until = max(self._sure_until, self._asked_at + found.claimed, now + UNHEARD)
+            self._sure_until = max(self._sure_until, self._asked_at + found.claimed, now + SURE_SECONDS)
 
-    def _take_others(self, claimed_for: float, now: float) -> None:
-        """What EC2 said of the other host's claim."""
+    def _handle_peer_claim(self, claimed_for: float, now: float) -> None:
+        """Record the seconds left on the peer's claim and schedule the next query."""
         seconds = max(claimed_for, self._hidden_until - now)
         if self._silent_since is None:
-            self._others = None
+            self._peer_claim = None
         elif seconds > 0:
-            self._others = seconds
-            self._due = max(now + ENDS_SECONDS, self._asked_at + seconds)  # a lost host does not renew its claim
-            self._wanted_answers = MORE_ANSWERS if self._has_trouble else 0
-        elif self._wanted_answers:
-            self._wanted_answers -= 1
-            self._due = now + MORE_SECONDS
+            self._peer_claim = seconds
+            # Check again on expiry, because a dead node does not renew its claim.
+            self._due = max(now + EXPIRY_POLL_SECONDS, self._asked_at + seconds)
+            self._confirmations_left = CONFIRMATIONS if self._has_trouble else 0
+        elif self._confirmations_left:
+            self._confirmations_left -= 1
+            self._due = now + CONFIRM_SECONDS
         else:
-            if self._others is None:
-                self._due = now  # once more, because the cluster still waits for the other host
-            self._others = 0.0
+            if self._peer_claim is None:
+                self._due = now  # query once more while the cluster is still waiting for the peer
+            self._peer_claim = 0.0
 
     def _expect_trouble(self) -> None:
-        """EC2's first error in a silence: the other host may have met one, too."""
+        """Require confirmations after the first EC2 error in a silence, as the peer's claim may have failed too."""
         if not self._has_trouble:
-            self._has_trouble, self._wanted_answers, self._others = True, MORE_ANSWERS, None
+            self._has_trouble, self._confirmations_left, self._peer_claim = True, CONFIRMATIONS, None
 
 
-def _claim(witness: Witness, seconds: float, asks: bool, is_sure: bool) -> Answer:
-    """The claim comes before any question, because the other host may ask for it in a moment.
+def _claim(witness: Witness, seconds: float, verifies: bool, is_sure: bool) -> Answer:
+    """Write a claim and, if `verifies` is set, check that this node still has the Elastic IP.
 
-    asks: whether the Elastic IP leads here still.
+    The claim comes first, because the peer may be about to read it.
     """
     witness.claim(seconds)
     try:
-        return Answer(is_lost=asks and witness.is_lost(is_sure), claimed=seconds)
+        return Answer(is_lost=verifies and witness.is_lost(is_sure), claimed=seconds)
     except Exception:
         if not is_sure:
             raise

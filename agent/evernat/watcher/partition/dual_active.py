@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts that both serve each get what the clients send, as in a planned move.
+"""Mirror client packets to the peer while both nodes are active, as during a switchover.
 
-A host that stood still goes on serving when it wakes up, and the other one has just taken over. The Elastic IP and the
-clients' routes follow EC2's answers a moment later, and not at the same time: so packets may reach the host that the
-Elastic IP does not lead to.
+A node that resumes from a pause stays active for a moment although its peer has taken over. Changes to the Elastic IP
+and to the client routes take effect shortly after EC2 confirms them, and not simultaneously. Packets can therefore
+reach the node that does not have the Elastic IP.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ if TYPE_CHECKING:
 
     from evernat.util.log import Log
 
-ALONE_SECONDS = 1.0  # after which the other host, which served as well, has stopped
+PEER_STOPPED_SECONDS = 1.0  # a peer that was also active counts as stopped after this long without a reply
 
 
 class DualActive:
-    """share: begins or ends it, and returns what went wrong, or nothing."""
+    """Watcher component that controls mirroring. `share` turns it on or off and returns an error message or ""."""
 
     def __init__(self, share: Callable[[bool], str], log: Log, now: Callable[[], float] = time.monotonic) -> None:
         self._share = share
@@ -31,17 +31,17 @@ class DualActive:
         self._now = now
         self._background: Background[str] = Background()
         self._both_until = 0.0
-        self._shares = False
+        self._is_mirroring = False
 
     def tick(self, here: bool, answers: bool) -> None:
-        """What a round saw. answers: the other host serves. Never waits."""
+        """Start or stop mirroring. `here`: this node is active; `answers`: the peer is. Never blocks."""
         now = self._now()
         problem = self._background.take(here)
         if problem:
             self._log("warning", action="share", reason=problem)
         if here and answers:
-            self._both_until = now + ALONE_SECONDS
+            self._both_until = now + PEER_STOPPED_SECONDS
         wanted = here and now < self._both_until
-        if wanted != self._shares and self._background.thread is None:
-            self._shares = wanted
+        if wanted != self._is_mirroring and self._background.thread is None:
+            self._is_mirroring = wanted
             self._background.begin(here, lambda: self._share(wanted))

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2, asked who serves while the two hosts cannot hear each other.
+"""Query EC2 for which node has an Elastic IP during a network partition. Used by claims.py.
 
-EC2's answers may be seconds old. What is returned here is true of the moment at which it was asked for.
+A claim is a lease that the active node stores as a tag on the Elastic IP. EC2 reads are eventually consistent and can
+be seconds out of date; the results returned here are valid as of the time of the call.
 """
 
 from __future__ import annotations
@@ -22,14 +23,14 @@ if TYPE_CHECKING:
     from evernat.watcher.settings import Settings
 
 
-CALL_SECONDS = 3.0
-CLAIM_SECONDS = 0.5  # for each try of a claim at first. EC2 may have it although its answer takes longer
-FRESH_READ_SECONDS = 12.0  # for which EC2's answers may be old
-UNMARKED_SECONDS = 6.0  # the same, where this host's role may not write the mark that would tell
+CALL_SECONDS = 3.0  # timeout for an EC2 call
+CLAIM_SECONDS = 0.5  # initial timeout per attempt to write a claim; EC2 may store it even if the response is late
+FRESH_READ_SECONDS = 12.0  # how long to keep trying for an up-to-date read
+UNMARKED_SECONDS = 6.0  # fixed wait instead, if the IAM role may not write the marker tag that proves a read fresh
 
 
 class Witness:
-    """The Elastic IP that the parameters name, with a connection of its own for each question. Raises ApiError."""
+    """EC2 calls for the configured Elastic IP. Each method opens a new connection and may raise ApiError."""
 
     def __init__(self, settings: Settings) -> None:
         self._region, self._endpoint = settings.region, settings.endpoint
@@ -39,7 +40,7 @@ class Witness:
         self._call_time, self._claim_time = CallTime(TRY_SECONDS), CallTime(CLAIM_SECONDS)
 
     def claim(self, seconds: float) -> None:
-        """Tell the other host that this one serves; with 0 seconds, that it need not be told any more."""
+        """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""
         client, instance_id = self._connect()
         began = time.monotonic()
         try:
@@ -50,27 +51,28 @@ class Witness:
         self._claim_time.answered(time.monotonic() - began)
 
     def is_lost(self, is_sure: bool) -> bool:
-        """Whether the other host has by now what this one serves. is_sure: no, as far as this host knows.
+        """Return whether the peer has taken the Elastic IP. `is_sure` means this node has no reason to suspect so.
 
-        What an old answer says ends no service, and clears no doubt. A write tells: EC2 refuses to have the address
-        lead here if it leads elsewhere, and changes nothing if it leads here. What somebody has taken off stays off.
+        A stale read must neither stop a service nor resolve a doubt, so a write decides: associating the address with
+        this node fails if it is associated elsewhere, and changes nothing if it is already here. An address that
+        someone has disassociated stays disassociated.
         """
         client, instance_id = self._connect()
         seen = client.call_with_retries(client.describe, CALL_SECONDS)
         if not is_sure and not self._leads_to_pair(seen):
-            seen = _describe_anew(client, instance_id)
+            seen = _describe_consistent(client, instance_id)
         if not self._leads_to_pair(seen) or (is_sure and seen.private_ip != self._peer_ip):
             return False
         return not client.keep(*self._place, CALL_SECONDS)
 
     def claimed_for(self, is_patient: bool) -> float:
-        """For how many seconds from now on the other host claims it; 0 if it does not.
+        """Return the seconds left on the peer's claim, or 0 if there is none.
 
-        is_patient: whether a call that EC2 throttles or leaves unanswered is made again.
+        is_patient: retry calls that are throttled or time out.
         """
         began = time.monotonic()
         client, instance_id = self._connect()
-        seen = _describe_anew(client, instance_id, is_patient)
+        seen = _describe_consistent(client, instance_id, is_patient)
         return claim_tags.seconds_left(seen.claim, instance_id, client.now() - (time.monotonic() - began))
 
     def _leads_to_pair(self, seen: Association) -> bool:
@@ -81,7 +83,7 @@ class Witness:
         return client, find_instance_id(Metadata(), CALL_SECONDS)
 
 
-def _describe_anew(client: Client, instance_id: str, is_patient: bool = True) -> Association:
+def _describe_consistent(client: Client, instance_id: str, is_patient: bool = True) -> Association:
     try:
         return client.describe_consistent(instance_id, FRESH_READ_SECONDS, is_patient)
     except ApiError as error:

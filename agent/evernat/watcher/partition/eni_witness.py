@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2, asked who has the interface, and whether that instance runs: for a host that hears nothing of the other one.
+"""Query EC2 for which instance has the floating ENI, and whether that instance is running.
 
-EC2 attaches an interface to one instance at a time. watcher/partition/eip_witness.py has the same for an Elastic IP.
+EC2 attaches an ENI to one instance at a time, so it can act as a witness for a node that cannot reach its peer.
+hold_off.py and lifecycle/lone_start.py use this module; eip_witness.py is the counterpart for an Elastic IP.
 """
 
 from __future__ import annotations
@@ -19,25 +20,26 @@ if TYPE_CHECKING:
 
     from evernat.aws.ec2 import Ec2
 
-    class Named(Protocol):
-        """The parameters of eni or of watch."""
+    class ConnectionSettings(Protocol):
+        """The parameters needed here, which the agents `eni` and `watch` both have."""
 
         region: str
         endpoint: str | None
         private_ip: str
 
 
-CALL_SECONDS = 3.0
+CALL_SECONDS = 3.0  # timeout for an EC2 call
 
-NOBODY = "nobody has the interface"
-OURS = "this host has the interface"
-RUNS = "another instance has the interface, and runs as far as EC2 says"
-IMPAIRED = "another instance has the interface, and fails a status check of AWS's"
-OFF = "an instance that is switched off has the interface"
+# The possible states of the ENI. The texts appear in log messages.
+NOBODY = "the floating ENI is not attached"
+OURS = "this instance has the floating ENI"
+RUNS = "another instance has the floating ENI, and EC2 reports it as running"
+IMPAIRED = "another instance has the floating ENI and fails an EC2 status check"
+OFF = "a stopped or terminated instance has the floating ENI"
 
 
 class Observation:
-    """What EC2 said. since: when that instance got the interface (monotonic); None if EC2 did not tell."""
+    """The ENI's state (`who`) and the monotonic time at which it was attached (`since`, None if unknown)."""
 
     def __init__(self, who: str, since: float | None = None) -> None:
         self.who = who
@@ -45,7 +47,7 @@ class Observation:
 
 
 def observe(client: Ec2, interface_id: str, own_id: str) -> Observation:
-    """Raises ApiError if EC2 does not say who has the interface."""
+    """Return the state of the ENI and of the instance that has it. Raises ApiError if the ENI cannot be described."""
     held = client.describe(interface_id, CALL_SECONDS).held
     if held is None:
         return Observation(NOBODY)
@@ -55,16 +57,16 @@ def observe(client: Ec2, interface_id: str, own_id: str) -> Observation:
 
 
 def _state_of(client: Ec2, instance_id: str) -> str:
-    """A role of an earlier release may not ask that: then the instance counts as one that runs."""
-    asked = {"Action": "DescribeInstanceStatus", "InstanceId.1": instance_id, "IncludeAllInstances": "true"}
+    """Return the instance's state. Assume RUNS on error: an earlier release's IAM role may lack the permission."""
+    request = {"Action": "DescribeInstanceStatus", "InstanceId.1": instance_id, "IncludeAllInstances": "true"}
     try:
-        return read_state(client.ask(asked, CALL_SECONDS))
+        return read_state(client.ask(request, CALL_SECONDS))
     except ApiError:
         return RUNS
 
 
 def read_state(answer: Element) -> str:
-    """RUNS, AILING or OFF, out of the answer to DescribeInstanceStatus for one instance."""
+    """Return RUNS, IMPAIRED or OFF from the DescribeInstanceStatus response for one instance."""
     state = answer.findtext(".//{*}instanceState/{*}name")
     if state in ("stopped", "terminated"):
         return OFF
@@ -72,8 +74,8 @@ def read_state(answer: Element) -> str:
     return IMPAIRED if "impaired" in checks else RUNS
 
 
-def connect(settings: Named, interface_id: str) -> Callable[[], Observation]:
-    """A question with a connection of its own each time. It raises ApiError."""
+def connect(settings: ConnectionSettings, interface_id: str) -> Callable[[], Observation]:
+    """Return a function that calls `observe()` over a new connection each time. That function raises ApiError."""
 
     def ask() -> Observation:
         from evernat.aws import session

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watcher: what it decides, and what its OCF actions make of its daemon."""
+"""Test the watcher's verdicts and the OCF actions that manage its daemon."""
 
 from __future__ import annotations
 
@@ -211,7 +211,7 @@ def test_the_hosts_addresses() -> None:
 def call(log: Recorder, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Callable[..., ocf.Call]:
     monkeypatch.setattr(heartbeat, "FILE", str(tmp_path / "{}.watch"))
     monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
-    monkeypatch.setattr(agent, "BEAT_PATIENCE", 0.2)
+    monkeypatch.setattr(agent, "BEAT_WAIT_SECONDS", 0.2)
     settings = {
         "mac_address": "02:00:00:00:00:01",
         "private_ip": "10.0.1.100",
@@ -305,7 +305,7 @@ def attrd(monkeypatch: pytest.MonkeyPatch) -> Attrd:
     made = Attrd()
     monkeypatch.setattr(agent, "attrd", made)
     monkeypatch.setattr(agent, "attributes_in_cib", made.read)
-    monkeypatch.setattr(agent, "WRITTEN_SECONDS", 0.01)
+    monkeypatch.setattr(agent, "CIB_WRITE_SECONDS", 0.01)
     return made
 
 
@@ -384,7 +384,7 @@ def test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_
     monkeypatch.setattr(agent, "lock_holder", lambda path: 4711)
     monkeypatch.setattr(agent, "_signal", lambda pid, number: None)
     monkeypatch.setattr(agent.time, "sleep", lambda seconds: None)
-    with pytest.raises(ocf.Failure, match=r"could not be ended within 1\d s"):
+    with pytest.raises(ocf.Failure, match=r"could not be stopped within 1\d s"):
         agent._end_daemon("barred.watch", Deadline(ocf.TIMEOUT_MAX, itertools.count(0.0, 0.5).__next__))
 
 
@@ -426,7 +426,7 @@ def test_a_monitor_ends_a_planned_move_whose_host_was_lost(
     attrd.cib["wanted"] = "1"
     assert agent.monitor(call("monitor")) == ocf.OCF_SUCCESS
     assert attrd.cib["wanted"] == ("0" if here else "1")
-    assert [fields["why"] for _level, fields in log.lines] == ["the planned move is over"] * here
+    assert [fields["why"] for _level, fields in log.lines] == ["the switchover has finished"] * here
 
 
 def test_a_monitor_writes_no_attribute_that_is_on_its_way(
@@ -454,7 +454,7 @@ def test_a_monitor_with_no_attribute_to_write_does_not_wait(
 ) -> None:
     daemon(value="1 1")
     monkeypatch.setattr(agent, "time", Mock())
-    agent._keep_attributes(call("monitor", OCF_RESKEY_CRM_meta_on_node=node))
+    agent._restore_attributes(call("monitor", OCF_RESKEY_CRM_meta_on_node=node))
     assert (attrd.asked, agent.time.sleep.called) == ([], False)
 
 
@@ -767,7 +767,7 @@ def test_a_data_path_that_was_repaired_too_often_is_told_though_it_is_whole(
     monkeypatch.setattr(data_path.DataPath, "repair_warnings", lambda self: ["repaired 3 times"])
     monkeypatch.setattr(repair, "monitor_standby", lambda call, path: ocf.OCF_DEGRADED)
     known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
-    assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
+    assert agent._monitor_data_path(known) == ocf.OCF_DEGRADED
 
 
 def test_an_interface_that_comes_back_is_not_on_its_way_to_the_other_host() -> None:
@@ -790,7 +790,7 @@ def test_a_data_path_that_cannot_be_looked_at_is_not_taken_for_whole(
     monkeypatch.setattr(data_path.DataPath, "is_unchanged", Mock(side_effect=error("no answer")))
     monkeypatch.setattr(repair, "monitor_standby", lambda call, path: ocf.OCF_DEGRADED)
     known = call("monitor", interface_id="eni-0123456789abcdef0", data_path="/usr/local/sbin/data-path")
-    assert agent._keep_data_path(known) == ocf.OCF_DEGRADED
+    assert agent._monitor_data_path(known) == ocf.OCF_DEGRADED
 
 
 def test_the_data_path_has_the_memory_that_the_agent_of_the_service_keeps(call: Callable[..., ocf.Call]) -> None:
@@ -803,7 +803,7 @@ def test_a_watcher_touches_only_the_attributes_of_its_own_service(
     own = call("monitor", attribute="barred-nat-b", home_after=60, replication=False, path_targets=[("192.0.2.1", 443)])
     with open(heartbeat.FILE.format("barred-nat-b"), "w") as file:
         write_beat(file.fileno(), 0, 1, 2)
-    agent._keep_attributes(own)
+    agent._restore_attributes(own)
     assert attrd.known == {"barred-nat-b": "0", "replica-nat-b": "1", "path-nat-b": "2"}
     attrd.asked.clear()
     monkeypatch.setattr(agent, "start", Mock())

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the watcher's answers reach Pacemaker: once for each change, and again where a write may be lost."""
+"""Test that node attributes are written once per change, and again if a write may have been lost."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from evernat.watcher.attributes import NOT_WHOLE_SECONDS, UPDATE_SECONDS, Attribute, Replica
+from evernat.watcher.attributes import INCOMPLETE_GRACE_SECONDS, UPDATE_SECONDS, Attribute, Replica
 from evernat.watcher.decision import Verdict
 
 
@@ -100,7 +100,7 @@ def test_a_write_that_hangs_is_ended(updates: Updates, log: Recorder) -> None:
     attribute.tick()
     assert updates.children[0].is_reaped
     assert attribute.written is None
-    assert log.last()["reason"] == "attrd_updater did not end within 5 s"
+    assert log.last()["reason"] == "attrd_updater did not finish within 5 s"
 
 
 @pytest.mark.parametrize("code", [None, 1])
@@ -194,7 +194,7 @@ def test_a_replica_with_a_short_gap_stays_whole(updates: Updates, log: Recorder)
     follower = Mock(why="so")
     replica = Replica(follower, attribute, lambda: now[0])
     written = []
-    for follower.whole, seconds in ((False, 0), (True, 1), (False, NOT_WHOLE_SECONDS - 1), (False, 2)):
+    for follower.whole, seconds in ((False, 0), (True, 1), (False, INCOMPLETE_GRACE_SECONDS - 1), (False, 2)):
         now[0] += seconds
         replica.tick(False, True)
         replica.tick(False, True)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the watcher's process looks after, by its parameters."""
+"""Test which components the watcher daemon builds from its parameters."""
 
 from __future__ import annotations
 
@@ -116,7 +116,7 @@ def test_a_new_daemon_knows_that_the_other_host_was_not_heard(begin: Begin, why:
     before = begin()
     before.attribute.why = why
     before.beat(1, None, None)
-    assert begin(interface_id=ENI).hold_off._goes_on is (why == PARTITIONED)
+    assert begin(interface_id=ENI).hold_off._resumed is (why == PARTITIONED)
 
 
 def test_it_ends_with_sigterm_and_with_its_library(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -224,7 +224,7 @@ def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.M
     watcher = begin(**OF_ZONES, **more, attribute="barred-nat-b", check_interval="300")
     watcher.holder._write(False)
     watcher.forwarding._trace()
-    watcher.fast_path._tell_router("off")
+    watcher.fast_path._run_router("off")
     done.write.assert_called_once_with("holder-nat-b", "nat-a", False)
     done.trace.assert_called_once_with("nat-b")
     assert done.run.call_args.args[0] == ["/bin/true", "fast-path", "off"]
@@ -244,7 +244,7 @@ def test_the_slow_check_looks_here_rehearses_elsewhere_and_can_be_hurried(
     ec2 = Mock()
     monkeypatch.setattr(drift_scan, "build_scanner", lambda settings: ec2)
     watcher = begin(interface_id=ENI, check_interval="300", data_path="/bin/true")
-    assert (watcher.check._look, watcher.check._look_from_standby) == (ec2.scan, ec2.scan_from_standby)
+    assert (watcher.check._scan, watcher.check._scan_from_standby) == (ec2.scan, ec2.scan_from_standby)
     assert watcher.forwarding._ask_ec2 == watcher.check.run_now
 
 

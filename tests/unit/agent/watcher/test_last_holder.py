@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which host took a service last, as Pacemaker is told it."""
+"""Test how the node that last took over a service is recorded in the cluster configuration."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.pacemaker import commands
 from evernat.util.deadline import Deadline
-from evernat.watcher.last_holder import AGAIN_SECONDS, HolderRecorder
+from evernat.watcher.last_holder import RETRY_SECONDS, HolderRecorder
 from evernat.watcher.last_holder import write as write_holder
 
 
@@ -92,8 +92,8 @@ def test_a_name_that_pacemaker_does_not_take_is_written_again_and_told_once(log:
     written = Written(log)
     written.problems = ["no DC"] * 3
     written.after(1, here=False)
-    assert written.after(AGAIN_SECONDS, here=True) == 1
-    assert written.after(10 * AGAIN_SECONDS, here=True) == 3
+    assert written.after(RETRY_SECONDS, here=True) == 1
+    assert written.after(10 * RETRY_SECONDS, here=True) == 3
     assert [fields["reason"] for _unused, fields in log.lines] == ["no DC"]
 
 
@@ -115,4 +115,4 @@ def test_a_host_that_has_lost_the_service_does_not_write_its_name_late(log: Reco
 def test_a_write_that_pacemaker_refuses_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(commands, "begin", lambda argv: argv)
     monkeypatch.setattr(commands, "end", lambda argv, deadline: (102, "not connected\n"))
-    assert write_holder("holder", "nat-a", False) == "crm_attribute ended with 102: not connected"
+    assert write_holder("holder", "nat-a", False) == "crm_attribute exited with code 102: not connected"

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The loop's rounds, and its end. test_agent.py has what one round decides."""
+"""Test the rounds and the shutdown of the watcher's loop. test_agent.py covers the verdict of a single round."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the watcher sees of the service and of the other hosts."""
+"""Test the watcher's probes of the service address and of the other nodes."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a server can be reached, without waiting for a name service."""
+"""Test the TCP reachability probe, which must never wait for DNS."""
 
 from __future__ import annotations
 

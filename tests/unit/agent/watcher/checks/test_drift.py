@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The slow check: what it makes of what EC2 shows, what it may put right, when it looks, and what it tells."""
+"""Test the drift check: its findings, repairs, schedule and reports."""
 
 from __future__ import annotations
 
@@ -506,7 +506,7 @@ def test_a_host_without_the_interface_rehearses_to_take_it(looks: Looks, log: Re
 
 def test_rights_that_are_lacking_are_a_note_and_no_finding(looks: Looks, log: Recorder) -> None:
     """No monitor complains, and no verification fails: the role of an earlier release has all that a move needs."""
-    looks.outcome = Outcome([], lacking="this host's role may not call ec2:DescribeNetworkAcls")
+    looks.outcome = Outcome([], lacking="this instance's IAM role may not call ec2:DescribeNetworkAcls")
     looks.run(600)
     assert looks.told() == looks.trouble() == []
     assert findings.read(ENI, checks_drift.RIGHTS) == [looks.outcome.lacking]
@@ -643,7 +643,7 @@ def test_a_fault_of_ours_ends_no_watcher(looks: Looks, log: Recorder) -> None:
     def fail() -> Outcome:
         raise RuntimeError("a bug")
 
-    looks.check._look = fail
+    looks.check._scan = fail
     looks.run(600)
     assert looks.told() == []
     assert [fields["reason"] for _unused, fields in log.lines] == ["RuntimeError: a bug"]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the slow check is made of on a host. What it finds is in test_drift.py."""
+"""Test how the drift scanner is built from a node's parameters. test_drift.py covers its findings."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.Monke
     monkeypatch.setattr(conntrack_sample, "client_addresses", some)
     assert around.clients() == ["10.0.2.0/24", "10.0.3.0/24"]
     assert (around.active_clients._count(), around.active_clients._sample()) == ((7, 5), ["10.0.2.5"])
-    some.assert_called_once_with(around.clients(), silent_clients.MOST)
+    some.assert_called_once_with(around.clients(), silent_clients.SAMPLE_SIZE)
 
 
 def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -84,7 +84,7 @@ def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.
 
 @pytest.mark.parametrize("error", [AttributeError, KeyError, TypeError, ValueError])
 def test_an_answer_of_another_form_is_an_error_of_ec2s(error: type[Exception]) -> None:
-    with pytest.raises(ApiError, match=r"BadAnswer.*in a form that nobody knows"), drift_scan._as_expected():
+    with pytest.raises(ApiError, match=r"BadAnswer.*in an unexpected format"), drift_scan._reject_malformed():
         raise error
 
 

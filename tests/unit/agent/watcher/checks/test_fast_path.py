@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the fast path swallows packets, by what came and what left."""
+"""Test the detection of a fast path that drops packets, from counters of incoming and outgoing traffic."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ from evernat.watcher.checks.fast_path import (
     AGAIN,
     BROKEN,
     INTERVAL,
-    LOOKS,
     OFF,
     ON,
     QUIET_SECONDS,
     REPAIR_SECONDS,
     RULES_SECONDS,
+    WINDOW_SAMPLES,
     Choice,
     FastPath,
-    Judge,
-    Look,
+    Sample,
+    StallDetector,
 )
 
 PACKET = 1000
@@ -35,7 +35,7 @@ class Traffic:
     """Looks at a link, by which so many packets come and leave between two of them. slow: of these, the rules see."""
 
     def __init__(self) -> None:
-        self.evaluate = Judge()
+        self.evaluate = StallDetector()
         self.came = self.left = self.slow = self.looks = 0
 
     def look(self, came: int, left: int, times: int = 1, slow: int = 0) -> str:
@@ -43,7 +43,7 @@ class Traffic:
         for _unused in range(times):
             self.came, self.left, self.slow = self.came + came, self.left + left, self.slow + slow
             self.looks += 1
-            look = Look(self.came, self.came * PACKET, self.left * PACKET, self.slow, [self.came, self.slow])
+            look = Sample(self.came, self.came * PACKET, self.left * PACKET, self.slow, [self.came, self.slow])
             wanted = self.evaluate.take(look, self.looks * INTERVAL)
         return wanted
 
@@ -51,7 +51,7 @@ class Traffic:
 @pytest.fixture
 def traffic() -> Traffic:
     made = Traffic()
-    assert made.look(100, 100, LOOKS) == ""
+    assert made.look(100, 100, WINDOW_SAMPLES) == ""
     return made
 
 
@@ -63,34 +63,34 @@ def test_what_is_usual_wants_nothing(traffic: Traffic, came: int, left: int, slo
 
 def test_a_moment_without_answers_wants_nothing(traffic: Traffic) -> None:
     for _unused in range(5):
-        assert traffic.look(100, 0, LOOKS - 1) == ""
-        assert traffic.look(100, 100, LOOKS) == ""
+        assert traffic.look(100, 0, WINDOW_SAMPLES - 1) == ""
+        assert traffic.look(100, 100, WINDOW_SAMPLES) == ""
 
 
 def test_a_few_bytes_that_leave_hide_nothing(traffic: Traffic) -> None:
-    assert traffic.look(100, 10, LOOKS) == OFF
+    assert traffic.look(100, 10, WINDOW_SAMPLES) == OFF
 
 
 def test_one_connection_that_is_silent_for_longer_each_time_is_enough(traffic: Traffic) -> None:
-    traffic.look(0, 0, LOOKS)
+    traffic.look(0, 0, WINDOW_SAMPLES)
     assert OFF in [traffic.look(came, 0) for came in (2, 1, 0, 1)]
 
 
 def test_it_is_tried_without_and_found_to_be_broken_if_packets_leave_then(traffic: Traffic) -> None:
-    assert traffic.look(100, 0, LOOKS) == OFF
+    assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
     assert traffic.look(100, 100, slow=100) == ""
     assert traffic.look(100, 100, slow=100) == BROKEN
 
 
 def test_it_stays_off_until_something_comes(traffic: Traffic) -> None:
-    assert traffic.look(100, 0, LOOKS) == OFF
+    assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
     assert {traffic.look(0, 0) for _unused in range(20)} == {""}
     assert BROKEN in [traffic.look(1, 1) for _unused in range(2)]
 
 
 def test_it_comes_back_if_it_was_not_to_blame_and_is_left_alone_for_a_while(traffic: Traffic) -> None:
-    assert traffic.look(100, 0, LOOKS) == OFF
-    assert traffic.look(100, 0, LOOKS + 1) == ON
+    assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
+    assert traffic.look(100, 0, WINDOW_SAMPLES + 1) == ON
     quiet = int(QUIET_SECONDS / INTERVAL)
     assert {traffic.look(100, 0) for _unused in range(quiet - 1)} == {""}
     assert traffic.look(100, 0) == OFF
@@ -149,7 +149,7 @@ def test_each_new_link_is_named(world: World) -> None:
 
 def test_a_broken_one_stays_off_until_the_operator_wants_it_again(world: World) -> None:
     def swallow() -> None:
-        for _unused in range(LOOKS + 2):
+        for _unused in range(WINDOW_SAMPLES + 2):
             world.look(100, 0)
 
     world.look(0, 0)
@@ -167,7 +167,7 @@ def test_a_broken_one_stays_off_until_the_operator_wants_it_again(world: World) 
 
 
 def test_a_new_link_is_not_blamed_for_what_the_last_one_swallowed(world: World) -> None:
-    for _unused in range(LOOKS + 2):
+    for _unused in range(WINDOW_SAMPLES + 2):
         world.look(100, 0)
     for here in (False, True, True, True):
         world.look(100, 100, here)
@@ -202,7 +202,7 @@ def test_rules_that_change_all_the_time_are_no_burden(world: World) -> None:
 
 def test_nothing_is_done_where_nobody_wants_it(world: World) -> None:
     Path(fast_path.FAST_PATH).unlink()
-    for _unused in range(2 * LOOKS):
+    for _unused in range(2 * WINDOW_SAMPLES):
         world.look(100, 0)
     assert world.told == []
 
@@ -224,7 +224,7 @@ def test_packets_of_the_host_itself_are_not_counted(shared_link: World) -> None:
 def test_a_link_of_its_own_is_judged_by_its_bytes(world: World) -> None:
     world.own = {"slow": 2}
     world.look(7, 5)
-    assert vars(fast_path.read_counters("ens6")) == vars(Look(7, 7 * PACKET, 5 * PACKET, 2, [7, 2]))
+    assert vars(fast_path.read_counters("ens6")) == vars(Sample(7, 7 * PACKET, 5 * PACKET, 2, [7, 2]))
 
 
 @pytest.mark.parametrize("place", [INGRESS, EGRESS])
@@ -252,25 +252,25 @@ def test_of_several_watchers_one_looks_after_it_whoever_serves(world: World) -> 
 
 @pytest.mark.parametrize("counted", [[0, 100], [400, 0], [150, 100]])
 def test_a_counter_that_begins_anew_tells_nothing_of_the_time_before(counted: list[int]) -> None:
-    judge = Judge()
-    for number in range(1, LOOKS + 1):
-        judge.take(Look(100 * number, PACKET * number, 0, 0, [100 * number, 100]), number)
-    assert judge.take(Look(400, 4 * PACKET, 0, 0, counted), LOOKS + 1) == ""
+    judge = StallDetector()
+    for number in range(1, WINDOW_SAMPLES + 1):
+        judge.take(Sample(100 * number, PACKET * number, 0, 0, [100 * number, 100]), number)
+    assert judge.take(Sample(400, 4 * PACKET, 0, 0, counted), WINDOW_SAMPLES + 1) == ""
 
 
 def test_one_packet_that_leaves_without_it_is_no_proof(traffic: Traffic) -> None:
-    assert traffic.look(100, 0, LOOKS) == OFF
+    assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
     assert [traffic.look(0, 0), traffic.look(1, 1)] == ["", ""]
 
 
 def test_strangers_packets_of_long_ago_hide_nothing(traffic: Traffic) -> None:
-    traffic.look(1000, 1000, LOOKS, slow=1000)
-    assert traffic.look(100, 0, LOOKS) == OFF
+    traffic.look(1000, 1000, WINDOW_SAMPLES, slow=1000)
+    assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
 
 
 def test_it_is_looked_at_once_in_an_interval(world: World) -> None:
     world.look(0, 0)
-    for _unused in range(2 * LOOKS):
+    for _unused in range(2 * WINDOW_SAMPLES):
         world.time -= INTERVAL
         world.look(100, 0)
     assert world.told == [""]
@@ -304,13 +304,13 @@ def test_a_second_watcher_is_not_chosen(world: World) -> None:
 
 
 def test_packets_that_come_seldom_add_up_while_it_is_tried(traffic: Traffic) -> None:
-    assert traffic.look(100, 0, LOOKS) == OFF
+    assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
     assert [traffic.look(0, 0), traffic.look(1, 1), traffic.look(0, 0, 20), traffic.look(1, 1)] == ["", "", "", BROKEN]
 
 
 def test_counters_that_cannot_be_read_change_nothing(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fast_path.netlink, "counters", lambda table: {})
-    for _unused in range(2 * LOOKS):
+    for _unused in range(2 * WINDOW_SAMPLES):
         world.look(100, 0)
     assert world.told == [""]
 
@@ -318,14 +318,14 @@ def test_counters_that_cannot_be_read_change_nothing(world: World, monkeypatch: 
 def test_rules_that_were_loaded_anew_are_noticed_though_the_filters_count_on(shared_link: World) -> None:
     before = fast_path.read_counters("ens6")
     shared_link.own = {"own_in": 0, "own_out": 0}
-    assert fast_path.read_counters("ens6").is_anew(before)
+    assert fast_path.read_counters("ens6").was_reset(before)
 
 
 @pytest.mark.parametrize("place", [INGRESS, EGRESS])
 def test_a_filter_that_was_made_anew_is_noticed(shared_link: World, place: int) -> None:
     before = fast_path.read_counters("ens6")
     shared_link.seen[place] = 0
-    assert fast_path.read_counters("ens6").is_anew(before)
+    assert fast_path.read_counters("ens6").was_reset(before)
 
 
 @pytest.mark.parametrize("error", [OSError, ValueError])
@@ -338,6 +338,6 @@ def test_rules_that_cannot_be_read_have_not_changed(monkeypatch: pytest.MonkeyPa
 def test_a_router_that_takes_long_is_not_told_anything_else(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     thread = Mock()  # it never ends
     monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
-    for _unused in range(2 * LOOKS):
+    for _unused in range(2 * WINDOW_SAMPLES):
         world.look(100, 0)
     assert thread.call_count == 1

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients without answers: when the watcher asks why, what a trace makes of what it sees, and who is told."""
+"""Test the diagnosis of clients that get no replies: when a trace runs, what it concludes, and how that is reported."""
 
 from __future__ import annotations
 
@@ -239,14 +239,14 @@ def traced(monkeypatch: pytest.MonkeyPatch, settings: Any) -> Any:
 @pytest.mark.parametrize(
     ("stage", "found", "words"),
     [
-        (STAYED, {"chains": ["inet filter forward"]}, "do not leave this host: the chain 'inet filter forward' drops"),
-        (KEPT_BACK, {"chains": ["ip raw PREROUTING"]}, "get no answers: the chain 'ip raw PREROUTING' drops"),
-        (STAYED, {"link": "", "rules": ["7: from all lookup 52"]}, "the routing rule '7: from all lookup 52' leads"),
+        (STAYED, {"chains": ["inet filter forward"]}, "do not leave this node: the chain 'inet filter forward' drops"),
+        (KEPT_BACK, {"chains": ["ip raw PREROUTING"]}, "get no replies: the chain 'ip raw PREROUTING' drops"),
+        (STAYED, {"link": "", "rules": ["7: from all lookup 52"]}, "the routing rule '7: from all lookup 52' diverts"),
         (STAYED, {"faults": ["net.ipv4.ip_forward is 0"]}, "net.ipv4.ip_forward is 0"),
-        (STAYED, {}, "this host drops them"),
-        (UNTRANSLATED, {}, "with their own addresses"),
-        (UNANSWERED, {}, "no answer comes back (asked: ec2.eu-west-1.amazonaws.com)"),
-        (UNANSWERED, {"addresses": ["10.0.1.9"]}, "no answer comes back (asked: checkip.amazonaws.com)"),
+        (STAYED, {}, "this node drops them"),
+        (UNTRANSLATED, {}, "without source NAT"),
+        (UNANSWERED, {}, "get no replies (server: ec2.eu-west-1.amazonaws.com)"),
+        (UNANSWERED, {"addresses": ["10.0.1.9"]}, "get no replies (server: checkip.amazonaws.com)"),
     ],
 )
 def test_the_cause_is_named(traced: Any, stage: str, found: dict[str, Any], words: str) -> None:
@@ -308,7 +308,7 @@ def test_the_standby_tells_it_by_what_the_monitor_said(
 
 
 @pytest.mark.parametrize(
-    ("lost", "told"), [(0, None), (1, None), (3, "3 of 8 connections that were begun as by a client got no answer")]
+    ("lost", "told"), [(0, None), (1, None), (3, "3 of 8 simulated client connections got no reply")]
 )
 def test_one_connection_that_passes_does_not_speak_for_all(
     monkeypatch: pytest.MonkeyPatch, lost: int, told: str | None
@@ -375,7 +375,7 @@ def test_ec2_is_asked_where_clients_get_no_answers_and_once_where_none_comes(wor
     world.run(120, asks=5)
     world.run(60, asks=0)
     assert ask_ec2.call_count == 2, "once each time"
-    world.watcher._habit = forwarding.Habit()  # it has never seen an answer, so no share drops
+    world.watcher._baseline = forwarding.TrafficBaseline()  # it has never seen an answer, so no share drops
     world.works = False
     world.run(40)
     assert ask_ec2.call_count > 2
@@ -392,7 +392,7 @@ def test_an_obstacle_to_half_of_the_clients_is_told_until_all_are_answered(world
     assert world.run(120, asks=10) == []
     assert run_half(30) == FOUND
     assert run_half(600) == FOUND, "by now that is their habit"
-    assert world.traces <= 1 + 630 / forwarding.AGAIN_SECONDS
+    assert world.traces <= 1 + 630 / forwarding.TRACE_INTERVAL
     world.works = True
     assert world.run(30, asks=10) == []
     world.run(600, asks=10)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients that ask, sleep, scan or are cut off: when the watcher looks for a cause. Histories are made, with dice."""
+"""Test which traffic triggers a diagnosis, with random histories of busy, idle, scanning and blocked clients."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 
 from evernat.watcher.checks import forwarding
-from evernat.watcher.checks.forwarding import Habit
+from evernat.watcher.checks.forwarding import TrafficBaseline
 
 EVERY = int(forwarding.INTERVAL)
 MINUTE, HOUR = 60, 3600
@@ -20,7 +20,7 @@ Clients = Callable[[int], tuple[float, float]]  # by the second: connections in 
 
 def looks(clients: Clients, seconds: int, seed: int = 1) -> list[int]:
     """The seconds at which there was a reason to look."""
-    dice, habit, found = random.Random(seed), Habit(), []
+    dice, habit, found = random.Random(seed), TrafficBaseline(), []
     asked = answered = 0
     for now in range(0, seconds, EVERY):
         rate, share = clients(now)
@@ -91,13 +91,13 @@ def test_a_cut_is_a_reason_to_look_at_once(
 
 
 def test_one_connection_without_an_answer_is_chance_and_many_after_a_pause_are_not() -> None:
-    habit, readings = Habit(), [(0, 0, 0), (10, 1, 1), (20, 2, 2), (30, 3, 2), (100, 4, 2), (110, 54, 2)]
+    habit, readings = TrafficBaseline(), [(0, 0, 0), (10, 1, 1), (20, 2, 2), (30, 3, 2), (100, 4, 2), (110, 54, 2)]
     said = [habit.take(f"asked={asked} left=0 answered={answered}", now) for now, asked, answered in readings]
     assert said == [False] * 5 + [True]
 
 
 def test_rules_that_are_loaded_anew_count_from_nought() -> None:
-    habit = Habit()
+    habit = TrafficBaseline()
     for number, (asked, answered) in enumerate([(0, 0), (900, 900), (950, 950), (20, 20), (60, 60), (100, 100)]):
         assert not habit.take(f"asked={asked} left=0 answered={answered}", number * 10.0)
         assert not habit.is_low
@@ -108,7 +108,7 @@ def test_rules_that_are_loaded_anew_count_from_nought() -> None:
 @pytest.mark.parametrize("is_anew", [False, True])
 def test_clients_that_have_just_become_busy_are_missed_whatever_was_long_ago(is_anew: bool) -> None:
     """Before them: a quiet day, or other rules with counters of their own."""
-    habit, first = Habit(), 0 if is_anew else 9000
+    habit, first = TrafficBaseline(), 0 if is_anew else 9000
     habit.take("asked=9000 left=0 answered=9000", DAY - EVERY if is_anew else 0)
     counts = [first + count for count in (1, 50, 100, 100, 100)]
     said = [habit.take(f"asked={n} left=0 answered={n}", DAY + EVERY * place) for place, n in enumerate(counts)]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients that have fallen silent, and whether their own security groups are why."""
+"""Test the detection of clients that stopped sending because of their own security groups."""
 
 from __future__ import annotations
 

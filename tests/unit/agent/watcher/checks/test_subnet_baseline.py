@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is remembered of the clients' subnets. What their network ACLs keep back is in test_vpc_path.py."""
+"""Test the baseline of client subnets with internet access. test_vpc_path.py covers blocking network ACLs."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from evernat.watcher.checks.subnet_baseline import MEANT_SECONDS, SubnetBaseline
+from evernat.watcher.checks.subnet_baseline import EXPIRY_SECONDS, SubnetBaseline
 
 NOWHERE = {"RouteTableId": "rtb-closed", "Routes": []}
 OURS = {"RouteTableId": "rtb-ours", "Routes": []}
@@ -21,9 +21,11 @@ def found(before: SubnetBaseline, table: dict[str, Any] | None, now: float) -> l
 def test_a_subnet_that_was_led_away_is_told_for_a_day() -> None:
     before = SubnetBaseline()
     assert found(before, NOWHERE, 0) == found(before, OURS, 1) == []
-    text = "subnet-1, whose clients used the pair, is now associated with rtb-closed, which has no route for 0.0.0.0/0"
-    assert found(before, NOWHERE, MEANT_SECONDS) == [(text, True)]
-    assert found(before, NOWHERE, MEANT_SECONDS + 2) == []
+    text = (
+        "subnet-1, whose clients used the cluster, is now associated with rtb-closed, which has no route for 0.0.0.0/0"
+    )
+    assert found(before, NOWHERE, EXPIRY_SECONDS) == [(text, True)]
+    assert found(before, NOWHERE, EXPIRY_SECONDS + 2) == []
 
 
 def test_a_subnet_that_was_deleted_is_forgotten() -> None:

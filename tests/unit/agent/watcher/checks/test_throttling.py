@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWS holds back because the instance type is too small: read, remembered and told."""
+"""Test how counts of packets that exceed the network allowances of the instance are read, stored and reported."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The health of the path: what a host makes of its probes, and what two hosts make of each other's."""
+"""Test the internet access check: how one node evaluates its probes, and when two nodes fail over."""
 
 from __future__ import annotations
 
@@ -294,7 +294,7 @@ def test_targets_that_never_answer_are_told_once_and_move_nothing(log: Recorder,
     assert not rounds.run(50, here)
     assert rounds.attribute.settled == uplink.UNKNOWN
     assert rounds.asked_other == 0
-    assert [(level, fields["reason"]) for level, fields in log.lines] == [("warning", uplink.MUTE[here])]
+    assert [(level, fields["reason"]) for level, fields in log.lines] == [("warning", uplink.NEVER_REACHED[here])]
 
 
 def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
@@ -302,7 +302,10 @@ def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
     rounds.answered = False
     rounds.run(20, here=True)
     rounds.run(20, here=False)
-    assert [fields["reason"] for _unused, fields in log.lines] == [uplink.MUTE[True], uplink.MUTE[False]]
+    assert [fields["reason"] for _unused, fields in log.lines] == [
+        uplink.NEVER_REACHED[True],
+        uplink.NEVER_REACHED[False],
+    ]
 
 
 def test_while_the_own_attribute_may_still_be_good_nobody_is_asked(log: Recorder) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What stands round the interface and cuts the clients off: the hosts see it in EC2's answers, as `verify` does."""
+"""Test that nodes find the same VPC settings that block client traffic as the `verify` playbook does."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from _evernat_core.api import ApiError
 from evernat.aws.boto_format import from_xml
 from evernat.watcher.checks.drift_scan import DriftScanner
 from evernat.watcher.checks.silent_clients import ActiveClients
-from evernat.watcher.checks.subnet_baseline import MEANT_SECONDS, SubnetBaseline
+from evernat.watcher.checks.subnet_baseline import EXPIRY_SECONDS, SubnetBaseline
 from evernat.watcher.checks.vpc_path import PrimaryInterface, Reader, VpcPath
 from evernat.watcher.modes import eni
 
@@ -370,7 +370,7 @@ def test_a_subnet_that_is_closed_now_is_told_for_a_day() -> None:
     before = SubnetBaseline()
     assert look(before, 0.0, route(ENI)) == []
     assert "acl-3 of subnet-3" in look(before, 90.0, route(ENI), ("subnet-3",))[0]
-    assert look(before, MEANT_SECONDS + 1, route(ENI), ("subnet-3",)) == []
+    assert look(before, EXPIRY_SECONDS + 1, route(ENI), ("subnet-3",)) == []
 
 
 def test_a_subnet_that_another_route_table_has_taken() -> None:
@@ -379,7 +379,7 @@ def test_a_subnet_that_another_route_table_has_taken() -> None:
     (text,) = look(before, 90.0, route("local", "10.0.0.0/16"), led="rtb-new")
     assert (
         text
-        == "subnet-3, whose clients used the pair, is now associated with rtb-new, which has no route for 0.0.0.0/0"
+        == "subnet-3, whose clients used the cluster, is now associated with rtb-new, which has no route for 0.0.0.0/0"
     )
     assert look(before, 180.0, route("nat-1"), led="rtb-new") == [], "its clients have another way"
     assert look(before, 270.0, route("nat-1", state="blackhole"), led="rtb-new") == [], "and are no longer ours"
@@ -416,7 +416,7 @@ def silent(*out: str) -> list[str]:
 def test_silent_clients_whose_own_groups_let_nothing_out_are_told() -> None:
     for rules in ([], [permission("-1", "<ipRanges><item><cidrIp>10.0.0.0/16</cidrIp></item></ipRanges>")]):
         (reason,) = silent(*rules)
-        assert "their own security groups let nothing out to the internet: sg-app" in reason
+        assert "their own security groups allow no traffic to the internet: sg-app" in reason
         assert drift.cuts_off(reason)
 
 

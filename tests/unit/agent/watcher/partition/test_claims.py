@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts that may be cut off from each other: what they tell and ask by way of EC2, and the way home."""
+"""Test how two nodes write and read claims in EC2 during a network partition, and test failback."""
 
 from __future__ import annotations
 
@@ -21,20 +21,19 @@ from evernat.replication.conntrackd import ReplicaError
 from evernat.replication.follower import MultiServiceFollower
 from evernat.watcher.attributes import Attribute
 from evernat.watcher.decision import BARRED, CLAIMED, FREE, LOST, UNKNOWN, ProbeThresholds, decide
-from evernat.watcher.failback import AGAIN_SECONDS as WISH_AGAIN
-from evernat.watcher.failback import Failback
+from evernat.watcher.failback import REQUEST_TIMEOUT_SECONDS, Failback
 from evernat.watcher.partition.claims import (
-    AGAIN_SECONDS,
-    ASK_AFTER,
-    ASK_LATEST,
-    ASK_SECONDS,
-    HEARD_SECONDS,
-    LATEST,
-    MORE_ANSWERS,
-    MORE_SECONDS,
-    RENEWAL,
+    CONFIRM_SECONDS,
+    CONFIRMATIONS,
+    FIRST_QUERY_SECONDS,
+    MAX_QUERY_SECONDS,
+    MAX_RENEW_SECONDS,
+    MAX_RETRY_SECONDS,
+    MIN_QUERY_SECONDS,
+    MIN_RENEW_SECONDS,
+    RENEW_MARGIN_SECONDS,
     SILENT_SECONDS,
-    SOONEST,
+    WITHDRAW_SECONDS,
     Claims,
 )
 
@@ -102,23 +101,23 @@ def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) ->
     assert world.asked == []
     world.rounds(0.2, here=True)
     assert world.asked == ["claim"]  # a question would take its time, and an old answer would be wrong
-    assert world.claimed == [SOONEST + RENEWAL] == [12.0]
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS] == [12.0]
     world.rounds(3600, here=True)
-    assert world.claimed[-1] == LATEST + RENEWAL == 37.0
-    assert len(world.claimed) < 3600 / LATEST + 60
+    assert world.claimed[-1] == MAX_RENEW_SECONDS + RENEW_MARGIN_SECONDS == 37.0
+    assert len(world.claimed) < 3600 / MAX_RENEW_SECONDS + 60
     assert set(world.asked[1:]) == {"sure", "claim"}
-    world.rounds(HEARD_SECONDS, here=True, host_answers=True)
+    world.rounds(WITHDRAW_SECONDS, here=True, host_answers=True)
     assert world.claimed[-1] != 0
     world.rounds(0.2, here=True, host_answers=True)
     assert world.claimed[-1] == 0  # the other host need not be told any more
     world.rounds(1, here=True)
-    assert world.claimed[-1] == SOONEST + RENEWAL
+    assert world.claimed[-1] == MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS
 
 
 def test_the_first_claim_is_short_however_long_the_hosts_have_heard_each_other(world: World) -> None:
     world.rounds(600, here=True, host_answers=True)
     world.rounds(1, here=True)
-    assert world.claimed == [SOONEST + RENEWAL]
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
 
 
 def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world: World) -> None:
@@ -126,12 +125,12 @@ def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world
     world.answers = False
     world.rounds(SILENT_SECONDS + 0.2, here=True)
     world.answers = True
-    world.rounds(ASK_AFTER - SILENT_SECONDS - 0.2, here=True)
+    world.rounds(FIRST_QUERY_SECONDS - SILENT_SECONDS - 0.2, here=True)
     assert world.asked == ["claim"] * 2
 
 
 def test_who_does_not_serve_asks_before_it_may_take_over(world: World) -> None:
-    world.rounds(ASK_AFTER, here=False)
+    world.rounds(FIRST_QUERY_SECONDS, here=False)
     assert world.claims.is_claimed()
     world.rounds(0.3, here=False)
     assert world.asked == ["others"] * 2  # the second one takes no time: the cluster still waits for the other host
@@ -143,7 +142,7 @@ def test_who_does_not_serve_asks_before_it_may_take_over(world: World) -> None:
 
 def test_in_a_long_cut_ec2_is_asked_less_often(world: World) -> None:
     world.rounds(600, here=False)
-    assert 600 / ASK_LATEST <= len(world.asked) <= 600 / ASK_LATEST + 30
+    assert 600 / MAX_QUERY_SECONDS <= len(world.asked) <= 600 / MAX_QUERY_SECONDS + 30
 
 
 def test_what_is_claimed_is_asked_for_again_when_the_claim_ends(world: World) -> None:
@@ -172,7 +171,7 @@ def test_an_outage_of_ec2_that_is_over_delays_no_takeover(world: World) -> None:
     world.answers = True
     world.rounds(60, here=False, answers=True, host_answers=True)
     world.rounds(0.1, here=False)
-    assert seconds_until_free(world) <= ASK_AFTER + 0.3
+    assert seconds_until_free(world) <= FIRST_QUERY_SECONDS + 0.3
 
 
 def test_a_claim_waits_for_no_pause_after_old_errors(world: World) -> None:
@@ -200,14 +199,14 @@ def test_the_end_of_a_claim_is_noticed_at_once(world: World, monkeypatch: pytest
 def test_where_ec2_has_trouble_one_answer_says_too_little(world: World) -> None:
     """The same trouble may hold up the other host's claim."""
     world.answers = False
-    world.rounds(ASK_AFTER + 0.2, here=False)
+    world.rounds(FIRST_QUERY_SECONDS + 0.2, here=False)
     world.answers = True
     asked = len(world.asked)
-    world.rounds(MORE_SECONDS, here=False)
+    world.rounds(CONFIRM_SECONDS, here=False)
     assert len(world.asked) > asked
     assert world.claims.is_claimed() == UNKNOWN
-    assert seconds_until_free(world) <= MORE_ANSWERS * (MORE_SECONDS + 0.2)
-    assert len(world.asked) - asked >= 1 + MORE_ANSWERS
+    assert seconds_until_free(world) <= CONFIRMATIONS * (CONFIRM_SECONDS + 0.2)
+    assert len(world.asked) - asked >= 1 + CONFIRMATIONS
 
 
 @pytest.mark.parametrize("stop", [0.0, 10.0])
@@ -216,10 +215,10 @@ def test_who_has_claimed_what_it_had_lost_leaves_it_alone(world: World, stop: fl
     world.rounds(1, here=True, host_answers=True)
     world.rounds(3, here=True)
     world.lost = True
-    assert world.rounds(SOONEST + stop, here=True)
-    world.rounds(LATEST - stop, here=False)
+    assert world.rounds(MIN_RENEW_SECONDS + stop, here=True)
+    world.rounds(MAX_RENEW_SECONDS - stop, here=False)
     assert world.claims.is_claimed() == CLAIMED
-    world.rounds(RENEWAL, here=False)
+    world.rounds(RENEW_MARGIN_SECONDS, here=False)
     assert not world.claims.is_claimed()
 
 
@@ -230,7 +229,7 @@ def test_who_knows_that_it_has_lost_it_claims_nothing_and_may_take_it_back(world
     assert world.rounds(1, here=True, answers=True, host_answers=True)
     assert world.rounds(3, here=True)
     assert world.claimed == []
-    world.rounds(ASK_AFTER + 0.3, here=False)
+    world.rounds(FIRST_QUERY_SECONDS + 0.3, here=False)
     assert not world.claims.is_claimed()
 
 
@@ -240,8 +239,8 @@ def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
     world.rounds(1, here=True, answers=True, host_answers=True)
     assert world.rounds(1, here=True)
     world.lost = False
-    assert not world.rounds(ASK_SECONDS, here=True)
-    assert world.claimed == [SOONEST + RENEWAL]
+    assert not world.rounds(MIN_QUERY_SECONDS, here=True)
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
 
 
 def test_a_claim_needs_one_good_answer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -254,7 +253,7 @@ def test_a_claim_needs_one_good_answer(world: World, monkeypatch: pytest.MonkeyP
 
     monkeypatch.setattr(world, "is_lost", fails)
     world.rounds(20, here=True)
-    assert len(world.claimed) == 1 + 20 // SOONEST
+    assert len(world.claimed) == 1 + 20 // MIN_RENEW_SECONDS
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)  # it has no doubts
 
 
@@ -264,7 +263,7 @@ def test_a_bad_way_between_the_zones_is_no_reason_to_ask_all_the_time(world: Wor
     dice = random.Random(1)
     for _unused in range(6000):
         world.rounds(0.1, here, answers=not here, host_answers=dice.random() < (2 / 3) ** 2)
-    assert 0 < len(world.asked) <= 2 * 600 / SOONEST
+    assert 0 < len(world.asked) <= 2 * 600 / MIN_RENEW_SECONDS
     assert 0 not in world.claimed
 
 
@@ -274,14 +273,14 @@ def test_a_claim_that_did_not_reach_ec2_is_made_again_at_the_next_silence(world:
     world.rounds(0.5, here=True)
     world.rounds(0.5, here=True, host_answers=True)
     world.rounds(0.5, here=True)
-    assert world.claimed == [SOONEST + RENEWAL] * 2
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS] * 2
 
 
 def test_what_ec2_does_not_say_is_not_known(world: World, log: Recorder) -> None:
     world.answers = False
     world.rounds(10, here=False)
     assert world.claims.is_claimed()
-    assert len(world.asked) <= 10 / AGAIN_SECONDS + 4
+    assert len(world.asked) <= 10 / MAX_RETRY_SECONDS + 4
     assert len(log.lines) == 1
 
 
@@ -308,13 +307,13 @@ def test_what_the_slow_check_finds_here_again_is_not_lost(world: World) -> None:
 def test_hosts_that_hear_each_other_do_not_press_an_ec2_that_is_away(world: World) -> None:
     world.answers = False
     world.rounds(300, here=True, host_answers=True, missed=True)
-    assert len(world.asked) <= 300 / LATEST + 1
+    assert len(world.asked) <= 300 / MAX_RENEW_SECONDS + 1
 
 
 def test_what_leads_to_nobody_is_not_lost(world: World) -> None:
     assert not world.rounds(300, here=True, host_answers=True, missed=True)
     assert set(world.asked) == {"sure"}
-    assert len(world.asked) <= 300 / LATEST + 1
+    assert len(world.asked) <= 300 / MAX_RENEW_SECONDS + 1
 
 
 def test_who_comes_back_and_is_not_alone_gives_way_at_once(world: World) -> None:
@@ -376,7 +375,7 @@ def test_a_claim_waits_for_no_other_question(world: World, monkeypatch: pytest.M
     slow = world.claims._background.thread
     assert slow is not None
     world.rounds(SILENT_SECONDS + 0.2, here=True)
-    assert world.claimed == [SOONEST + RENEWAL]
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
     answered.set()
     slow.join()
 
@@ -409,7 +408,7 @@ def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World, mo
     thread = Mock()  # it never ends
     monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
     for heard in (True, False, True, False):
-        world.rounds(SOONEST, here=True, host_answers=heard)
+        world.rounds(MIN_RENEW_SECONDS, here=True, host_answers=heard)
     assert thread.call_count == 1
 
 
@@ -533,7 +532,7 @@ def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log
     assert after(1) is None
     assert after(299) is None
     assert after(2) == 1
-    assert after(WISH_AGAIN - 1) == 1
+    assert after(REQUEST_TIMEOUT_SECONDS - 1) == 1
     assert after(2) == 0  # Pacemaker has forgotten it, or could not fulfil it
     assert after(299) == 0
     assert after(2) == 1
@@ -596,7 +595,7 @@ def test_where_both_serve_ec2_is_asked_at_once_and_then_now_and_then(world: Worl
     world.asked.clear()
     world.rounds(0.1, here=True, answers=True, host_answers=True)
     assert world.asked == ["doubt"]
-    world.rounds(2.5 * ASK_SECONDS, here=True, answers=True, host_answers=True)
+    world.rounds(2.5 * MIN_QUERY_SECONDS, here=True, answers=True, host_answers=True)
     assert world.asked == ["doubt"] * 3
 
 
@@ -606,7 +605,7 @@ def test_who_serves_alone_again_has_lost_nothing(world: World) -> None:
     world.lost = True
     assert world.rounds(1, here=True, answers=True, host_answers=True)
     world.lost = False
-    assert not world.rounds(ASK_SECONDS, here=True, host_answers=True)
+    assert not world.rounds(MIN_QUERY_SECONDS, here=True, host_answers=True)
 
 
 def test_who_has_lost_it_in_a_silence_asks_now_and_then_and_believes_no_old_answer(world: World) -> None:
@@ -614,7 +613,7 @@ def test_who_has_lost_it_in_a_silence_asks_now_and_then_and_believes_no_old_answ
     world.lost = True
     world.rounds(1, here=True, answers=True, host_answers=True)
     world.asked.clear()
-    world.rounds(2 * ASK_SECONDS, here=True)
+    world.rounds(2 * MIN_QUERY_SECONDS, here=True)
     assert world.asked == ["doubt"] * 2
 
 
@@ -622,7 +621,7 @@ def test_the_end_of_a_claim_is_one_call(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(1, here=True)
     world.rounds(60, here=True, host_answers=True)
-    assert (world.asked, world.claimed) == (["claim"] * 2, [SOONEST + RENEWAL, 0.0])
+    assert (world.asked, world.claimed) == (["claim"] * 2, [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS, 0.0])
 
 
 def test_who_takes_it_back_claims_it_anew(world: World) -> None:
@@ -631,7 +630,7 @@ def test_who_takes_it_back_claims_it_anew(world: World) -> None:
     world.rounds(0.5, here=False, answers=True, host_answers=True)
     world.rounds(0.5, here=True, host_answers=True)
     world.rounds(SILENT_SECONDS + 0.2, here=True)
-    assert world.claimed == [SOONEST + RENEWAL] * 2
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS] * 2
 
 
 def test_each_outage_of_ec2_is_logged(world: World, log: Recorder) -> None:
@@ -642,7 +641,7 @@ def test_each_outage_of_ec2_is_logged(world: World, log: Recorder) -> None:
 
 def test_only_the_first_error_of_a_silence_makes_a_host_ask_again(world: World) -> None:
     """Otherwise an EC2 that throttles every second call would keep it from taking over for ever."""
-    world.rounds(ASK_AFTER - 0.1, here=False)
+    world.rounds(FIRST_QUERY_SECONDS - 0.1, here=False)
     for _unused in range(100):
         world.answers = len(world.asked) % 2 == 1
         world.rounds(0.1, here=False)
@@ -670,9 +669,9 @@ def test_ec2_gets_more_time_only_after_its_first_error(world: World, monkeypatch
 def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world: World) -> None:
     """The same trouble may hold up its renewal."""
     world.answers = False
-    world.rounds(ASK_AFTER + 0.2, here=False)
+    world.rounds(FIRST_QUERY_SECONDS + 0.2, here=False)
     world.answers = True
-    world.rounds(MORE_SECONDS, here=False)
+    world.rounds(CONFIRM_SECONDS, here=False)
     world.others = 12
     world.rounds(3, here=False)
     world.others, world.asked = 0, []
@@ -682,13 +681,13 @@ def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world:
 
 def test_who_has_stopped_in_a_silence_gives_the_other_host_time_to_claim(world: World) -> None:
     world.rounds(3, here=True)
-    world.rounds(ASK_AFTER - 0.1, here=False)
+    world.rounds(FIRST_QUERY_SECONDS - 0.1, here=False)
     assert "others" not in world.asked
 
 
 def test_a_claim_that_is_about_to_end_is_asked_for_again_within_half_a_second(world: World) -> None:
     world.others = 0.1
-    world.rounds(ASK_AFTER + 0.3, here=False)
+    world.rounds(FIRST_QUERY_SECONDS + 0.3, here=False)
     world.others = 0
     assert 0 < seconds_until_free(world) <= 0.5
     assert len(world.asked) <= 3
@@ -696,7 +695,7 @@ def test_a_claim_that_is_about_to_end_is_asked_for_again_within_half_a_second(wo
 
 def test_a_claim_that_is_about_to_end_is_not_asked_for_in_each_round(world: World) -> None:
     world.others = 0.1
-    world.rounds(ASK_AFTER + 3, here=False)
+    world.rounds(FIRST_QUERY_SECONDS + 3, here=False)
     assert len(world.asked) <= 10
 
 
@@ -711,7 +710,7 @@ def test_an_own_claim_hides_nothing_once_the_hosts_have_heard_each_other(world: 
     world.rounds(1, here=True, host_answers=True)
     world.rounds(3, here=True)
     world.lost = True
-    assert world.rounds(SOONEST, here=True)
+    assert world.rounds(MIN_RENEW_SECONDS, here=True)
     assert world.rounds(1, here=True, answers=True, host_answers=True)
-    world.rounds(ASK_AFTER + 0.3, here=False)
+    world.rounds(FIRST_QUERY_SECONDS + 0.3, here=False)
     assert not world.claims.is_claimed()

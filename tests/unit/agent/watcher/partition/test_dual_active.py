@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts that both serve share what the clients send, until one of them has stopped."""
+"""Test that two active nodes mirror client packets until one of them stops."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The other host has taken the interface, and is not heard."""
+"""Test the hold-off that applies after an unreachable peer has taken the floating ENI."""
 
 from __future__ import annotations
 
@@ -134,7 +134,7 @@ def test_hosts_that_both_fail_aws_checks_do_not_fight() -> None:
     rig.rounds(1, here=True)
     rig.lost_at = rig.at
     assert rig.rounds(60)
-    assert "is not heard" in rig.log.last()["reason"]
+    assert "is unreachable" in rig.log.last()["reason"]
 
 
 def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
@@ -168,7 +168,7 @@ def test_it_is_told_once() -> None:
     rig = Rig()
     rig.rounds(60)
     warnings = [fields["reason"] for level, fields in rig.log.lines if level == "warning"]
-    assert warnings == ["the other host has taken the interface, and is not heard"]
+    assert warnings == ["the peer has taken the floating ENI and is unreachable"]
 
 
 @pytest.mark.parametrize("host_answers", [False, True])
