@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""EC2 through boto3 and amazon.aws, under one deadline. This module util is PRIVATE to the collection.
+"""boto3 wrappers that retry AWS calls until a deadline, for the modules and action plugins.
 
-All that the collection takes from amazon.aws is imported here. Errors are the engine's ApiError. amazon.aws's own
-helpers retry for minutes and know no deadline, so calls go to the client without them and are retried here.
+The helpers of amazon.aws retry for minutes and have no deadline, so these classes call the boto3 client directly and do
+their own retries. Failed calls raise ApiError. Other module utils use amazon.aws only through this one.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -21,7 +23,7 @@ try:
     import botocore.exceptions
     import botocore.parsers
 except ImportError:
-    pass  # AnsibleAWSModule says what is missing
+    pass  # AnsibleAWSModule reports the missing library
 
 from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
 from ansible_collections.amazon.aws.plugins.module_utils.modules import AnsibleAWSModule
@@ -38,15 +40,16 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
-CALL_TIMEOUT = 10.0
-SLOW = {"describe_images": 45.0}  # EC2 looks through all public ones
-# boto3 fixes a client's timeouts when it is made: one client for each of these, made when it is needed.
-TIMEOUTS = (*SLOW.values(), CALL_TIMEOUT, 5.0, 2.0, 1.0, 0.5)
+CALL_TIMEOUT = 10.0  # seconds
+SLOW_CALL_TIMEOUTS = {"describe_images": 45.0}  # EC2 searches all public images
+# A boto3 client's timeouts are fixed at creation, so one client is created on demand for each of these values
+# (seconds).
+TIMEOUTS = (*SLOW_CALL_TIMEOUTS.values(), CALL_TIMEOUT, 5.0, 2.0, 1.0, 0.5)
 
 
-# The most that EC2 gives.
-PAGE = 1000
-PAGES = {"describe_route_tables": 100, "describe_instance_types": 100, "describe_launch_templates": 200}
+# The largest MaxResults that EC2 accepts.
+MAX_PAGE_SIZE = 1000
+SMALLER_PAGE_SIZES = {"describe_route_tables": 100, "describe_instance_types": 100, "describe_launch_templates": 200}
 UNPAGED = (
     "describe_auto_scaling_groups",
     "describe_addresses",
@@ -60,7 +63,7 @@ Self = TypeVar("Self", bound="Api")
 
 
 class Failure(Exception):
-    """The module fails with this message; `details` go into its result."""
+    """An error that fails the Ansible module. `details` are added to the module's result."""
 
     def __init__(self, message: str, **details: Any) -> None:
         super().__init__(message)
@@ -68,12 +71,12 @@ class Failure(Exception):
 
 
 def make_module(argument_spec: dict[str, Any], **settings: Any) -> AnsibleAWSModule:
-    """An AWS module with check mode, which accepts amazon.aws's common options."""
+    """Create an Ansible module that supports check mode and the common options of amazon.aws."""
     return AnsibleAWSModule(argument_spec=argument_spec, supports_check_mode=True, **settings)
 
 
 class Api:
-    """One of AWS's services, under a deadline."""
+    """A client for one AWS service, whose calls share a deadline."""
 
     def __init__(
         self,
@@ -82,20 +85,20 @@ class Api:
         deadline: float,
         rng: Optional[random.Random] = None,
     ) -> None:
-        """connect: makes a boto3 client whose calls take at most so many seconds."""
+        """Store `connect`, which creates a boto3 client with the given timeout in seconds."""
         self._make_client = connect
         self._clients: dict[float, Any] = {}
-        self._connecting = threading.Lock()  # threads may share a client of boto3's, and may not make one at once
+        self._connecting = threading.Lock()  # boto3 clients are thread-safe, but creating them is not
         self._clock = clock
         self._deadline = deadline
         self._rng = rng or random.Random()
 
     def request(self, operation: str, **parameters: Any) -> Any:
-        """A call that may be repeated, retried until the deadline. Raises ApiError."""
+        """Make an idempotent call, with retries until the deadline. Raise ApiError on failure."""
         return self.retrying(lambda left: self.request_once(operation, left, **parameters))
 
     def retrying(self, call: Callable[[float], Any]) -> Any:
-        """Carry out a call that may be repeated, until it succeeds, is refused for good, or the deadline passes."""
+        """Retry an idempotent call until it succeeds, fails permanently, or the deadline passes."""
         return ask_again(
             lambda: call(max(self._deadline - self._clock.now(), TIMEOUTS[-1])),
             self._clock,
@@ -104,39 +107,39 @@ class Api:
         )
 
     def with_deadline(self: Self, seconds: float) -> Self:
-        """The same, which shares its clients, under a deadline so many seconds from now. Its own stays the last."""
+        """Return a copy that shares the boto3 clients and expires in `seconds`, but no later than this object."""
         other = copy.copy(self)
         other._deadline = min(self._deadline, self._clock.now() + seconds)
         return other
 
-    def concurrently(self, questions: Mapping[str, Callable[[], Any]]) -> dict[str, Any]:
-        """The answers by their names. Raises what the first question that failed has raised."""
-        self.connect()  # what is wrong with it is said once
-        with ThreadPoolExecutor(len(questions)) as pool:
-            asked = {name: pool.submit(question) for name, question in questions.items()}
-            return {name: each.result() for name, each in asked.items()}
+    def concurrently(self, queries: Mapping[str, Callable[[], Any]]) -> dict[str, Any]:
+        """Run the queries in threads and return their results by name. Raise the first failed query's error."""
+        self.connect()  # so that a configuration error is reported only once
+        with ThreadPoolExecutor(len(queries)) as pool:
+            futures = {name: pool.submit(query) for name, query in queries.items()}
+            return {name: each.result() for name, each in futures.items()}
 
     def connect(self) -> None:
-        """Make the client. boto3 can't make two at once, not even for two services."""
+        """Create the client ahead of any threads: boto3 cannot create two at once, even for different services."""
         self._client(min(self._deadline - self._clock.now(), CALL_TIMEOUT))
 
     def pause(self, seconds: float) -> bool:
-        """Sleep, if the deadline allows it."""
+        """Sleep and return True, or return False at once if the sleep would reach the deadline."""
         if self._clock.now() + seconds >= self._deadline:
             return False
         self._clock.sleep(seconds)
         return True
 
     def request_once(self, operation: str, timeout: float, **parameters: Any) -> Any:
-        """A call that is not repeated. What comes in pages is put together. Raises ApiError."""
+        """Make a call without retries and merge the pages of its response. Raise ApiError on failure."""
         try:
-            call = getattr(self._client(min(timeout, SLOW.get(operation, CALL_TIMEOUT))), operation)
-            answer = call(**parameters)
-            while answer.get("NextToken") and "MaxRecords" not in parameters:
-                more = call(**parameters, NextToken=answer["NextToken"])
-                told = {key: [*answer[key], *value] for key, value in more.items() if isinstance(value, list)}
-                answer = {"NextToken": None, **more, **told}
-            return answer
+            call = getattr(self._client(min(timeout, SLOW_CALL_TIMEOUTS.get(operation, CALL_TIMEOUT))), operation)
+            response = call(**parameters)
+            while response.get("NextToken") and "MaxRecords" not in parameters:
+                more = call(**parameters, NextToken=response["NextToken"])
+                merged = {key: [*response[key], *value] for key, value in more.items() if isinstance(value, list)}
+                response = {"NextToken": None, **more, **merged}
+            return response
         except (
             botocore.exceptions.ClientError,
             botocore.exceptions.BotoCoreError,
@@ -153,23 +156,23 @@ class Api:
 
 
 class Iam(Api):
-    """The account's IAM."""
+    """A client for IAM."""
 
     def role(self, name: str) -> dict[str, Any]:
-        """A role with its own policies, the ARNs of its managed ones, and the roles of the profile of its name."""
+        """Return a role, its inline policies, its managed policy ARNs, and the instance profile of that name."""
         try:
             profile = self.request("get_instance_profile", InstanceProfileName=name)["InstanceProfile"]
         except ApiError as error:
-            profile = _nothing(error)
+            profile = _empty_if_missing(error)
         try:
             role = self.request("get_role", RoleName=name)["Role"]
         except ApiError as error:
-            return {"role": _nothing(error), "profile": profile}
+            return {"role": _empty_if_missing(error), "profile": profile}
         managed = [policy["PolicyArn"] for policy in self._managed(name)]
         return {"role": role, "profile": profile, "managed": managed, "policies": self._inline(name)}
 
     def policies(self, profile: str) -> dict[str, Any]:
-        """The policies of an instance profile's role, inline and managed ones: each name with its document."""
+        """Return the inline and managed policy documents of an instance profile's role, by name."""
         found = self.request("get_instance_profile", InstanceProfileName=profile)["InstanceProfile"]["Roles"]
         documents: dict[str, Any] = {}
         for role in (each["RoleName"] for each in found):
@@ -177,12 +180,12 @@ class Iam(Api):
             for policy in self._managed(role):
                 arn = policy["PolicyArn"]
                 version = self.request("get_policy", PolicyArn=arn)["Policy"]["DefaultVersionId"]
-                answer = self.request("get_policy_version", PolicyArn=arn, VersionId=version)
-                documents[policy["PolicyName"]] = answer["PolicyVersion"]["Document"]
+                response = self.request("get_policy_version", PolicyArn=arn, VersionId=version)
+                documents[policy["PolicyName"]] = response["PolicyVersion"]["Document"]
         return documents
 
     def _inline(self, role: str) -> dict[str, Any]:
-        """A role's own policies: each name with its document."""
+        """Return a role's inline policy documents by name."""
         names = self.request("list_role_policies", RoleName=role)["PolicyNames"]
         return {
             name: self.request("get_role_policy", RoleName=role, PolicyName=name)["PolicyDocument"] for name in names
@@ -193,9 +196,9 @@ class Iam(Api):
 
 
 class Ec2(Api):
-    """The EC2 of a module's region; a `Client` of the engine.
+    """A client for EC2 in one region. Implements the `Client` protocol of _evernat_core/eni_move.py.
 
-    raw: the last answer about an interface, as EC2 gave it.
+    raw: the most recent description of an ENI, in boto3's format.
     """
 
     def __init__(
@@ -207,7 +210,7 @@ class Ec2(Api):
     def region(self) -> str:
         return str(self._client(CALL_TIMEOUT).meta.region_name)
 
-    # The engine's client: one call each, no retries.
+    # The `Client` protocol: one call each, no retries.
 
     def describe(self, interface_id: str, timeout: float) -> Interface:
         found = self._interfaces({"network-interface-id": interface_id}, timeout)
@@ -217,14 +220,14 @@ class Ec2(Api):
         return to_interface(found[0])
 
     def attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> str:
-        answer = self.request_once(
+        response = self.request_once(
             "attach_network_interface",
             timeout,
             NetworkInterfaceId=interface_id,
             InstanceId=instance_id,
             DeviceIndex=device_index,
         )
-        return str(answer["AttachmentId"])
+        return str(response["AttachmentId"])
 
     def detach(self, attachment_id: str, force: bool, timeout: float) -> None:
         self.request_once("detach_network_interface", timeout, AttachmentId=attachment_id, Force=force)
@@ -232,7 +235,7 @@ class Ec2(Api):
     # Calls that are retried until the deadline.
 
     def interface(self, interface_id: str) -> Interface:
-        """Read one interface; ApiError InvalidNetworkInterfaceID.NotFound if there is none."""
+        """Return one ENI. Raise ApiError (InvalidNetworkInterfaceID.NotFound) if it does not exist."""
         return self.retrying(lambda left: self.describe(interface_id, left))
 
     def interfaces(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
@@ -248,21 +251,21 @@ class Ec2(Api):
         return self.list_all("describe_security_groups", "SecurityGroups", filters)
 
     def list_all(self, operation: str, name: str, filters: dict[str, Any], **more: Any) -> list[dict[str, Any]]:
-        """All that a Describe call tells under a name. more: its other parameters."""
+        """Return all items under the key `name` of a Describe response. `more` holds extra call parameters."""
         return self.retrying(lambda left: self._read(operation, name, filters, left, **more))
 
     def instance(self, instance_id: str) -> dict[str, Any]:
-        """Read one instance; ApiError InvalidInstanceID.NotFound if there is none."""
+        """Return one instance. Raise ApiError (InvalidInstanceID.NotFound) if it does not exist."""
         for instance in self.instances({"instance-id": instance_id}):
             return instance
         raise ApiError("InvalidInstanceID.NotFound", f"The instance ID '{instance_id}' does not exist")
 
     def interface_limit(self, instance_type: str) -> int:
-        """How many network interfaces an instance of this type takes."""
-        answer = self.retrying(
+        """Return the maximum number of ENIs for an instance type."""
+        response = self.retrying(
             lambda left: self.request_once("describe_instance_types", left, InstanceTypes=[instance_type])
         )
-        return int(answer["InstanceTypes"][0]["NetworkInfo"]["MaximumNetworkInterfaces"])
+        return int(response["InstanceTypes"][0]["NetworkInfo"]["MaximumNetworkInterfaces"])
 
     def set_delete_on_termination(self, interface_id: str, attachment_id: str, value: bool) -> None:
         self._modify(interface_id, Attachment={"AttachmentId": attachment_id, "DeleteOnTermination": value})
@@ -271,7 +274,7 @@ class Ec2(Api):
         self._modify(interface_id, SourceDestCheck={"Value": value})
 
     def _modify(self, interface_id: str, **attribute: Any) -> None:
-        # Setting an attribute to a value may be repeated after a lost reply.
+        # Setting an attribute is idempotent, so a retry after a lost response is safe.
         self.retrying(
             lambda left: self.request_once(
                 "modify_network_interface_attribute", left, NetworkInterfaceId=interface_id, **attribute
@@ -284,22 +287,25 @@ class Ec2(Api):
     def _read(
         self, operation: str, name: str, filters: dict[str, Any], timeout: float, **more: Any
     ) -> list[dict[str, Any]]:
-        """What a call tells under a name."""
+        """Make one Describe call and return the items under the key `name`."""
         return list(self.request_once(operation, timeout, **describe_parameters(operation, filters), **more)[name])
 
 
 def describe_parameters(operation: str, filters: Mapping[str, Any]) -> dict[str, Any]:
-    """A Describe call's parameters.
+    """Return the filter and pagination parameters for a Describe call.
 
-    By filter, also for an id: EC2 throttles unfiltered reads five times as early. In pages: it refuses to tell of an
-    account's interfaces at once if there are many.
+    Even a lookup by ID uses a filter, because EC2 throttles unfiltered reads five times sooner. Calls are paginated
+    because EC2 rejects an unpaginated listing in an account with many ENIs.
     """
-    pages = {} if operation in UNPAGED else {"MaxResults": PAGES.get(operation, PAGE)}
+    pages = {} if operation in UNPAGED else {"MaxResults": SMALLER_PAGE_SIZES.get(operation, MAX_PAGE_SIZE)}
     return {"Filters": ansible_dict_to_boto3_filter_list(dict(filters)), **pages}
 
 
 def client_factory(module: AnsibleAWSModule, service: str = "ec2") -> Callable[[float], Any]:
-    """Clients with the module's options and, unless its aws_config says otherwise, the given seconds for a call."""
+    """Return a function that creates a boto3 client from the module's options and a timeout in seconds.
+
+    The module's aws_config option overrides the timeout.
+    """
 
     def connect(seconds: float) -> Any:
         config = botocore.config.Config(
@@ -313,7 +319,10 @@ def client_factory(module: AnsibleAWSModule, service: str = "ec2") -> Callable[[
 
 
 def services(clients: Any, seconds: float) -> dict[str, Any]:
-    """AWS's services by their names, under one deadline. clients: whoever makes boto3's, such as a module."""
+    """Return clients by service name, with a shared deadline.
+
+    clients: an object whose `client()` method creates boto3 clients, such as an AnsibleAWSModule.
+    """
     clock = MonotonicClock()
     deadline = clock.now() + seconds
     kinds: dict[str, type[Api]] = {"ec2": Ec2, "iam": Iam, "sts": Api, "autoscaling": Api}
@@ -321,14 +330,14 @@ def services(clients: Any, seconds: float) -> dict[str, Any]:
 
 
 def to_api_error(error: Exception) -> ApiError:
-    """botocore's exception as the engine's."""
+    """Convert a botocore exception to an ApiError."""
     if isinstance(error, botocore.exceptions.ClientError):
-        return _from_answer(error.response)
+        return _from_response(error.response)
     name, text = type(error).__name__, str(error)
     if isinstance(error, (botocore.exceptions.ConnectTimeoutError, botocore.exceptions.ReadTimeoutError)):
         return ApiError("Timeout", text)
     if isinstance(error, botocore.exceptions.SSLError) and "CERTIFICATE" in text.upper():
-        return ApiError(name, text)  # one that is not trusted is not trusted the next time either
+        return ApiError(name, text)  # a retry cannot fix an untrusted certificate
     if isinstance(error, (botocore.exceptions.HTTPClientError, botocore.exceptions.ConnectionError)):
         return ApiError("ConnectionError", text)
     if isinstance(error, botocore.parsers.ResponseParserError):
@@ -336,7 +345,7 @@ def to_api_error(error: Exception) -> ApiError:
     return ApiError(name, text)
 
 
-def _from_answer(response: dict[str, Any]) -> ApiError:
+def _from_response(response: dict[str, Any]) -> ApiError:
     error, metadata = response.get("Error", {}), response.get("ResponseMetadata", {})
     return answered(
         metadata.get("HTTPStatusCode", 0),
@@ -347,7 +356,7 @@ def _from_answer(response: dict[str, Any]) -> ApiError:
 
 
 def to_interface(raw: dict[str, Any]) -> Interface:
-    """EC2's description of an interface as the engine's."""
+    """Convert boto3's description of an ENI to an Interface."""
     held = raw.get("Attachment")
     return Interface(
         interface_id=raw["NetworkInterfaceId"],
@@ -373,14 +382,14 @@ def to_attachment(raw: dict[str, Any]) -> Attachment:
 
 
 def to_result(raw: dict[str, Any]) -> dict[str, Any]:
-    """EC2's description of an interface as a module returns it: snake_case, tags as a dictionary."""
+    """Convert boto3's description of an ENI to a module result: snake_case keys, and tags as a dictionary."""
     result = camel_dict_to_snake_dict({key: value for key, value in raw.items() if key != "TagSet"})
     result["tags"] = boto3_tag_list_to_ansible_dict(raw.get("TagSet") or [])
     return dict(result)
 
 
-def _nothing(error: ApiError) -> dict[str, Any]:
-    """What IAM tells of something that is not there. Raises any other error."""
+def _empty_if_missing(error: ApiError) -> dict[str, Any]:
+    """Return an empty dictionary for IAM's NoSuchEntity error. Raise any other error."""
     if error.code != NO_ENTITY:
         raise error
     return {}

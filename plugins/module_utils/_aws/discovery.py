@@ -1,9 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How pairs and their VPCs are read: in two rounds of calls side by side. PRIVATE to the collection.
+"""Read NAT clusters ("pairs") and their VPCs from AWS, for nat_pair_info and the action plugins.
 
-What is found are EC2's own answers, by kind. The resources of Terraform clusters are separate, under `terraform`.
+Discovery takes two rounds of concurrent calls: first the tagged resources, then the VPCs that contain them. The result
+(`Found`) maps each resource type to boto3's descriptions. Resources of Terraform clusters are kept apart, under the key
+`terraform`.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -17,32 +21,32 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import U
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
 Found = dict[str, Any]
-Questions = dict[str, Callable[[], Any]]
+Queries = dict[str, Callable[[], Any]]
 
 
 class NoPair(Failure):
-    """No interface has this pair's tag."""
+    """The cluster does not exist: no ENI has its tag."""
 
 
 def describe_pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
-    """Carry out the task of nat_pair_info, or raise Failure. Returns the module's result."""
+    """Return the result of the nat_pair_info module, or raise Failure."""
     name: Optional[str] = params["name"]
     expected = params["expected"] or {}
     try:
         if name and params["objects"]:
             found = describe_pair(name, apis)
         else:
-            # Whoever compares nothing of the groups needs no right to read them.
-            found = _of_pairs(apis["ec2"], name, params["objects"], pair_health.needs_security_groups(expected))
-        told = _clusters(found, params.get("owner"), expected)
-        if name and not told:
+            # Read security groups only to check them, so that other callers need no permission for it.
+            found = _read_pairs(apis["ec2"], name, params["objects"], pair_health.needs_security_groups(expected))
+        clusters = _clusters(found, params.get("owner"), expected)
+        if name and not clusters:
             raise _no_pair(name, apis["ec2"].region(), found, params.get("owner"))
         if params["policies"]:
-            for each in told:
+            for each in clusters:
                 each["policies"] = _policies(apis["iam"], each)
     except ApiError as error:
-        raise Failure(f"the pairs could not be read: {error}", code=error.code) from error
-    result = {"changed": False, "pairs": sorted(told, key=lambda each: each["name"])}
+        raise Failure(f"the clusters could not be read: {error}", code=error.code) from error
+    result = {"changed": False, "pairs": sorted(clusters, key=lambda each: each["name"])}
     return {**result, "objects": found} if params["objects"] else result
 
 
@@ -65,7 +69,7 @@ def _clusters(found: Found, owner: Optional[str], expected: dict[str, Any]) -> l
 def _no_pair(name: str, region: str, found: Found, owner: Optional[str] = "") -> NoPair:
     owners = ownership.cluster_owners(found["terraform"], name)
     tags = f"{pair_info.TAG}={name}" + (f" and {pair_info.OWNER_TAG}={owner}" if owner else "")
-    text = f"there is no pair {name!r} in {region}: no network interface there has the tag {tags}"
+    text = f"there is no cluster {name!r} in {region}: no network interface there has the tag {tags}"
     if owners and not owner:
         text = (
             f"{ownership.describe_clusters(name, owners)}, but no cluster that site created. Use the module's output"
@@ -81,9 +85,9 @@ def _without_terraform(found: Found, *kinds: str) -> Found:
 
 
 def describe_pair(name: str, apis: Mapping[str, Any]) -> Found:
-    """All that AWS tells of a pair that is there. Raises NoPair, or another Failure."""
+    """Return the AWS resources of an existing cluster. Raise NoPair or another Failure."""
     try:
-        found = _of_pairs(apis["ec2"], name, whole=True)
+        found = _read_pairs(apis["ec2"], name, detailed=True)
         if not found["interfaces"]:
             raise _no_pair(name, apis["ec2"].region(), found)
         return {**found, "scaling_groups": _scaling_groups(apis["ec2"], apis["autoscaling"], name)}
@@ -92,22 +96,23 @@ def describe_pair(name: str, apis: Mapping[str, Any]) -> Found:
 
 
 def discover_environment(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[str, Any]:
-    """All that decides what is to be made of a pair, also where there is none yet. Raises Failure.
-
-    What it looks for is in the option `place`: filters by what they find, and names.
-    """
+    """Return the result of nat_pair_info for its option `place`, which is the `wanted` of `discover`."""
     return {"changed": False, "pairs": [], "objects": discover(params["name"], params["place"], apis)}
 
 
 def discover(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Found:
-    """The same by the services' names. Returns what AWS tells. Raises Failure."""
+    """Return the AWS state needed to plan a cluster, which need not exist yet. Raise Failure on errors.
+
+    wanted: the EC2 filters for each resource type, and the private IPs to look up.
+    apis: clients by service name.
+    """
     try:
-        return _of_place(name, wanted, *(apis[service] for service in ("ec2", "iam", "sts", "autoscaling")))
+        return _read_environment(name, wanted, *(apis[service] for service in ("ec2", "iam", "sts", "autoscaling")))
     except ApiError as error:
         raise Failure(f"AWS could not be read: {error}", code=error.code) from error
 
 
-def _of_place(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api, scaling: Api) -> Found:
+def _read_environment(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api, scaling: Api) -> Found:
     def named(operation: str, kind: str) -> Callable[[], list[dict[str, Any]]]:
         return lambda: [each for filters in wanted[kind] for each in ec2.list_all(operation, kind, filters)]
 
@@ -140,16 +145,16 @@ def _of_place(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api
     vpc_ids = sorted({each["VpcId"] for each in placed})
     found.update({kind: [] for kind in ("vpcs", "subnets", "tables", "network_acls", "groups", "takers")})
     if vpc_ids:
-        of_vpcs = {"vpc-id": vpc_ids}
-        taken = {**of_vpcs, "addresses.private-ip-address": wanted["private_ips"]}
+        vpc_filter = {"vpc-id": vpc_ids}
+        taken = {**vpc_filter, "addresses.private-ip-address": wanted["private_ips"]}
         found.update(
             ec2.concurrently(
                 {
-                    **_around(ec2, of_vpcs),
+                    **_vpc_queries(ec2, vpc_filter),
                     "encryption_controls": lambda: _optional(
-                        ec2, "describe_vpc_encryption_controls", "VpcEncryptionControls", of_vpcs
+                        ec2, "describe_vpc_encryption_controls", "VpcEncryptionControls", vpc_filter
                     ),
-                    "groups": lambda: ec2.security_groups(of_vpcs),
+                    "groups": lambda: ec2.security_groups(vpc_filter),
                     "takers": lambda: ec2.interfaces(taken) if wanted["private_ips"] else [],
                 }
             )
@@ -157,38 +162,38 @@ def _of_place(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api
     return {**_with_exclusions(ec2, found), "region": ec2.region()}
 
 
-def _of_pairs(ec2: Ec2, name: Optional[str], whole: bool, groups: bool = True) -> Found:
-    """whole: with all that is to be known of the pairs' VPCs and Elastic IPs."""
+def _read_pairs(ec2: Ec2, name: Optional[str], detailed: bool, groups: bool = True) -> Found:
+    """Read the named cluster, or all clusters. With `detailed`, also read their VPCs and the Elastic IPs."""
     filters = {f"tag:{pair_info.TAG}": name} if name else {"tag-key": pair_info.TAG}
-    first: Questions = {
+    first: Queries = {
         "interfaces": lambda: ec2.interfaces(filters),
         "instances": lambda: ec2.instances(filters),
     }
-    if whole:
+    if detailed:
         first["addresses"] = lambda: ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"})
     found = {"tables": [], "groups": [], **ec2.concurrently(first)}
-    of_vpcs = {"vpc-id": sorted({raw["VpcId"] for raw in found["interfaces"]})}
+    vpc_filter = {"vpc-id": sorted({raw["VpcId"] for raw in found["interfaces"]})}
     if ownership.owners_by_interface(found["interfaces"]):
-        of_hosts = {f"tag:{pair_info.HOST_TAG}": name} if name else {"tag-key": pair_info.HOST_TAG}
-        found["host_interfaces"] = ec2.interfaces(of_hosts)
+        host_filter = {f"tag:{pair_info.HOST_TAG}": name} if name else {"tag-key": pair_info.HOST_TAG}
+        found["host_interfaces"] = ec2.interfaces(host_filter)
     found = _without_terraform(found, "interfaces", "host_interfaces", "instances", "addresses")
-    if not of_vpcs["vpc-id"]:
+    if not vpc_filter["vpc-id"]:
         return found
-    then: Questions = _around(ec2, of_vpcs) if whole else {"tables": lambda: ec2.route_tables(of_vpcs)}
-    if whole or groups:
-        then["groups"] = lambda: ec2.security_groups(of_vpcs)
+    then: Queries = _vpc_queries(ec2, vpc_filter) if detailed else {"tables": lambda: ec2.route_tables(vpc_filter)}
+    if detailed or groups:
+        then["groups"] = lambda: ec2.security_groups(vpc_filter)
     found.update(ec2.concurrently(then))
-    return {**_with_exclusions(ec2, found), "region": ec2.region()} if whole else found
+    return {**_with_exclusions(ec2, found), "region": ec2.region()} if detailed else found
 
 
 def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
-    """The groups that replace lost hosts. If the caller may not see them, the launch templates tell their names."""
-    of_pair, operation = {f"tag:{pair_info.TAG}": name}, "describe_auto_scaling_groups"
-    listed = ec2.list_all("describe_launch_templates", "LaunchTemplates", of_pair)
+    """Return the cluster's Auto Scaling groups. If access is denied, derive their names from launch templates."""
+    pair_filter, operation = {f"tag:{pair_info.TAG}": name}, "describe_auto_scaling_groups"
+    listed = ec2.list_all("describe_launch_templates", "LaunchTemplates", pair_filter)
     templates = [each for each in listed if not ownership.owner_of(each)]
     try:
         groups = (
-            scaling.request(operation, **describe_parameters(operation, of_pair))["AutoScalingGroups"]
+            scaling.request(operation, **describe_parameters(operation, pair_filter))["AutoScalingGroups"]
             if templates
             else []
         )
@@ -199,37 +204,37 @@ def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
         return [{"AutoScalingGroupName": each["LaunchTemplateName"]} for each in templates]
 
 
-def _around(ec2: Ec2, of_vpcs: Mapping[str, Any]) -> Questions:
+def _vpc_queries(ec2: Ec2, vpc_filter: Mapping[str, Any]) -> Queries:
     return {
-        "vpcs": lambda: ec2.list_all("describe_vpcs", "Vpcs", of_vpcs),
-        "subnets": lambda: ec2.list_all("describe_subnets", "Subnets", of_vpcs),
-        "tables": lambda: ec2.route_tables(of_vpcs),
-        "network_acls": lambda: _optional(ec2, "describe_network_acls", "NetworkAcls", of_vpcs),
+        "vpcs": lambda: ec2.list_all("describe_vpcs", "Vpcs", vpc_filter),
+        "subnets": lambda: ec2.list_all("describe_subnets", "Subnets", vpc_filter),
+        "tables": lambda: ec2.route_tables(vpc_filter),
+        "network_acls": lambda: _optional(ec2, "describe_network_acls", "NetworkAcls", vpc_filter),
     }
 
 
 def _with_exclusions(ec2: Ec2, found: Found) -> Found:
-    """The region's exclusions from VPC Block Public Access matter only where that is on."""
+    """Add the region's VPC Block Public Access exclusions, which are read only if that feature is on."""
     exclusions: Optional[Sequence[Any]] = []
     if vpc_info.is_blocked(found["subnets"]):
-        asked = "describe_vpc_block_public_access_exclusions"
-        exclusions = _optional(ec2, asked, "VpcBlockPublicAccessExclusions", {})
+        operation = "describe_vpc_block_public_access_exclusions"
+        exclusions = _optional(ec2, operation, "VpcBlockPublicAccessExclusions", {})
     return {**found, "exclusions": exclusions}
 
 
 def _offerings(ec2: Ec2, filters: Mapping[str, Any]) -> Sequence[Any]:
-    """The zones where an instance type can be had. None where EC2 does not tell."""
-    asked = {"LocationType": "availability-zone"}
+    """Return the Availability Zones that offer an instance type, or an empty list if the call fails."""
+    location = {"LocationType": "availability-zone"}
     try:
-        return ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", dict(filters), **asked)
+        return ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", dict(filters), **location)
     except ApiError:
         return []
 
 
 def _images(ec2: Ec2, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Images that can be started. Those that their owners call deprecated can, too, and are taken if there is no other.
+    """Return the matching AMIs. If there are none, include deprecated ones, which can still be launched.
 
-    filters: EC2's, but that the owner-id may be "self", which EC2 knows as a parameter only.
+    filters: EC2 filters. owner-id may also be "self", which EC2 accepts only in the Owners parameter.
     """
     wanted = dict(filters)
     is_own = wanted.get("owner-id") == "self"
@@ -239,7 +244,7 @@ def _images(ec2: Ec2, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
 
 
 def _optional(ec2: Ec2, operation: str, name: str, filters: Mapping[str, Any]) -> Optional[Sequence[Any]]:
-    """None where the caller may not ask, or boto3 or the region is older than the question."""
+    """List resources. Return None if the call is denied, or if boto3 or the region does not support it."""
     try:
         return ec2.list_all(operation, name, dict(filters))
     except (ApiError, AttributeError):
@@ -247,10 +252,10 @@ def _optional(ec2: Ec2, operation: str, name: str, filters: Mapping[str, Any]) -
 
 
 def _elastic_ip_quota(ec2: Ec2) -> Optional[int]:
-    """How many the account may have in the region; None where EC2 does not tell."""
+    """Return the account's Elastic IP quota in the region, or None if EC2 does not report it."""
     try:
-        told = ec2.request("describe_account_attributes", AttributeNames=["vpc-max-elastic-ips"])
-        return int(told["AccountAttributes"][0]["AttributeValues"][0]["AttributeValue"])
+        response = ec2.request("describe_account_attributes", AttributeNames=["vpc-max-elastic-ips"])
+        return int(response["AccountAttributes"][0]["AttributeValues"][0]["AttributeValue"])
     except (ApiError, LookupError, ValueError):
         return None
 

@@ -1,11 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plans of plain calls to AWS, and who carries them out. This module util is PRIVATE to the collection.
+"""Execute or preview plans of AWS API calls, for the action plugins and modules that change AWS resources.
 
-A plan is a generator without I/O: it yields one call after the other, and gets the answer of each. It may also yield a
-list of calls, which are made side by side. In check mode the answers are empty, and the plan goes on without the ids
-that are not there yet.
+A plan is a generator that does no I/O itself: it yields a `Step` (one API call) and receives the response. If it yields
+a list of steps, they run concurrently. In check mode every response is empty, and the plan continues without the IDs of
+resources that do not exist yet.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -20,30 +22,30 @@ from typing import Any, NamedTuple, Optional, Union
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, describe_parameters
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED, ApiError
 
-Answer = Mapping[str, Any]
-INTERVAL = 2.0
+Answer = Mapping[str, Any]  # a boto3 response
+INTERVAL = 2.0  # seconds between attempts
 UNAUTHORIZED = (DENIED, "AccessDenied", "AccessDeniedException")
-ANY = "*"
-# What AWS says of something that another call has made a moment ago. IAM takes longest to tell EC2 of a profile.
-UNSEEN = re.compile(r"\.NotFound|\.Unknown\b|does not exist|NoSuchEntity|instance profile", re.IGNORECASE)
-# With one token, a call can be repeated after a lost answer.
+ANY = "*"  # the pattern that matches every error
+# Eventual-consistency errors about a resource that was just created. A new instance profile takes longest to reach EC2.
+NOT_YET_VISIBLE = re.compile(r"\.NotFound|\.Unknown\b|does not exist|NoSuchEntity|instance profile", re.IGNORECASE)
+# These operations accept a ClientToken, which makes a retry after a lost response safe.
 TAKES_TOKEN = ("create_network_interface", "run_instances")
 
 
 class Step(NamedTuple):
-    """One call. Those with the same text belong together, and without one it only looks."""
+    """One API call. Steps with the same text are reported as one change; a step without text is not reported."""
 
-    text: str  # as in "to make an image of nat-a"
+    text: str  # describes the change and follows "to", such as "create an image of nat-a"
     service: str
     operation: str
     parameters: Mapping[str, Any]
-    # Errors by their codes, or "code: message". * stands for anything.
-    tolerates: Sequence[str] = ()  # which are an answer: {"code": its name, "refused": what AWS says}
-    awaits: Sequence[str] = ()  # which go by themselves
-    until: Optional[Callable[[Answer], bool]] = None  # asked again until the answer is right
-    waits_for: str = ""  # as in "EC2 to finish the image of nat-a". Without it, the last answer counts in the end
-    seconds: float = 60.0  # that all of this may take
-    unless: Any = None  # a Step: before a call is repeated, this tells whether it is done already
+    # The next two fields hold glob patterns for an error code or for "code: message".
+    tolerates: Sequence[str] = ()  # errors returned as a response: {"code": code, "refused": message}
+    awaits: Sequence[str] = ()  # transient errors, which are retried
+    until: Optional[Callable[[Answer], bool]] = None  # repeat the call until its response passes this test
+    waits_for: str = ""  # completes "waiting for ..." in a timeout error; if empty, the last response is returned
+    seconds: float = 60.0  # time limit, including retries
+    unless: Any = None  # a Step that runs before each retry, to check whether the call has already taken effect
 
     @property
     def permission(self) -> str:
@@ -54,139 +56,141 @@ Plan = Generator[Union[Step, Sequence[Step]], Any, Any]
 
 
 class Refused(Exception):
-    """The plan ends here. The message is for the user."""
+    """An error that stops a plan. The message is shown to the user."""
 
 
 class Unfinished(Refused):
-    """What there is works without the rest. The message is a warning."""
+    """A plan stopped early, but the resources created so far work. The message is shown as a warning."""
 
 
 class Denied(Refused):
-    """The caller lacks a right."""
+    """The caller lacks an IAM permission."""
 
-    def __init__(self, message: str, right: str) -> None:
+    def __init__(self, message: str, permission: str) -> None:
         super().__init__(message)
-        self.permission = right
+        self.permission = permission
 
 
 def query(
     operation: str, filters: Mapping[str, Any], parameters: Optional[Mapping[str, Any]] = None, **more: Any
 ) -> Step:
-    """A question to EC2. parameters: beside the filters. more: of the step."""
+    """Return a step for an EC2 Describe call. `parameters` extends the call, and `more` sets fields of the step."""
     return Step("", "ec2", operation, {**describe_parameters(operation, filters), **(parameters or {})}, **more)
 
 
 def concurrently(plans: Iterable[Plan]) -> Plan:
-    """Returns what each of these plans returns. Their next calls are made side by side, again and again."""
-    under_way: dict[int, tuple[Plan, Any]] = {place: (plan, None) for place, plan in enumerate(plans)}
+    """Advance the plans in lockstep, with each round of calls made concurrently. Return their results in order."""
+    running: dict[int, tuple[Plan, Any]] = {index: (plan, None) for index, plan in enumerate(plans)}
     returned: dict[int, Any] = {}
-    while under_way:
-        asked: dict[int, Union[Step, Sequence[Step]]] = {}
-        for place, (plan, answer) in under_way.items():
+    while running:
+        yielded: dict[int, Union[Step, Sequence[Step]]] = {}
+        for index, (plan, response) in running.items():
             try:
-                asked[place] = plan.send(answer)
+                yielded[index] = plan.send(response)
             except StopIteration as end:
-                returned[place] = end.value
-        calls = [step for steps in asked.values() for step in as_steps(steps)]
-        answers = iter((yield calls) if calls else [])
-        under_way = {
-            place: (
-                under_way[place][0],
-                next(answers) if isinstance(steps, Step) else [next(answers) for _step in steps],
+                returned[index] = end.value
+        calls = [step for steps in yielded.values() for step in as_steps(steps)]
+        responses = iter((yield calls) if calls else [])
+        running = {
+            index: (
+                running[index][0],
+                next(responses) if isinstance(steps, Step) else [next(responses) for _step in steps],
             )
-            for place, steps in asked.items()
+            for index, steps in yielded.items()
         }
-    return [returned[place] for place in sorted(returned)]
+    return [returned[index] for index in sorted(returned)]
 
 
 def labeled(text: str, plan: Plan) -> Plan:
-    """The same plan, told as one step."""
-    answer: Any = None
+    """Wrap a plan so that all its steps are reported as one change with this text."""
+    response: Any = None
     while True:
         try:
-            asked = plan.send(answer)
+            yielded = plan.send(response)
         except StopIteration as end:
             return end.value
-        answers = yield [step._replace(text=text) for step in as_steps(asked)]
-        answer = answers[0] if isinstance(asked, Step) else answers
+        responses = yield [step._replace(text=text) for step in as_steps(yielded)]
+        response = responses[0] if isinstance(yielded, Step) else responses
 
 
-def as_steps(asked: Union[Step, Sequence[Step]]) -> Sequence[Step]:
-    """What a plan has yielded, as a list."""
-    return [asked] if isinstance(asked, Step) else asked
+def as_steps(yielded: Union[Step, Sequence[Step]]) -> Sequence[Step]:
+    """Normalize the value that a plan yielded to a sequence of steps."""
+    return [yielded] if isinstance(yielded, Step) else yielded
 
 
 def preview(plan: Plan) -> list[str]:
-    """What a plan would do."""
+    """Return the texts of the changes that a plan would make, without calling AWS."""
     return walk(plan, lambda steps: [{} for _step in steps])[0]
 
 
 def execute(
-    plan: Plan, apis: Mapping[str, Api], say: Callable[[str], None] = lambda text: None
+    plan: Plan, apis: Mapping[str, Api], report: Callable[[str], None] = lambda text: None
 ) -> tuple[list[str], Any]:
-    """Returns the texts of the steps that were taken, and what the plan returns.
+    """Run a plan against AWS. Return the texts of its changes and the plan's result.
 
-    say: is told each text before its first call. Raises Refused, or an ApiError that names no step.
+    `report` receives each text before its first call. Raise Refused, or an ApiError that belongs to no step.
     """
 
-    def take(steps: Sequence[Step]) -> list[Answer]:
+    def run_steps(steps: Sequence[Step]) -> list[Answer]:
         for service in {step.service for step in steps}:
             apis[service].connect()
         with ThreadPoolExecutor(max(1, len(steps))) as pool:
             return [*pool.map(lambda step: _run_step(step, apis[step.service]), steps)]
 
-    return walk(plan, take, say)
+    return walk(plan, run_steps, report)
 
 
 def walk(
-    plan: Plan, take: Callable[[Sequence[Step]], Sequence[Answer]], say: Callable[[str], None] = lambda text: None
+    plan: Plan,
+    run_steps: Callable[[Sequence[Step]], Sequence[Answer]],
+    report: Callable[[str], None] = lambda text: None,
 ) -> tuple[list[str], Any]:
-    """Go through a plan. take: returns the answers of steps."""
-    told: list[str] = []
-    answer: Any = None
+    """Drive a plan with the responses from `run_steps`. Return the texts of its changes and the plan's result."""
+    texts: list[str] = []
+    response: Any = None
     while True:
         try:
-            asked = plan.send(answer)
+            yielded = plan.send(response)
         except StopIteration as end:
-            return told, end.value
-        steps = as_steps(asked)
+            return texts, end.value
+        steps = as_steps(yielded)
         for text in (step.text for step in steps):
-            if text and text not in told:
-                told.append(text)
-                say(text)
-        answers = take(steps)
-        answer = answers[0] if isinstance(asked, Step) else answers
+            if text and text not in texts:
+                texts.append(text)
+                report(text)
+        responses = run_steps(steps)
+        response = responses[0] if isinstance(yielded, Step) else responses
 
 
 def _run_step(step: Step, api: Api) -> Answer:
-    """Make a call until its answer is right. What was made a moment ago may not be known everywhere yet."""
+    """Repeat a call until its response is acceptable. A new resource may not be visible everywhere yet."""
     api, is_repeated = api.with_deadline(step.seconds), False
     while True:
         try:
-            answer = _ask(step, api, is_repeated)
-            if not step.until or step.until(answer):
-                return answer
+            response = _send(step, api, is_repeated)
+            if not step.until or step.until(response):
+                return response
         except ApiError as error:
             is_denied = _is_denied(error)
-            if ANY in step.tolerates or (_is_among(step.tolerates, error) and not is_denied):
+            if ANY in step.tolerates or (_matches(step.tolerates, error) and not is_denied):
                 return {"refused": error.message or error.code, "code": error.code}
-            aim = f". That was to {step.text}" if step.text else ""
-            told = f"{step.permission} failed: {str(error).rstrip('.')}{aim}"
+            purpose = f". The call was needed to {step.text}" if step.text else ""
+            message = f"{step.permission} failed: {str(error).rstrip('.')}{purpose}"
             if is_denied:
-                raise Denied(told, _missing_right(step, error)) from error
-            is_passing = _is_among(step.awaits, error) or UNSEEN.search(str(error))
-            if not is_passing or not api.pause(INTERVAL):
-                raise Refused(told) from error
+                raise Denied(message, _missing_permission(step, error)) from error
+            is_transient = _matches(step.awaits, error) or NOT_YET_VISIBLE.search(str(error))
+            if not is_transient or not api.pause(INTERVAL):
+                raise Refused(message) from error
         else:
             if not api.pause(INTERVAL):
                 if step.waits_for:
-                    raise Refused(f"The time is over. This was still waiting for {step.waits_for}")
-                return answer
+                    raise Refused(f"Timed out waiting for {step.waits_for}")
+                return response
         is_repeated = True
 
 
-def _ask(step: Step, api: Api, is_repeated: bool) -> Answer:
-    """is_repeated: an earlier call may have been heard, or somebody else may have done the same."""
+def _send(step: Step, api: Api, is_repeated: bool) -> Answer:
+    """Send a step's call. `is_repeated` means that an earlier attempt or another caller may have made the change."""
     token = {"ClientToken": uuid.uuid4().hex} if step.operation in TAKES_TOKEN else {}
 
     def call(left: float) -> Answer:
@@ -201,16 +205,16 @@ def _ask(step: Step, api: Api, is_repeated: bool) -> Answer:
     return api.retrying(call)
 
 
-def _is_among(patterns: Sequence[str], error: ApiError) -> bool:
+def _matches(patterns: Sequence[str], error: ApiError) -> bool:
     return any(fnmatchcase(text, pattern) for text in (error.code, str(error)) for pattern in patterns)
 
 
 def _is_denied(error: ApiError) -> bool:
-    """Auto Scaling tells of a launch template that the caller may not use by an error of another name."""
+    """Detect a permission error. Auto Scaling uses a different code for a forbidden launch template."""
     return error.code in UNAUTHORIZED or "not authorized" in error.message.lower()
 
 
-def _missing_right(step: Step, error: ApiError) -> str:
-    """The one that AWS names may be another one than the call's: iam:PassRole."""
+def _missing_permission(step: Step, error: ApiError) -> str:
+    """Return the denied permission. AWS may name one other than the call's own, such as iam:PassRole."""
     named = re.search(r"perform:? ([a-z0-9-]+:[A-Za-z]+)", error.message)
     return named[1] if named else step.permission

@@ -1,7 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How an instance is started, and why EC2 would not. No I/O. This module util is PRIVATE to the collection."""
+"""Build the RunInstances call for a NAT instance and explain launch errors.
+
+Used by the nat_host module and by provisioning. The functions do no I/O; executor.py runs their steps.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -18,16 +23,16 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED
 
-PERMITTED = "DryRunOperation"
-SOLD_OUT = "InsufficientInstanceCapacity"
+PERMITTED = "DryRunOperation"  # the error code of a successful dry run
+INSUFFICIENT_CAPACITY = "InsufficientInstanceCapacity"
 
 
 def start(params: Mapping[str, Any], check_mode: bool) -> Plan:
-    """What the module nat_host does. Returns its result."""
+    """Launch an instance unless one matches the filters. Return the result of the nat_host module."""
     if params["filters"]:
-        there = yield query("describe_instances", {**params["filters"], "instance-state-name": [*LIVE_STATES]})
-        if instances_in(there):
-            return {"changed": False, "instance_ids": [each["InstanceId"] for each in instances_in(there)]}
+        existing = yield query("describe_instances", {**params["filters"], "instance-state-name": [*LIVE_STATES]})
+        if instances_in(existing):
+            return {"changed": False, "instance_ids": [each["InstanceId"] for each in instances_in(existing)]}
     step = dry_run_step(params)
     answer = yield from launch_with_fallback(
         step if check_mode else step._replace(parameters=launch_parameters(params))
@@ -39,33 +44,35 @@ def start(params: Mapping[str, Any], check_mode: bool) -> Plan:
 
 
 def launch_with_fallback(step: Step) -> Plan:
-    """Returns the answer to a launch. If EC2 has no spot instance left, the host is none."""
+    """Launch an instance and return the response. Fall back to On-Demand if there is no Spot capacity."""
     market = "InstanceMarketOptions"
-    answer = yield step._replace(tolerates=[*step.tolerates, *([SOLD_OUT] if market in step.parameters else [])])
-    if answer.get("code") == SOLD_OUT and market in step.parameters:
-        plain = {key: value for key, value in step.parameters.items() if key != market}
-        answer = yield step._replace(parameters=plain)
+    answer = yield step._replace(
+        tolerates=[*step.tolerates, *([INSUFFICIENT_CAPACITY] if market in step.parameters else [])]
+    )
+    if answer.get("code") == INSUFFICIENT_CAPACITY and market in step.parameters:
+        on_demand = {key: value for key, value in step.parameters.items() if key != market}
+        answer = yield step._replace(parameters=on_demand)
     return answer
 
 
 def dry_run_step(params: Mapping[str, Any]) -> Step:
-    """EC2 is asked whether it would start the instance."""
+    """Return a step that checks with DryRun whether EC2 would launch the instance."""
     return Step("", "ec2", "run_instances", {**launch_parameters(params), "DryRun": True}, tolerates=[ANY])
 
 
 def launch_error(params: Mapping[str, Any], answer: Answer) -> str:
-    """Why EC2 does not start it, or would not. Empty if it does."""
-    code, told = answer.get("code", PERMITTED), answer.get("refused", "")
-    # The VPC's default security group stands in for one that is yet to be made.
-    is_of_stand_in = not params["security_group_ids"] and re.search("security[- ]group", told, re.IGNORECASE)
-    if code == PERMITTED or is_of_stand_in:
+    """Return the error message for a failed launch or dry run, or an empty string on success."""
+    code, message = answer.get("code", PERMITTED), answer.get("refused", "")
+    # Until the cluster's security group exists, EC2 checks the VPC's default group instead. Ignore errors about it.
+    is_about_default_group = not params["security_group_ids"] and re.search("security[- ]group", message, re.IGNORECASE)
+    if code == PERMITTED or is_about_default_group:
         return ""
-    hint = ". Does a policy demand tags (provision_tags)?" if code == DENIED else ""
-    return f"EC2 refuses to start {params['name']}: {code}: {told.rstrip('.') if hint else told}{hint}"
+    hint = ". If a policy requires tags, set them in provision_tags." if code == DENIED else ""
+    return f"EC2 refuses to start {params['name']}: {code}: {message.rstrip('.') if hint else message}{hint}"
 
 
 def launch_parameters(params: Mapping[str, Any]) -> dict[str, Any]:
-    """The parameters of RunInstances."""
+    """Return the parameters for RunInstances."""
     interface = {
         "DeviceIndex": 0,
         "SubnetId": params["subnet_id"],
@@ -74,7 +81,7 @@ def launch_parameters(params: Mapping[str, Any]) -> dict[str, Any]:
         "Groups": params["security_group_ids"],
     }
     tags = {**params["tags"], "Name": params["name"]}
-    own, of_interface = {**tags, **params["instance_tags"]}, {**tags, **params["interface_tags"]}
+    instance_tags, interface_tags = {**tags, **params["instance_tags"]}, {**tags, **params["interface_tags"]}
     profile, device = params["instance_profile"], params["encrypted_device"]
     optional = {
         "KeyName": params["key_name"],
@@ -93,8 +100,8 @@ def launch_parameters(params: Mapping[str, Any]) -> dict[str, Any]:
         "MaxCount": 1,
         "NetworkInterfaces": [{key: value for key, value in interface.items() if value not in (None, [])}],
         "TagSpecifications": [
-            *tag_specifications(own, "instance", "volume"),
-            *tag_specifications(of_interface, "network-interface"),
+            *tag_specifications(instance_tags, "instance", "volume"),
+            *tag_specifications(interface_tags, "network-interface"),
         ],
         **{key: value for key, value in optional.items() if value},
     }

@@ -54,7 +54,7 @@ def resolve_owner(resource: Raw, interface_owners: Mapping[str, str]) -> str:
     """Return the Terraform owner of a resource, or an empty string.
 
     An instance belongs to the owner of its primary ENI: it lacks the tag if it is older than an upgrade of the module.
-    An Elastic IP belongs to the owner of the ENI that uses it, whoever allocated it.
+    An Elastic IP belongs to the owner of the ENI that uses it, regardless of which tool allocated it.
     """
     interface = primary_interface(resource) or resource
     return interface_owners.get(interface.get("NetworkInterfaceId", "")) or owner_of(resource)
@@ -76,9 +76,9 @@ def cluster_owners(terraform: Mapping[str, Sequence[Raw]], name: str) -> list[st
     resources = [each for some in terraform.values() for each in some]
     owners = owners_by_interface(resources)
     named = [each for each in resources if name in (tags_of(each).get(TAG), tags_of(each).get(HOST_TAG))]
-    living = [each for each in named if not _is_instance(each) or each["State"]["Name"] in LIVE_STATES]
+    live = [each for each in named if not _is_instance(each) or each["State"]["Name"] in LIVE_STATES]
     # A cluster of another name may use an Elastic IP that has this name.
-    return sorted({owner_of(each) if "AllocationId" in each else resolve_owner(each, owners) for each in living} - {""})
+    return sorted({owner_of(each) if "AllocationId" in each else resolve_owner(each, owners) for each in live} - {""})
 
 
 def describe_clusters(name: str, owners: Sequence[str]) -> str:

@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Pairs as EC2 shows them, each with what is wrong with it. This module util is PRIVATE to the collection.
+"""Summarize NAT clusters ("pairs") from boto3's resource descriptions, in the format of nat_pair_info.
 
-No I/O. What it is told are EC2's own answers.
+Also defines the cluster tags, and the tag and instance helpers that discovery and provisioning share. No I/O.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -14,18 +16,18 @@ from typing import Any, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_health
 
-TAG = "evernat:pair"  # by which the role provision marks all that belongs to a pair
-HOST_TAG = "evernat:host"  # and the hosts' first interfaces, which are none of the clients'
+TAG = "evernat:pair"  # marks a cluster's resources; the value is the cluster name
+HOST_TAG = "evernat:host"  # marks the nodes' primary ENIs instead, which carry no client traffic
 OWNER_TAG = "evernat:owner"  # only on resources of the Terraform module; its value is unique to a cluster
-# Ends the names of a host's first interface and of its own Elastic IP: no host can be called so, and no service.
+# Ends the Name tag of a node's primary ENI and of its own Elastic IP. No node or egress IP can have such a name.
 HOST_SUFFIX = " host"
 GONE = "terminated"
-LIVE_STATES = ("pending", "running", "stopping", "stopped")  # of an instance that is there
+LIVE_STATES = ("pending", "running", "stopping", "stopped")  # instance states before termination
 REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
 
 
 def by_pair(interfaces: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
-    """One where the hosts share it; else one for each host."""
+    """Group ENIs by cluster name. A cluster has either one floating ENI or one ENI per node."""
     found: dict[str, list[dict[str, Any]]] = {}
     for raw in interfaces:
         found.setdefault(pair_of(raw), []).append(raw)
@@ -39,12 +41,12 @@ def describe_with_troubles(
     groups: list[dict[str, Any]],
     expected: dict[str, Any],
 ) -> dict[str, Any]:
-    """One pair, with what is wrong with it. The others may be more than this pair's."""
+    """Summarize the cluster that owns `interfaces`, with its problems. The other lists may cover more clusters."""
     interface = interfaces[0]
-    instances = _of_pair(instances, pair_of(interface))
+    instances = _instances_of_pair(instances, pair_of(interface))
     pair = describe(interface, instances, tables)
     if len(interfaces) > 1:
-        pair.update(_of_services(interfaces, instances, tables))
+        pair.update(_per_zone_fields(interfaces, instances, tables))
     own = {each["GroupId"] for each in interface.get("Groups", [])}
     seen = {
         "interfaces": [each for instance in instances for each in instance.get("NetworkInterfaces", [])],
@@ -57,7 +59,7 @@ def describe_with_troubles(
 def describe(
     interface: dict[str, Any], instances: list[dict[str, Any]], tables: list[dict[str, Any]]
 ) -> dict[str, Any]:
-    """One pair. tables: the route tables of its VPC."""
+    """Summarize a cluster from one ENI, its instances, and the route tables of its VPC."""
     attachment = interface.get("Attachment") or {}
     holder = attachment.get("InstanceId")
     eni_id = interface["NetworkInterfaceId"]
@@ -88,10 +90,10 @@ def describe(
     }
 
 
-def _of_services(
+def _per_zone_fields(
     interfaces: list[dict[str, Any]], instances: list[dict[str, Any]], tables: list[dict[str, Any]]
 ) -> dict[str, Any]:
-    """What is different in a pair whose hosts have an interface and clients each."""
+    """Return the summary fields that differ when each node has its own ENI and clients."""
     own = {raw["NetworkInterfaceId"]: describe(raw, instances, tables) for raw in interfaces}
     services = [
         {
@@ -106,11 +108,18 @@ def _of_services(
         for address in each["addresses"]
         if address["allocation_id"]
     ]
-    nobody = ("eni_id", "availability_zone", "holder", "attached_since", "attachment_status", "delete_on_termination")
+    shared_eni_keys = (
+        "eni_id",
+        "availability_zone",
+        "holder",
+        "attached_since",
+        "attachment_status",
+        "delete_on_termination",
+    )
     serving = {each["instance_id"] for each in services}
     hosts = next(iter(own.values()))["hosts"]
     return {
-        **dict.fromkeys(nobody),
+        **dict.fromkeys(shared_eni_keys),
         "source_dest_check": any(each["source_dest_check"] for each in own.values()),
         "addresses": [address for each in own.values() for address in each["addresses"]],
         "hosts": [{**each, "is_holder": each["instance_id"] in serving} for each in hosts],
@@ -120,18 +129,18 @@ def _of_services(
 
 
 def pair_of(raw: Mapping[str, Any]) -> str:
-    """The pair that something belongs to."""
+    """Return the cluster name from a resource's tags, or an empty string."""
     return tags_of(raw).get(TAG, "")
 
 
-def _of_pair(instances: list[dict[str, Any]], name: str) -> list[dict[str, Any]]:
+def _instances_of_pair(instances: list[dict[str, Any]], name: str) -> list[dict[str, Any]]:
     return [raw for raw in instances if pair_of(raw) == name and raw["State"]["Name"] != GONE]
 
 
 def host(instance: Mapping[str, Any], holder: Optional[str] = None) -> dict[str, Any]:
-    """One of a pair's instances."""
+    """Summarize an instance. `holder` is the ID of the instance that has the floating ENI."""
     profile = (instance.get("IamInstanceProfile") or {}).get("Arn")
-    # The instance's own public address may be the pair's Elastic IP.
+    # Use the primary ENI: the instance-level public IP may be the cluster's Elastic IP.
     address = primary_interface(instance).get("Association") or {}
     return {
         "instance_id": instance["InstanceId"],
@@ -146,12 +155,12 @@ def host(instance: Mapping[str, Any], holder: Optional[str] = None) -> dict[str,
 
 
 def instances_in(answer: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Those that DescribeInstances tells of."""
+    """Return the instances in a DescribeInstances response."""
     return [dict(each) for reservation in answer.get("Reservations", []) for each in reservation["Instances"]]
 
 
 def primary_interface(instance: Mapping[str, Any]) -> dict[str, Any]:
-    """The first one of an instance, or an empty one."""
+    """Return the instance's ENI at device index 0, or an empty dictionary."""
     for each in instance.get("NetworkInterfaces", []):
         if (each.get("Attachment") or {}).get("DeviceIndex") == 0:
             return dict(each)
@@ -163,17 +172,17 @@ def tags_of(raw: Mapping[str, Any]) -> dict[str, str]:
 
 
 def tag_list(tags: Mapping[str, Any]) -> list[dict[str, str]]:
-    """Tags as AWS takes them."""
+    """Convert a dictionary of tags to the list format of the AWS API."""
     return [{"Key": key, "Value": str(value)} for key, value in sorted(tags.items())]
 
 
 def missing_tags(raw: Mapping[str, Any], tags: Mapping[str, str]) -> dict[str, str]:
-    """Those of these tags that something has not."""
+    """Return the given tags that a resource lacks or has with another value."""
     return dict(tags.items() - tags_of(raw).items())
 
 
 def tag_specifications(tags: Mapping[str, Any], *kinds: str) -> list[dict[str, Any]]:
-    """The tags of what a call makes, kind by kind. Some organisations demand them from the first moment."""
+    """Return TagSpecifications for these resource types. Some organizations require tags at creation."""
     return [{"ResourceType": kind, "Tags": tag_list(tags)} for kind in kinds]
 
 
@@ -182,17 +191,17 @@ def name_of(raw: Mapping[str, Any]) -> str:
 
 
 def escape_filter(value: Any) -> str:
-    """A value as EC2's filters take it: there, * and ? stand for others, and a backslash takes their meaning away."""
+    """Escape backslashes and wildcards, so that an EC2 filter matches the value literally."""
     return re.sub(r"([*?\\])", r"\\\1", str(value))
 
 
 def release_parameters(address: Mapping[str, Any]) -> dict[str, str]:
-    """An Elastic IP as ReleaseAddress wants it named: it does not find one of a Local Zone by the id alone."""
+    """Return the parameters for ReleaseAddress, which cannot find a Local Zone's Elastic IP by its ID alone."""
     group = address.get("NetworkBorderGroup") or ""
     local = {} if not group or REGION.fullmatch(group) else {"NetworkBorderGroup": group}
     return {"AllocationId": address["AllocationId"], **local}
 
 
 def _isoformat(moment: Any) -> Optional[str]:
-    """A module returns a moment as this text already."""
+    """Format a datetime as ISO 8601. A value that came from a module result is already a string."""
     return moment if isinstance(moment, str) else moment.isoformat() if moment else None

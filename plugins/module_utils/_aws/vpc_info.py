@@ -1,7 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A VPC in the form of amazon.aws's modules. No I/O. This module util is PRIVATE to the collection."""
+"""Convert discovered VPC resources to the snake_case format of the amazon.aws info modules.
+
+The subnet and route checks on the control node expect that format. No I/O.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -14,27 +19,27 @@ Found = list[dict[str, Any]]
 
 
 def describe(found: Mapping[str, Any]) -> dict[str, Any]:
-    """EC2's answers by kind, in the form of amazon.aws's modules."""
+    """Convert the VPC resources that discovery.py found, by resource type."""
     return {
-        "vpcs": _listed(found["vpcs"], "vpc_id"),
-        "subnets": _listed(found["subnets"], "subnet_id"),
-        "route_tables": _listed(found["tables"], "route_table_id"),
-        "network_acls": _plain(found["network_acls"]),
-        "block_public_access_exclusions": _plain(found["exclusions"]),
-        "encryption_controls": _plain(found.get("encryption_controls")),
+        "vpcs": _with_ids(found["vpcs"], "vpc_id"),
+        "subnets": _with_ids(found["subnets"], "subnet_id"),
+        "route_tables": _with_ids(found["tables"], "route_table_id"),
+        "network_acls": _snake_case(found["network_acls"]),
+        "block_public_access_exclusions": _snake_case(found["exclusions"]),
+        "encryption_controls": _snake_case(found.get("encryption_controls")),
     }
 
 
 def is_blocked(subnets: Iterable[Mapping[str, Any]]) -> bool:
-    """Whether VPC Block Public Access is on."""
+    """Return whether VPC Block Public Access is on for any of the subnets."""
     states = (subnet.get("BlockPublicAccessStates") or {} for subnet in subnets)
     return any(state.get("InternetGatewayBlockMode") not in (None, "off") for state in states)
 
 
-def _listed(found: Found, key: str) -> Found:
-    plain = _plain([{name: value for name, value in each.items() if name != "Tags"} for each in found]) or []
-    return [{**each, "id": each[key]} for each in plain]
+def _with_ids(found: Found, key: str) -> Found:
+    converted = _snake_case([{name: value for name, value in each.items() if name != "Tags"} for each in found]) or []
+    return [{**each, "id": each[key]} for each in converted]
 
 
-def _plain(found: Optional[Found]) -> Optional[Found]:
+def _snake_case(found: Optional[Found]) -> Optional[Found]:
     return None if found is None else [camel_dict_to_snake_dict(each) for each in found]

@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Calls to AWS: their errors, and when to make the next one. This module util is PRIVATE to the collection.
+"""Classify AWS API errors and retry failed calls with backoff.
 
-Used by the Ansible modules and by the OCF agents: standard library only, Python 3.9 or later.
+Shared by the Ansible modules and the agent on the NAT instances: standard library only, Python 3.9 or later.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -14,14 +16,15 @@ from typing import Callable, Protocol, TypeVar
 
 Result = TypeVar("Result")
 
+# Bounds of the delay before a retry, in seconds.
 BACKOFF_MIN = 0.3
 BACKOFF_MAX = 2.0
-CALL_TIMEOUT_MAX = 10.0  # for a call to an EC2 that has shown to be slow
+CALL_TIMEOUT_MAX = 10.0  # seconds; the limit to which a call's timeout grows while EC2 is slow
 DENIED = "UnauthorizedOperation"
 
-# The reply is lost: EC2 may or may not have acted.
+# Error codes for a lost response: the call may or may not have taken effect.
 LOST = frozenset({"Timeout", "ConnectionError", "BadAnswer", "RequestTimeout", "InternalError", "InternalFailure"})
-# EC2 did not act, and may when asked again (with botocore's list of throttling codes).
+# Error codes for a call that had no effect and can be retried. Includes botocore's throttling codes.
 _BUSY = frozenset(
     {
         "RequestLimitExceeded",
@@ -40,15 +43,15 @@ _BUSY = frozenset(
         "ServiceUnavailable",
     }
 )
-# What an answer's HTTP status says where its code is not known.
-_BY_STATUS = {
+# The error code to assume for an HTTP status if the response's own code is unknown.
+_CODE_BY_STATUS = {
     429: "RequestLimitExceeded",
     500: "InternalError",
     502: "InternalError",
     503: "Unavailable",
     504: "InternalError",
 }
-# The read that led to the write was old: read again.
+# Error codes for a write that was based on a stale read. The caller must read again.
 _STALE = frozenset(
     {
         "InvalidNetworkInterface.InUse",
@@ -62,7 +65,7 @@ _STALE = frozenset(
 
 
 class ApiError(Exception):
-    """A call failed: `code` is EC2's, or "Timeout", "ConnectionError", "BadAnswer" when no usable answer came."""
+    """A failed call. `code` is EC2's, or "Timeout", "ConnectionError" or "BadAnswer" without a usable response."""
 
     def __init__(self, code: str, message: str = "", request_id: str = "") -> None:
         super().__init__(f"{code}: {message}" if message else code)
@@ -81,7 +84,7 @@ class ApiError(Exception):
 
     @property
     def stale(self) -> bool:
-        """True if EC2 refused because the interface, or the Elastic IP, is not as it was read."""
+        """True if EC2 rejected the call because the ENI or Elastic IP changed after it was read."""
         return self.code in _STALE or (self.code == "InvalidParameterValue" and " in use" in self.message.lower())
 
     @property
@@ -90,31 +93,32 @@ class ApiError(Exception):
 
 
 def answered(status: int, code: str, message: str = "", request_id: str = "") -> ApiError:
-    """The error of an answer. Its HTTP status counts too: EC2 has codes that are in no list, and so has a proxy."""
+    """Build the ApiError for an error response. Use its HTTP status too: EC2 and proxies send unlisted codes."""
     error = ApiError(code, message, request_id)
-    if error.lost or error.busy or status not in _BY_STATUS:
+    if error.lost or error.busy or status not in _CODE_BY_STATUS:
         return error
-    return ApiError(_BY_STATUS[status], f"{error} (HTTP status {status})", request_id)
+    return ApiError(_CODE_BY_STATUS[status], f"{error} (HTTP status {status})", request_id)
 
 
 def backoff(times: int, rng: random.Random, least: float = BACKOFF_MIN, most: float = BACKOFF_MAX) -> float:
-    """Seconds before a call is made again that has failed so many times in a row.
+    """Return the seconds to wait after `times` consecutive failures.
 
-    Never the same twice: EC2 fills an account's bucket of calls steadily. Two hosts in step would empty it together.
+    The delay is random: EC2 refills an account's token bucket steadily, and two nodes in lockstep would drain it
+    together.
     """
     return rng.uniform(least, min(most, least * 2 ** min(times, 10)))
 
 
 class Clock(Protocol):
     def now(self) -> float:
-        """Seconds since some moment; never goes back."""
+        """Return monotonic time in seconds."""
 
     def sleep(self, seconds: float) -> None:
-        """Let so many seconds go by."""
+        """Wait for this many seconds."""
 
 
 class MonotonicClock:
-    """The machine's own monotonic clock."""
+    """The system's monotonic clock."""
 
     def now(self) -> float:
         return time.monotonic()
@@ -124,7 +128,7 @@ class MonotonicClock:
 
 
 class CallTime:
-    """The seconds that a call may take: more once EC2 has shown to be slow, and as many as usual once it is quick."""
+    """An adaptive call timeout that doubles after a timeout and resets after a fast response."""
 
     def __init__(self, usual: float) -> None:
         self._usual = self.seconds = usual
@@ -134,7 +138,7 @@ class CallTime:
             self.seconds = self._usual
 
     def failed(self, error: ApiError) -> None:
-        """Calls that all are too short would never end well."""
+        """Increase the timeout after it expired. Otherwise no call to a slow EC2 would ever succeed."""
         if error.code == "Timeout":
             self.seconds = max(self.seconds, min(2 * self.seconds, CALL_TIMEOUT_MAX))
 
@@ -144,11 +148,11 @@ def ask_again(
     clock: Clock,
     until: float,
     pause: Callable[[int], float],
-    may_cure: Callable[[ApiError], bool] = lambda error: error.busy or error.lost,
+    is_retryable: Callable[[ApiError], bool] = lambda error: error.busy or error.lost,
 ) -> Result:
-    """Make one call until it succeeds. Raises its last error at `until`, or when another try would not cure it.
+    """Retry a call until it succeeds. Raise its last error at the time `until`, or if it is not retryable.
 
-    pause: the seconds before the next try, by the number of those that failed.
+    pause: maps the number of failed attempts to the seconds before the next one.
     """
     errors = 0
     while True:
@@ -157,6 +161,6 @@ def ask_again(
         except ApiError as error:
             errors += 1
             seconds = pause(errors)
-            if not may_cure(error) or clock.now() + seconds >= until:
+            if not is_retryable(error) or clock.now() + seconds >= until:
                 raise
         clock.sleep(seconds)

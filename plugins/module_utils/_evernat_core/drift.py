@@ -1,10 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What somebody may have changed in AWS behind a pair's back. This module util is PRIVATE to the collection.
+"""Detect drift: differences between a cluster's expected AWS settings and those that EC2 reports.
 
-`compare()` turns what was expected and what was read into findings, each with the call that would put it right;
-`calls()` picks those that are allowed. No I/O. The hosts' slow check and the module nat_pair_info both judge by it.
+`compare()` returns findings, each with the API call that would repair it, and `calls()` selects the allowed repairs.
+Used by the drift check on the nodes and by the nat_pair_info module. No I/O.
+
+Nodes store findings as text and classify them later with the patterns below, also across an upgrade. Keep the wording
+of the findings stable, here and in firewalls.py and routes.py.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -16,27 +21,28 @@ from typing import Optional
 from . import routes as _routes
 from .routes import Gone, Raw, leads_nowhere
 
+# Kinds of findings.
 SOURCE_DEST_CHECK, DELETE_ON_TERMINATION = "source_dest_check", "delete_on_termination"
 ELASTIC_IP, ROUTE = "elastic_ip", "route"
 REPAIRABLE = (SOURCE_DEST_CHECK, DELETE_ON_TERMINATION, ELASTIC_IP, ROUTE)
-ATTACHMENT, SECURITY_GROUPS, NETWORK_ACL, WAY_OUT = "attachment", "security_groups", "network_acl", "way_out"
+ATTACHMENT, SECURITY_GROUPS, NETWORK_ACL, EGRESS_ROUTE = "attachment", "security_groups", "network_acl", "way_out"
 DEFAULT_ROUTE = _routes.EVERYWHERE
 CHECK_IS_ON = "the source/dest check is on: EC2 drops packets that are forwarded"
 NO_ELASTIC_IP = "the interface has no Elastic IP"
-CUT_OFF = "cut-off"  # the trouble: the clients are without NAT for that
-# What earlier releases wrote without that word.
+CUT_OFF = "cut-off"  # the problem kind, and text prefix, of a finding that blocks client traffic
+# Findings that block client traffic, as earlier releases stored them without the prefix.
 CUTS_OFF = re.compile(r"the source/dest check is on|the interface has no Elastic IP|0\.0\.0\.0/0 of \S+ is missing")
 
 
-# What the playbook `site` leaves alone, because it isn't the pair's.
-YOURS = re.compile(
+# Findings that the `site` playbook does not fix, because the resource does not belong to the cluster.
+NEEDS_MANUAL_FIX = re.compile(
     r"the network ACL acl-|the route table of |are outside of vpc-|VPC Block Public Access"
     r"|whose clients used the pair|the clients fell silent"
 )
 
 
 class Expected:
-    """What is expected of the ENI. Empty groups, tables or elastic_ip: not looked at."""
+    """The expected settings of the ENI. If groups, tables or elastic_ip is empty, it is not checked."""
 
     def __init__(
         self,
@@ -49,16 +55,16 @@ class Expected:
     ) -> None:
         self.interface_id = interface_id
         self.private_ip = private_ip
-        self.elastic_ip = elastic_ip  # its allocation id
+        self.elastic_ip = elastic_ip  # allocation ID
         self.groups = frozenset(groups)
         self.tables = tuple(tables)
         self.may_create_routes = may_create_routes  # False: a missing route is reported, but not repaired
 
 
 class Seen:
-    """What EC2 showed. An empty instance_id: attached to nobody; an empty elastic_ip: none.
+    """The ENI's settings as EC2 reports them. instance_id and elastic_ip are empty if it has none.
 
-    routes: the tables that were found, each with where its default route leads (`_routes.led_to`).
+    routes: the default route's target (`routes.led_to`) for each route table that was found.
     """
 
     def __init__(
@@ -83,13 +89,14 @@ class Seen:
         self.routes = routes
         self.vpc_id = vpc_id
         self.subnet_id = subnet_id
-        self.tables = tables  # of the VPC
+        self.tables = tables  # the route tables of the VPC
 
 
 class Finding:
-    """One thing that is not as expected. repair: the parameters of the call that puts it right, None if none does.
+    """One difference from the expected settings.
 
-    cuts_off: the clients are without NAT for it. The reason begins with that word then, wherever it is written down.
+    repair: the parameters of the API call that fixes it, or None if there is no such call.
+    cuts_off: whether it blocks client traffic. If so, the stored `reason` starts with "cut-off".
     """
 
     def __init__(
@@ -106,7 +113,7 @@ class Finding:
 
 
 def compare(expected: Expected, seen: Seen, here: str) -> list[Finding]:
-    """The findings; here: the id of this instance, which has the ENI's link."""
+    """Return the differences. `here` is the ID of the instance that has the ENI's network device."""
     found = []
     if seen.instance_id != here:
         where = f"attached to {seen.instance_id}" if seen.instance_id else "attached to nobody"
@@ -132,7 +139,7 @@ def _modify(expected: Expected, changed: Mapping[str, str]) -> dict[str, str]:
 
 
 def _elastic_ip(expected: Expected, other: str) -> Finding:
-    if other:  # somebody's choice: to undo it would take an address away
+    if other:  # a deliberate change: reverting it would disassociate that address
         return Finding(ELASTIC_IP, f"the Elastic IP is {other}, and should be {expected.elastic_ip}")
     repair = {
         "Action": "AssociateAddress",
@@ -156,33 +163,34 @@ def _route(expected: Expected, seen: Seen, table: str) -> list[Finding]:
         "DestinationCidrBlock": DEFAULT_ROUTE,
         "NetworkInterfaceId": expected.interface_id,
     }
-    # An internet gateway lets nobody out who has no public address.
+    # An internet gateway drops traffic from clients without a public IP.
     is_cut = leads_nowhere(led_to) or led_to.startswith("igw-")
     text = f"{describe_default_route(table, led_to)}, and should lead to the interface"
     return [Finding(ROUTE, text, repair if led_to or expected.may_create_routes else None, cuts_off=is_cut)]
 
 
 def describe_default_route(table: str, led_to: str) -> str:
-    """Where a table's default route leads, in a sentence."""
+    """Describe the target of a table's default route, for use in a message."""
     where = f"leads to {led_to}" if led_to else "is missing"
     return f"{DEFAULT_ROUTE} of {table} {where}{', which is gone' if isinstance(led_to, Gone) else ''}"
 
 
-def way_out(subnet_id: str, tables: Sequence[Raw], is_of_site: bool = True) -> Iterator[Finding]:
-    """Whether the pair's subnet has lost its route to the internet.
+def egress_route_findings(subnet_id: str, tables: Sequence[Raw], is_of_site: bool = True) -> Iterator[Finding]:
+    """Yield a finding if the cluster's subnet has lost its route to the internet.
 
-    is_of_site: `site` takes no subnet whose route leads to another NAT or a firewall. Who made the pair's objects may.
+    is_of_site: the `site` playbook created the resources. It rejects a subnet that routes through another NAT or a
+    firewall, whereas users who bring their own resources may use one.
     """
     table = _routes.table_of(subnet_id, tables)
     routes = _routes.field(table, "Routes") or ()
     problem = _routes.internet_route_problem(routes) if table else ""
     if problem and (is_of_site or leads_nowhere(_routes.led_to(routes))):
         name = _routes.field(table, "RouteTableId")
-        yield Finding(WAY_OUT, f"{name}, the route table of the pair's {subnet_id}, {problem}", cuts_off=True)
+        yield Finding(EGRESS_ROUTE, f"{name}, the route table of the pair's {subnet_id}, {problem}", cuts_off=True)
 
 
 def further_routes(tables: Iterable[Raw], clients: Sequence[str], interfaces: Sequence[str]) -> Iterator[Finding]:
-    """Other routes of the clients' tables to the pair: whoever took over a host could listen to traffic in the VPC."""
+    """Report non-default client routes to the cluster: they let a compromised node intercept VPC traffic."""
     for table in tables:
         name = _routes.field(table, "RouteTableId")
         if name in clients:
@@ -196,20 +204,20 @@ def _names(identifiers: Iterable[str]) -> str:
 
 
 def reasons(found: Iterable[Finding]) -> list[str]:
-    """To be written down: what cuts the clients off comes first, as Pacemaker keeps only the beginning."""
+    """Return the texts to store. Findings that block traffic come first, because Pacemaker truncates the text."""
     return [finding.reason for finding in sorted(found, key=lambda finding: not finding.cuts_off)]
 
 
-def cuts_off(written: str) -> bool:
-    """Whether the clients are without NAT for what was written down: one reason, or several in a line."""
-    return f"{CUT_OFF}: " in written or CUTS_OFF.search(written) is not None
+def cuts_off(stored: str) -> bool:
+    """Return whether stored text, with one or more reasons, reports that client traffic is blocked."""
+    return f"{CUT_OFF}: " in stored or CUTS_OFF.search(stored) is not None
 
 
-def is_yours(written: str) -> bool:
-    """Whether the user has to put right what was written down, because `site` doesn't."""
-    return YOURS.search(written) is not None
+def is_yours(stored: str) -> bool:
+    """Return whether the user must fix a stored finding, because the `site` playbook does not."""
+    return NEEDS_MANUAL_FIX.search(stored) is not None
 
 
 def calls(found: Iterable[Finding], allowed: Sequence[str]) -> list[tuple[Mapping[str, str], str]]:
-    """The calls that put right what may be put right, and why."""
+    """Return the API parameters and the reason for each repair whose kind is allowed."""
     return [(each.repair, each.reason) for each in found if each.repair is not None and each.kind in allowed]

@@ -1,14 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Move an Elastic Network Interface (ENI) between EC2 instances. This module util is PRIVATE to the collection.
+"""Move an Elastic Network Interface (ENI) between EC2 instances.
 
-One source for the Ansible module and for the OCF agent: standard library only, Python 3.9 or later.
+Shared by the eni_move module and the OCF agent: standard library only, Python 3.9 or later.
 
-`move()` reads, plans (_eni_plan.py) and carries out one step at a time until the wanted state is reached, the plan
-refuses, or the deadline passes. Each write follows a fresh read, so an error or a lost reply never leads to a blind
-repeat. Only a write that EC2 was too busy for is soon sent again by the same read, because it has changed nothing.
-`predict()` is the plan for check mode. All times are seconds on the clock's own monotonic scale.
+`move()` reads the ENI, gets the next step from eni_plan.py and executes it, until the wanted state is reached, the plan
+refuses, or the deadline passes. Each write follows a fresh read, so an error or a lost response never causes a blind
+retry. Only a throttled write is retried without a new read, because it changed nothing. `predict()` simulates a move
+for check mode. All times are seconds on the given monotonic clock.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -20,13 +22,13 @@ from typing import Any, Callable, NamedTuple, Optional, Protocol, Union
 from .api import DENIED, LOST, ApiError, CallTime, Clock, backoff
 from .eni_plan import SETTLE, Attach, Attachment, Detach, Done, Facts, Interface, Refuse, Step, Wait, Wanted, plan
 
-# A read after a write comes at most a twentieth of the time waited so far too late. EC2 refills 20 filtered describes a
-# second per account and region (bucket 100): a wait of 20 s costs about 65, never more than 10 in a second.
+# The poll interval is this fraction of the time since the last write. EC2 allows 20 filtered Describe calls per second
+# per account and region (burst 100). A wait of 20 s takes about 65 calls, and never more than 10 per second.
 POLL_SHARE = 1 / 20
-POLL_MIN, POLL_MAX = 0.1, 1.0  # from the start of one read to the start of the next
+POLL_MIN, POLL_MAX = 0.1, 1.0  # seconds from the start of one read to the start of the next
 POLL_JITTER = 0.1
-READ_HOLDS = 30.0  # seconds for which writes follow one read, while EC2 is too busy for them
-PAUSE_MAX = 1.0  # seconds before a call that has failed is made again: clients may have no NAT meanwhile
+MAX_READ_AGE = 30.0  # seconds for which a throttled write is retried without a new read
+PAUSE_MAX = 1.0  # maximum seconds before a retry; short, because the NAT may be down meanwhile
 
 DESCRIBE = "DescribeNetworkInterfaces"
 ATTACH = "AttachNetworkInterface"
@@ -34,20 +36,20 @@ DETACH = "DetachNetworkInterface"
 
 
 class Client(Protocol):
-    """EC2. Each call is given the seconds it may take, and raises ApiError."""
+    """The EC2 calls that a move needs. Each takes a timeout in seconds and raises ApiError on failure."""
 
     def describe(self, interface_id: str, timeout: float) -> Interface:
-        """The interface as EC2 has it now."""
+        """Return the current state of the ENI."""
 
     def attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> str:
-        """Attach a free interface; returns the attachment's id."""
+        """Attach an available ENI and return the attachment ID."""
 
     def detach(self, attachment_id: str, force: bool, timeout: float) -> None:
-        """End an attachment."""
+        """Detach an ENI by its attachment ID."""
 
 
 class Action(NamedTuple):
-    """A write: `result` is "ok", "predicted" or the code of its error."""
+    """The record of a write call. `result` is "ok", "predicted" or an error code."""
 
     action: str
     result: str
@@ -62,10 +64,10 @@ class Action(NamedTuple):
 
 
 class Outcome(NamedTuple):
-    """A move that reached its end.
+    """The result of a completed move.
 
-    interface: the last read; before: the first.
-    duration, phases: seconds; a phase is "describe" (until the first answer), "detach" or "attach".
+    interface, before: the last and the first read of the ENI.
+    duration, phases: seconds. The phases are "describe" (until the first response), "detach" and "attach".
     """
 
     interface: Interface
@@ -113,7 +115,7 @@ class MoveError(Exception):
 
 
 def predict(interface: Interface, wanted: Wanted) -> tuple[Interface, tuple[Action, ...]]:
-    """What a move would come to if all went well: the interface afterwards, and the writes. Raises MoveError."""
+    """Simulate a move in which every call succeeds. Return the resulting ENI and the writes, or raise MoveError."""
     actions: list[Action] = []
     facts = Facts(saw_from=wanted.from_instance_id is not None and wanted.from_instance_id == interface.holder)
     while True:
@@ -152,17 +154,17 @@ def move(
     seen: Optional[Interface] = None,
     is_free: bool = False,
 ) -> Outcome:
-    """Bring the interface to the wanted state, or raise MoveError; ends by `deadline` (on the clock's scale).
+    """Bring the ENI to the wanted state by `deadline` (a time on `clock`), or raise MoveError.
 
-    may_take is asked before each detach, with the attachment to be ended: True, or a reason (or False) why not.
-    call_timeout caps the seconds of one call; a slow EC2 is given more (CallTime). on_event gets a dict for every call
-    and every decision.
-    seen is a read that the caller has decided by: an attachment newer than that one is not ended.
-    is_free: it should be free, so the attach comes before the first read. EC2 refuses that if somebody has it.
+    on_event: receives a dictionary for every call and every decision.
+    may_take: called with the attachment before each detach. Returns True to allow it, or else a reason or False.
+    call_timeout: seconds per call. It grows while EC2 is slow (see CallTime).
+    seen: the read on which the caller based its decision. A newer attachment is never detached.
+    is_free: the ENI should be available, so attach before the first read. EC2 rejects that if it is in use.
     """
     mover = _Mover(client, clock, wanted, deadline, on_event, may_take, call_timeout, rng or random.Random())
     if is_free:
-        mover.attach_unread()
+        mover.attach_without_read()
     return mover.run(seen)
 
 
@@ -191,34 +193,34 @@ class _Mover:
         self.first: Optional[Interface] = None
         self.last: Optional[Interface] = None
         self.actions: list[Action] = []
-        self.errors: dict[str, int] = {}  # per action, in a row
+        self.errors: dict[str, int] = {}  # consecutive failures per action
         self.waiting_for = f"the first answer to {DESCRIBE}"
         self.write_at = self.start
         self.read_at = self.start  # when the last read was sent
         self.throttled = False
-        self.begun: Optional[Interface] = None  # the end of a move that does not wait, should EC2 not show it
-        self.basis: Optional[Interface] = None  # of a write that EC2 was too busy for: the read that it followed
+        self.begun: Optional[Interface] = None  # the result of a move with wait=False if the last read fails
+        self.reusable_read: Optional[Interface] = None  # the read that preceded a throttled write
         self.first_at: Optional[float] = None
         self.detach_began: Optional[float] = None
         self.attach_began: Optional[float] = None
 
-    def attach_unread(self) -> None:
+    def attach_without_read(self) -> None:
         free = Interface(self.wanted.interface_id, "available")
-        step = plan(free, self.wanted, self._now_facts())
+        step = plan(free, self.wanted, self._current_facts())
         if isinstance(step, Attach):
-            self._event("decision", step="attach", state=f"{free}, as nobody should have it", **_plain(step))
+            self._event("decision", step="attach", state=f"{free} (assumed without a read)", **_step_fields(step))
             self._attach(free, step)
 
     def run(self, seen: Optional[Interface]) -> Outcome:
         if seen is not None:
             self.first = self.last = seen
-            self._learn(seen)
+            self._record_facts(seen)
         while True:
-            interface = self._look()
+            interface = self._observe()
             if interface is None:
                 continue
-            step = plan(interface, self.wanted, self._now_facts())
-            self._event("decision", step=type(step).__name__.lower(), state=str(interface), **_plain(step))
+            step = plan(interface, self.wanted, self._current_facts())
+            self._event("decision", step=type(step).__name__.lower(), state=str(interface), **_step_fields(step))
             if isinstance(step, Done):
                 return self._outcome(interface)
             if isinstance(step, Refuse):
@@ -232,18 +234,18 @@ class _Mover:
             else:
                 self._attach(interface, step)
 
-    def _look(self) -> Optional[Interface]:
-        """What to decide by: a read, or the last one once more. None after an error that another read may cure."""
-        basis, self.basis = self.basis, None
-        if basis is not None and self.clock.now() < self.read_at + READ_HOLDS:
-            return basis
+    def _observe(self) -> Optional[Interface]:
+        """Read the ENI, or reuse the last read after a throttled write. Return None after a retryable error."""
+        reusable_read, self.reusable_read = self.reusable_read, None
+        if reusable_read is not None and self.clock.now() < self.read_at + MAX_READ_AGE:
+            return reusable_read
         interface = self._read()
         if interface is not None:
-            self._learn(interface)
+            self._record_facts(interface)
         return interface
 
     def _read(self) -> Optional[Interface]:
-        """One read; None after an error that another read may cure."""
+        """Read the ENI once. Return None after a retryable error."""
         self.read_at = self.clock.now()
         try:
             interface = self._call(DESCRIBE, lambda left: self.client.describe(self.wanted.interface_id, left))
@@ -254,10 +256,10 @@ class _Mover:
                 return self.begun
             self._back_off(DESCRIBE, error)
             return None
-        self._note(interface)
+        self._record_read(interface)
         return interface
 
-    def _note(self, interface: Interface) -> None:
+    def _record_read(self, interface: Interface) -> None:
         if self.first is None:
             self.first = interface
         if self.first_at is None:
@@ -278,23 +280,23 @@ class _Mover:
         try:
             self._call(DETACH, lambda left: self.client.detach(step.attachment_id, step.force, left))
         except ApiError as error:
-            # Denied after EC2 took its detach: then it may be over, and only old reads still show it.
+            # A denial after an accepted detach may mean that the attachment is gone and the read was stale.
             over = error.code == DENIED and held.attachment_id in self.facts.detaching_since
             if step.force and (error.lost or over):
-                self._note_force(held.attachment_id, lost=True)
-            self.basis = interface if error.busy else None
-            self._failed(action, error, curable=over)
+                self._record_force(held.attachment_id, lost=True)
+            self.reusable_read = interface if error.busy else None
+            self._failed(action, error, retryable=over)
             return
         self._accepted(action)
         self._begin_grace(held.attachment_id)
         if step.force:
-            self._note_force(held.attachment_id, lost=False)
+            self._record_force(held.attachment_id, lost=False)
 
-    def _note_force(self, attachment_id: str, lost: bool) -> None:
-        fates = {key: at for key, at in self.facts.force_lost.items() if key != attachment_id}
+    def _record_force(self, attachment_id: str, lost: bool) -> None:
+        force_lost = {key: at for key, at in self.facts.force_lost.items() if key != attachment_id}
         if lost:
-            fates[attachment_id] = self.clock.now()
-        self._know(forced=self.facts.forced | {attachment_id}, force_lost=fates)
+            force_lost[attachment_id] = self.clock.now()
+        self._update_facts(forced=self.facts.forced | {attachment_id}, force_lost=force_lost)
 
     def _attach(self, interface: Interface, step: Attach) -> None:
         instance_id = str(self.wanted.instance_id)
@@ -307,11 +309,11 @@ class _Mover:
                 lambda left: self.client.attach(interface.interface_id, instance_id, step.device_index, left),
             )
         except ApiError as error:
-            self.basis = interface if error.busy else None
+            self.reusable_read = interface if error.busy else None
             self._attach_failed(action, step, error)
             return
         self._accepted(action._replace(attachment_id=attachment_id))
-        self._know(attach_accepted_at=self.clock.now(), attach_lost_at=None)
+        self._update_facts(attach_accepted_at=self.clock.now(), attach_lost_at=None)
         if self.first is None:
             self.first, self.first_at = interface, self.start
         if not self.wanted.wait:
@@ -320,21 +322,21 @@ class _Mover:
 
     def _attach_failed(self, action: Action, step: Attach, error: ApiError) -> None:
         now, lost_at = self.clock.now(), self.facts.attach_lost_at
-        # An attach of ours whose reply was lost may be what takes the index or fills the instance.
+        # An earlier attach whose response was lost may itself occupy the index or the instance's last ENI slot.
         perhaps_ours = lost_at is not None and now < lost_at + SETTLE
         if error.lost:
-            self._know(attach_lost_at=now)
+            self._update_facts(attach_lost_at=now)
         if error.stale:
-            self._know(gone=frozenset())  # the answer that showed it free was the old one
+            self._update_facts(gone=frozenset())  # the stale read was the one that showed the ENI as available
         if error.index_taken and not perhaps_ours:
             self._index_taken(action, step, error)
             return
         full = error.index_taken or error.code == "AttachmentLimitExceeded"
-        self._failed(action, error, curable=full and perhaps_ours)
+        self._failed(action, error, retryable=full and perhaps_ours)
 
     def _index_taken(self, action: Action, step: Attach, error: ApiError) -> None:
         self._record(action, error.code)
-        self._know(taken_indexes=self.facts.taken_indexes | {step.device_index})
+        self._update_facts(taken_indexes=self.facts.taken_indexes | {step.device_index})
         if self.wanted.device_index is not None:
             reason = f"device index {step.device_index} of {self.wanted.instance_id} is taken"
             raise self._error(reason, "IndexTaken") from error
@@ -343,10 +345,10 @@ class _Mover:
         self.write_at = self.clock.now()
         self._record(action, "ok")
 
-    def _failed(self, action: Action, error: ApiError, curable: bool = False) -> None:
-        """Note a write that failed; the loop reads again before it writes again."""
+    def _failed(self, action: Action, error: ApiError, retryable: bool = False) -> None:
+        """Record a failed write. Back off if the error is retryable, and raise MoveError otherwise."""
         self._record(action, error.code)
-        if error.lost or error.busy or error.stale or curable:
+        if error.lost or error.busy or error.stale or retryable:
             self._back_off(action.action, error)
             return
         raise self._error(_refused(action.action, error), error.code) from error
@@ -354,31 +356,31 @@ class _Mover:
     def _record(self, action: Action, result: str) -> None:
         self.actions.append(action._replace(result=result))
 
-    def _learn(self, interface: Interface) -> None:
-        """Keep what this read tells beyond the present state."""
+    def _record_facts(self, interface: Interface) -> None:
+        """Record the facts from this read that later decisions need."""
         held = interface.held
         if self.facts.aimed_id is None:
-            self._know(aimed_id=held.attachment_id if held else "")
+            self._update_facts(aimed_id=held.attachment_id if held else "")
         if held is None:
-            self._know(gone=self.facts.gone | set(self.facts.detaching_since), seen_id=None, seen_reads=0)
+            self._update_facts(gone=self.facts.gone | set(self.facts.detaching_since), seen_id=None, seen_reads=0)
             return
         if held.instance_id == self.wanted.from_instance_id:
-            self._know(saw_from=True)
+            self._update_facts(saw_from=True)
         if held.status == "detaching" and held.attachment_id not in self.facts.detaching_since:
             self._begin_grace(held.attachment_id)
         in_a_row = self.facts.seen_reads if held.attachment_id == self.facts.seen_id else 0
-        self._know(seen_id=held.attachment_id, seen_reads=in_a_row + 1)
+        self._update_facts(seen_id=held.attachment_id, seen_reads=in_a_row + 1)
 
     def _begin_grace(self, attachment_id: str) -> None:
         now = self.clock.now()
-        self._know(detaching_since={attachment_id: now, **self.facts.detaching_since})
+        self._update_facts(detaching_since={attachment_id: now, **self.facts.detaching_since})
         if self.detach_began is None:
             self.detach_began = now
 
-    def _know(self, **changes: Any) -> None:
+    def _update_facts(self, **changes: Any) -> None:
         self.facts = self.facts._replace(**changes)
 
-    def _now_facts(self) -> Facts:
+    def _current_facts(self) -> Facts:
         now = self.clock.now()
         return self.facts._replace(now=now, left=self.deadline - now)
 
@@ -411,11 +413,11 @@ class _Mover:
         self.throttled = self.throttled or error.busy
         self.waiting_for = f"{action} to succeed, which answered {error}"
         if error.stale and times == 1:
-            return  # the cure is a read, now
+            return  # a stale read needs a new read, not a delay
         self._pause(backoff(times, self.rng, most=PAUSE_MAX), None)
 
     def _poll_delay(self) -> float:
-        """Until the next read is due; a read that took longer than its interval is followed at once."""
+        """Return the seconds until the next read, or 0 if the last read took longer than the interval."""
         now = self.clock.now()
         waited = POLL_MAX / POLL_SHARE if self.throttled else now - self.write_at
         interval = min(POLL_MAX, max(POLL_MIN, waited * POLL_SHARE))
@@ -461,5 +463,5 @@ def _refused(action: str, error: ApiError) -> str:
     return f"{action} was refused: {error}{request}"
 
 
-def _plain(step: Step) -> dict[str, Any]:
+def _step_fields(step: Step) -> dict[str, Any]:
     return {key: value for key, value in step._asdict().items() if value is not None}

@@ -1,11 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The next step of a move of an Elastic Network Interface (ENI). This module util is PRIVATE to the collection.
+"""Decide the next step in moving an Elastic Network Interface (ENI) between instances.
 
-EC2's attachment is the arbiter. Detach names an attachment id, attach is refused while the interface is in use. So
-"detach the attachment I read, attach only when free" is a compare-and-swap: of two movers exactly one wins.
-`plan()` decides the next step from one read of the interface, without I/O.
+eni_move.py calls `plan()` after each read of the ENI. No I/O.
+
+EC2 arbitrates between competing instances: a detach names an attachment ID, and an attach fails while the ENI is in
+use. Detaching only the attachment that was read, then attaching, is therefore a compare-and-swap with exactly one
+winner. The "holder" is the instance that the ENI is attached to.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -13,8 +17,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple, Optional, Union
 
-SETTLE = 5.0  # how long a read may lag behind a write that EC2 accepted
-ATTACH_RESERVE = 2.0  # no interface is taken from a holder when less is left for giving it a new one
+SETTLE = 5.0  # seconds that a read may lag behind a write that EC2 accepted
+ATTACH_RESERVE = 2.0  # seconds reserved for the attach; with less time left, the ENI is not detached
 MAX_DEVICE_INDEX = 31
 
 
@@ -49,14 +53,14 @@ class Interface(NamedTuple):
 
     @property
     def held(self) -> Optional[Attachment]:
-        """The attachment, unless it is over."""
+        """The current attachment, or None if the ENI is detached."""
         if self.attachment is None or self.attachment.status == "detached":
             return None
         return self.attachment
 
     @property
     def holder(self) -> Optional[str]:
-        """The id of the instance that holds the interface, None if nobody does."""
+        """The ID of the instance that the ENI is attached to, or None."""
         return self.held.instance_id if self.held else None
 
     def __str__(self) -> str:
@@ -64,16 +68,15 @@ class Interface(NamedTuple):
 
 
 class Wanted(NamedTuple):
-    """The state to reach.
+    """The target state of a move.
 
-    instance_id: who shall hold the interface, None for nobody.
-    device_index: where a new attachment goes, None for the first free one from 1.
-    used_indexes: device indexes that the caller knows to be taken on the instance.
-    from_instance_id: act only if this instance holds it; if nobody shall hold it, "not held by this one" is enough.
-    force: "never", "on_timeout" (once, when a polite detach took longer than the grace) or "always" (at once: the
-        holder is known to be dead).
-    detach_grace: seconds that a polite detach gets before Force.
-    wait: False to return as soon as EC2 has taken the last step on, instead of when it is complete.
+    instance_id: the instance to attach the ENI to, or None to detach it.
+    device_index: the index for a new attachment, or None for the first free one from 1.
+    used_indexes: device indexes already in use on the instance.
+    from_instance_id: act only if this instance holds the ENI. A detach is complete once it does not.
+    force: "never", "on_timeout" (once, after detach_grace) or "always" (at once, for a holder known to be dead).
+    detach_grace: seconds to wait for a normal detach before forcing it.
+    wait: if False, return when EC2 accepts the last step instead of when the step completes.
     """
 
     interface_id: str
@@ -87,18 +90,19 @@ class Wanted(NamedTuple):
 
 
 class Facts(NamedTuple):
-    """What a move has learnt so far, beside the latest read.
+    """The history of a move, which `plan()` needs in addition to the latest read.
 
-    now, left: the time, and the seconds left until the deadline.
-    aimed_id: the attachment of the first read ("" if it was free), None before it. Only this one is ever ended:
-        a newer one belongs to somebody who won the race.
-    detaching_since: per attachment id, when its detach was accepted or first seen.
-    forced: ids that Force was sent for; force_lost: those of them whose reply was lost, with the time.
-    gone: attachment ids whose end was read: another read that shows one is old.
-    saw_from: whether from_instance_id was seen as the holder.
-    attach_accepted_at: when EC2 accepted our attach.
-    attach_lost_at: when the reply to our attach was lost.
-    seen_id, seen_reads: the attachment that was read last, and how many times in a row.
+    now, left: the current time, and the seconds until the deadline.
+    aimed_id: the attachment ID in the first read ("" if there was none), or None before that read. Only this
+        attachment is ever detached: a newer one belongs to the winner of a race.
+    detaching_since: for each attachment ID, when its detach was accepted or first observed.
+    forced: attachment IDs for which a forced detach was sent.
+    force_lost: for each forced detach whose response was lost, when that happened.
+    gone: attachment IDs observed to be detached. A later read that shows one is stale.
+    saw_from: whether from_instance_id was observed as the holder.
+    attach_accepted_at: when EC2 accepted this move's attach.
+    attach_lost_at: when the response to this move's attach was lost.
+    seen_id, seen_reads: the attachment in the last read, and how many consecutive reads showed it.
     """
 
     now: float = 0.0
@@ -130,14 +134,14 @@ class Attach(NamedTuple):
 
 
 class Wait(NamedTuple):
-    """Read again after a pause; `until`: a time at which waiting longer would be wrong."""
+    """A pause before the next read. The pause must end by the time `until`."""
 
     why: str
     until: Optional[float] = None
 
 
 class Refuse(NamedTuple):
-    """The wanted state cannot be reached, or must not be."""
+    """The wanted state is unreachable or not allowed."""
 
     code: str
     reason: str
@@ -147,12 +151,12 @@ Step = Union[Done, Detach, Attach, Wait, Refuse]
 
 
 def plan(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
-    """Decide the next step from a read of the interface. Pure."""
+    """Return the next step for this read of the ENI, without side effects."""
     held = interface.held
     if held is None:
         return _plan_free(interface, wanted, facts)
     if held.attachment_id in facts.gone:
-        return Wait(f"an old answer still shows it {held}")
+        return Wait(f"a stale read still shows it {held}")
     if held.instance_id == wanted.instance_id and held.status != "detaching":
         if held.status == "attached" or not wanted.wait:
             return Done()
@@ -160,8 +164,8 @@ def plan(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
     if wanted.instance_id is None and wanted.from_instance_id not in (None, held.instance_id):
         return Done()
     if facts.aimed_id not in (None, held.attachment_id):
-        if facts.seen_reads < 2:  # one read may be old, and show a holder of long ago
-            return Wait(f"somebody else seems to have it: {held}")
+        if facts.seen_reads < 2:  # a single read may be stale and show a former holder
+            return Wait(f"another instance seems to have it: {held}")
         return Refuse("LostRace", f"lost the race for {interface.interface_id}: it is {held}")
     if wanted.from_instance_id not in (None, held.instance_id):
         return Refuse("NotHeldBy", f"{interface.interface_id} is {held}, not held by {wanted.from_instance_id}")
@@ -174,7 +178,7 @@ def _plan_free(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
             return Done()
         return Wait(f"it is {interface.status}")
     if wanted.from_instance_id is not None and not facts.saw_from:
-        return Refuse("NotHeldBy", f"nobody holds {interface.interface_id}, {wanted.from_instance_id} neither")
+        return Refuse("NotHeldBy", f"{interface.interface_id} is detached, not held by {wanted.from_instance_id}")
     if interface.status != "available":
         return Wait(f"it is {interface.status}")
     if facts.attach_accepted_at is not None and facts.now < facts.attach_accepted_at + SETTLE:
@@ -216,7 +220,7 @@ def _plan_forced(held: Attachment, wanted: Wanted, facts: Facts) -> Step:
     lost_at = facts.force_lost.get(held.attachment_id)
     if lost_at is None:
         return Wait(f"it is still {held.status}, although Force was accepted")
-    # Nobody knows whether EC2 heard that Force. A whole grace later the attachment still stands: it did not.
+    # The forced detach may not have reached EC2. Assume so if the attachment outlasts another grace period.
     again_at = lost_at + max(wanted.detach_grace, SETTLE)
     if facts.now >= again_at:
         return Detach(held.attachment_id, force=True)

@@ -1,10 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Do network ACLs and security groups let a NAT's packets pass? The one judge of that. PRIVATE to the collection.
+"""Find network ACLs, security groups and VPC Block Public Access settings that block NAT traffic.
 
-No I/O. Both are read in EC2's own spelling and in that of amazon.aws's modules. A network ACL keeps no state: answers
-need a rule of their own. Sets of ports are numbers with a bit for each port.
+Shared by the drift check on the nodes and the checks on the control node. No I/O. Input may have boto3's CamelCase keys
+or the snake_case keys of amazon.aws. Network ACLs are stateless, so replies need their own rule. A set of ports is an
+integer with one bit per port.
+
+Nodes store the messages, and drift.py matches them against patterns, so keep their wording stable.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -20,38 +25,39 @@ PRIVATE = [
     Cidr(cidr)
     for cidr in ("10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16")
 ]
-EVERYONE = "0.0.0.0/0"
-PAIR_TAG = "evernat:pair"  # on what `site` has made
+ANY_ADDRESS = "0.0.0.0/0"
+PAIR_TAG = "evernat:pair"  # marks the cluster resources that the `site` playbook created
 TCP, UDP = "TCP", "UDP"
-NAMES = {TCP: ("6", "tcp"), UDP: ("17", "udp")}  # in network ACLs, and in security groups
+PROTOCOL_NAMES = {TCP: ("6", "tcp"), UDP: ("17", "udp")}  # in network ACLs, and in security groups
 EVERY_PROTOCOL = "-1"
-# What each host must hear of the others, with the names that groups have for it, and its port.
+# Traffic that the nodes must accept from each other: (description, matching security group protocols, port).
 BETWEEN_HOSTS = (
     ("Corosync (UDP 5405)", (EVERY_PROTOCOL, "17", "udp"), 5405),
     ("echo requests (ICMP)", (EVERY_PROTOCOL, "1", "icmp"), 0),
 )
-EXCLUDED = ("create-complete", "create-in-progress", "update-complete", "update-in-progress")
-DENIED_ON_PURPOSE = 1 / 4  # of the internet: an ACL may keep some countries away
+ACTIVE_EXCLUSION_STATES = ("create-complete", "create-in-progress", "update-complete", "update-in-progress")
+MAX_BLOCKED_SHARE = 1 / 4  # share of the internet that an ACL may block on purpose, such as some countries
 
 
 def ports(first: int, last: int) -> int:
+    """Return the set of ports from `first` to `last`, inclusive."""
     return (1 << last + 1) - (1 << first)
 
 
 EVERY_PORT = ports(0, 65535)
-OF_PAIR = ports(1024, 65535)  # from which it sends for its clients
-OF_CLIENTS = ports(49152, 60999)  # from which each system sends, with more of its own
+NAT_SOURCE_PORTS = ports(1024, 65535)  # the source ports of translated connections
+CLIENT_SOURCE_PORTS = ports(49152, 60999)  # the ephemeral ports that all operating systems have in common
 
 
 class Gap(NamedTuple):
-    """What is kept back. cuts_off: clients lose connections by it."""
+    """A description of blocked traffic. `cuts_off` is true if clients lose connections as a result."""
 
     text: str
     cuts_off: bool = True
 
 
 class Passing(NamedTuple):
-    """What passes between a subnet and some addresses: how many these are, and the ports out and in."""
+    """The size of an address range, and the outbound and inbound ports that an ACL allows for it."""
 
     addresses: int
     out: int
@@ -59,7 +65,7 @@ class Passing(NamedTuple):
 
 
 class _Entry(NamedTuple):
-    """A rule for addresses from `start` to before `end`."""
+    """A network ACL rule for the addresses from `start` up to, but excluding, `end`."""
 
     start: int
     end: int
@@ -71,7 +77,7 @@ class _Entry(NamedTuple):
 
 
 def acl_of(subnet_id: str, acls: Iterable[Raw]) -> Raw:
-    """The network ACL of a subnet, or an empty one if it is not among them."""
+    """Return a subnet's network ACL, or an empty dictionary if it is not in `acls`."""
     for acl in acls:
         if any(field(each, "SubnetId") == subnet_id for each in field(acl, "Associations") or ()):
             return acl
@@ -79,87 +85,87 @@ def acl_of(subnet_id: str, acls: Iterable[Raw]) -> Raw:
 
 
 def acl_of_pair(subnet_id: str, acls: Iterable[Raw], clients: Sequence[str]) -> list[Gap]:
-    """What the network ACL of the pair's subnet keeps back. clients: their CIDRs."""
+    """Return the traffic that the network ACL of the cluster's subnet blocks. `clients` holds CIDRs."""
     acl = acl_of(subnet_id, acls)
     if not acl:
         return []
-    name = _named(acl, subnet_id)
-    found = [*_beyond(acl, subnet_id, OF_PAIR, "the pair sends from 1024-65535")]
-    mute = [cidr for cidr in clients if not _lets_clients(acl, cidr, egress=False, needed=EVERY_PORT)]
-    if mute:
-        found.append(Gap(f"{name} lets nothing of the clients {', '.join(mute)} in"))
-    deaf = [cidr for cidr in clients if not _lets_clients(acl, cidr, egress=True, needed=OF_CLIENTS)]
-    if deaf:
-        found.append(Gap(f"{name} lets no answers out to the clients {', '.join(deaf)}"))
+    name = _acl_name(acl, subnet_id)
+    found = [*_internet_gaps(acl, subnet_id, NAT_SOURCE_PORTS, "the pair sends from 1024-65535")]
+    blocked_in = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=False, needed=EVERY_PORT)]
+    if blocked_in:
+        found.append(Gap(f"{name} lets nothing of the clients {', '.join(blocked_in)} in"))
+    blocked_out = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=True, needed=CLIENT_SOURCE_PORTS)]
+    if blocked_out:
+        found.append(Gap(f"{name} lets no answers out to the clients {', '.join(blocked_out)}"))
     return found
 
 
 def acl_of_clients(subnet_id: str, acls: Iterable[Raw]) -> list[Gap]:
-    """What the network ACL of a subnet with clients keeps back."""
+    """Return the traffic that the network ACL of a client subnet blocks."""
     acl = acl_of(subnet_id, acls)
-    return [*_beyond(acl, subnet_id, OF_CLIENTS, "its machines send from such ports")] if acl else []
+    return [*_internet_gaps(acl, subnet_id, CLIENT_SOURCE_PORTS, "its machines send from such ports")] if acl else []
 
 
-def _named(acl: Raw, subnet_id: str) -> str:
+def _acl_name(acl: Raw, subnet_id: str) -> str:
     return f"the network ACL {field(acl, 'NetworkAclId')} of {subnet_id}"
 
 
-def _beyond(acl: Raw, subnet_id: str, needed: int, why: str) -> Iterator[Gap]:
-    """Towards the internet. What is let out wants an answer; a protocol that is not let out wants none."""
-    name = _named(acl, subnet_id)
+def _internet_gaps(acl: Raw, subnet_id: str, needed: int, why: str) -> Iterator[Gap]:
+    """Yield blocked internet traffic. Replies are required only for protocols that are allowed out."""
+    name = _acl_name(acl, subnet_id)
     missing: dict[int, list[str]] = {}
     for protocol in (TCP, UDP):
-        asked = [each for each in passing(acl, protocol) if each.out]
-        if not asked and protocol == TCP:
+        outbound = [each for each in passing(acl, protocol) if each.out]
+        if not outbound and protocol == TCP:
             yield Gap(f"{name} lets no TCP out to the internet")
-        elif asked:
-            lacking = _lacking(asked, needed)
-            if lacking:
-                missing.setdefault(lacking, []).append(protocol)
-    for lacking, protocols in missing.items():
+        elif outbound:
+            blocked = _blocked_reply_ports(outbound, needed)
+            if blocked:
+                missing.setdefault(blocked, []).append(protocol)
+    for blocked, protocols in missing.items():
         kinds = " and ".join(protocols)
-        if lacking == needed:
-            or_else = ": let them in, or let no UDP out" if protocols == [UDP] else ""
-            yield Gap(f"{name} lets no {kinds} answers in from the internet{or_else}")
+        if blocked == needed:
+            fix = ": let them in, or let no UDP out" if protocols == [UDP] else ""
+            yield Gap(f"{name} lets no {kinds} answers in from the internet{fix}")
         else:
-            yield Gap(f"{name} lets no {kinds} answers in to the ports {format_ports(lacking)}: {why}")
+            yield Gap(f"{name} lets no {kinds} answers in to the ports {format_ports(blocked)}: {why}")
 
 
-def _lacking(asked: Sequence[Passing], needed: int) -> int:
-    """The ports that no answer reaches, for as many addresses as nobody keeps away on purpose."""
-    answers: dict[int, int] = {}
-    for each in asked:
-        answers[needed & ~each.into] = answers.get(needed & ~each.into, 0) + each.addresses
-    cut = sum(addresses for lacking, addresses in answers.items() if lacking)
-    if cut <= DENIED_ON_PURPOSE * sum(answers.values()):
+def _blocked_reply_ports(outbound: Sequence[Passing], needed: int) -> int:
+    """Return the blocked reply ports, or 0 if so few addresses are affected that it may be deliberate."""
+    counts: dict[int, int] = {}
+    for each in outbound:
+        counts[needed & ~each.into] = counts.get(needed & ~each.into, 0) + each.addresses
+    cut = sum(addresses for blocked, addresses in counts.items() if blocked)
+    if cut <= MAX_BLOCKED_SHARE * sum(counts.values()):
         return 0
-    return max((addresses, lacking) for lacking, addresses in answers.items() if lacking)[1]
+    return max((addresses, blocked) for blocked, addresses in counts.items() if blocked)[1]
 
 
-def _lets_clients(acl: Raw, cidr: str, egress: bool, needed: int) -> bool:
-    """Whether TCP passes to or from some of these addresses, on one port at least."""
+def _allows_clients(acl: Raw, cidr: str, egress: bool, needed: int) -> bool:
+    """Return whether the ACL allows TCP for at least one address in `cidr` on at least one needed port."""
     entries = [*_entries(acl, TCP, egress)]
-    return any(_open(entries, start) & needed for start, _unused in _parts([entries], [Cidr(cidr)]))
+    return any(_open_ports(entries, start) & needed for start, _unused in _split_ranges([entries], [Cidr(cidr)]))
 
 
 def passing(acl: Raw, protocol: str) -> list[Passing]:
-    """What passes between a subnet and each part of the internet that the rules treat alike."""
-    ways = [[*_entries(acl, protocol, egress)] for egress in (True, False)]
-    public = Cidr(EVERYONE)
+    """Return the allowed ports for each range of public addresses that the ACL treats alike."""
+    directions = [[*_entries(acl, protocol, egress)] for egress in (True, False)]
+    public = Cidr(ANY_ADDRESS)
     return [
-        Passing(end - start, *(_open(entries, start) for entries in ways))
-        for start, end in _parts(ways, [public, *PRIVATE])
+        Passing(end - start, *(_open_ports(entries, start) for entries in directions))
+        for start, end in _split_ranges(directions, [public, *PRIVATE])
         if not any(int(each[0]) <= start <= int(each[-1]) for each in PRIVATE)
     ]
 
 
 def _entries(acl: Raw, protocol: str, egress: bool) -> Iterator[_Entry]:
-    """The rules of one direction that this protocol meets, in their order."""
+    """Yield the rules for one protocol and direction, in evaluation order."""
     for entry in sorted(field(acl, "Entries"), key=lambda entry: int(field(entry, "RuleNumber"))):
         kind, cidr = str(field(entry, "Protocol")), field(entry, "CidrBlock")
-        if (field(entry, "Egress") in (True, "true")) != egress or not cidr:  # or of IPv6
+        if (field(entry, "Egress") in (True, "true")) != egress or not cidr:  # IPv6 rules have no CidrBlock
             continue
-        if kind == EVERY_PROTOCOL or kind in NAMES[protocol]:
+        if kind == EVERY_PROTOCOL or kind in PROTOCOL_NAMES[protocol]:
             span = field(entry, "PortRange")
             allowed = EVERY_PORT if kind == EVERY_PROTOCOL or not span else _span(span, "From", "To")
             first, last = _ends(Cidr(cidr))
@@ -167,7 +173,7 @@ def _entries(acl: Raw, protocol: str, egress: bool) -> Iterator[_Entry]:
 
 
 def _span(raw: Raw, first: str, last: str) -> int:
-    """The ports that a rule names: all if none, or -1."""
+    """Return a rule's port set. A missing port or -1 means all ports."""
     start, end = (int(-1 if field(raw, name) in (None, "") else field(raw, name)) for name in (first, last))
     return EVERY_PORT if start < 0 else ports(start, end)
 
@@ -177,17 +183,17 @@ def _ends(cidr: Cidr) -> tuple[int, int]:
     return start, start + cidr.num_addresses
 
 
-def _parts(ways: Sequence[Sequence[_Entry]], cidrs: Sequence[Cidr]) -> Iterator[tuple[int, int]]:
-    """The addresses of the first of these networks, cut wherever a rule or another network begins or ends."""
+def _split_ranges(directions: Sequence[Sequence[_Entry]], cidrs: Sequence[Cidr]) -> Iterator[tuple[int, int]]:
+    """Split the first network into ranges at every boundary of a rule or of another network."""
     ends = {end for cidr in cidrs for end in _ends(cidr)}
-    ends |= {end for entries in ways for each in entries for end in (each.start, each.end)}
+    ends |= {end for entries in directions for each in entries for end in (each.start, each.end)}
     first, last = _ends(cidrs[0])
     inside = sorted(end for end in ends if first <= end <= last)
     return zip(inside, inside[1:])
 
 
-def _open(entries: Sequence[_Entry], address: int) -> int:
-    """The ports at which packets pass: for each, the first rule that matches decides."""
+def _open_ports(entries: Sequence[_Entry], address: int) -> int:
+    """Return the ports allowed for an address. For each port, the first matching rule decides."""
     undecided, allowed = EVERY_PORT, 0
     for entry in entries:
         if entry.start <= address < entry.end:
@@ -197,7 +203,7 @@ def _open(entries: Sequence[_Entry], address: int) -> int:
 
 
 def format_ports(mask: int) -> str:
-    """Ports as people write them: 22, 1024-32767."""
+    """Format a port set, such as "22, 1024-32767"."""
     found, start = [], 0
     while mask >> start:
         start += ((mask >> start) & -(mask >> start)).bit_length() - 1
@@ -212,7 +218,10 @@ def format_ports(mask: int) -> str:
 
 
 def block_public_access(subnet: Raw, leads_to: str, exclusions: Iterable[Raw]) -> str:
-    """Why VPC Block Public Access stops a NAT in this subnet. leads_to: the target of its default route."""
+    """Return a message if VPC Block Public Access blocks a NAT instance in this subnet, or an empty string.
+
+    leads_to: the target of the subnet's default route.
+    """
     mode = field(field(subnet, "BlockPublicAccessStates") or {}, "InternetGatewayBlockMode") or "off"
     if mode == "off" or (leads_to and not leads_to.startswith(("igw-", "vpce-"))):
         return ""
@@ -221,7 +230,7 @@ def block_public_access(subnet: Raw, leads_to: str, exclusions: Iterable[Raw]) -
         if (
             field(exclusion, "ResourceArn").rpartition("/")[2] in (subnet_id, field(subnet, "VpcId"))
             and field(exclusion, "InternetGatewayExclusionMode") == "allow-bidirectional"
-            and (field(exclusion, "State") or EXCLUDED[0]) in EXCLUDED
+            and (field(exclusion, "State") or ACTIVE_EXCLUSION_STATES[0]) in ACTIVE_EXCLUSION_STATES
         ):
             return ""
     return (
@@ -234,22 +243,22 @@ def block_public_access(subnet: Raw, leads_to: str, exclusions: Iterable[Raw]) -
 
 
 class Rule(NamedTuple):
-    """What one rule of a security group lets pass, and to or from where. cidr: None for a group or a prefix list."""
+    """One security group rule. `cidr` is None if the rule refers to a group or a prefix list."""
 
     protocol: str
     ports: int
     cidr: Optional[Cidr]
 
     def lets(self, protocol: str) -> bool:
-        return self.protocol == EVERY_PROTOCOL or self.protocol in NAMES[protocol]
+        return self.protocol == EVERY_PROTOCOL or self.protocol in PROTOCOL_NAMES[protocol]
 
 
 def rules(groups: Iterable[Raw], egress: bool = False) -> list[Rule]:
-    """Of all these groups together, as an interface that has them all."""
+    """Return the combined rules of the groups, as they apply to an ENI that has all of them."""
     found = []
     for permission in (each for group in groups for each in field(group, _PERMISSIONS[egress]) or ()):
         kind = str(field(permission, "IpProtocol"))
-        has_ports = kind in (*NAMES[TCP], *NAMES[UDP])  # ICMP has its type and code there
+        has_ports = kind in (*PROTOCOL_NAMES[TCP], *PROTOCOL_NAMES[UDP])  # ICMP uses the port fields for type and code
         span = _span(permission, "FromPort", "ToPort") if has_ports else EVERY_PORT
         found += [Rule(kind, span, Cidr(field(each, "CidrIp"))) for each in field(permission, "IpRanges") or ()]
         found += [Rule(kind, span, None) for each in field(permission, "UserIdGroupPairs") or ()]
@@ -261,10 +270,12 @@ _PERMISSIONS = {False: "IpPermissions", True: "IpPermissionsEgress"}
 
 
 def groups_of_interface(groups: Sequence[Raw], clients: Sequence[str], is_of_site: bool = False) -> list[Gap]:
-    """What the security groups of the pair's interface keep back of these clients.
+    """Return the client traffic that the security groups of the cluster's ENI block.
 
-    Groups keep state, so answers pass. Who named other groups or prefix lists as clients is not judged. is_of_site:
-    `site` has made the groups, so they let in all that the clients send; else they are asked. Others may let in a part.
+    Security groups are stateful, so replies always pass. Inbound rules are not checked if one admits TCP from a group
+    or a prefix list. Groups created by `site` must admit all client traffic; other groups may admit only part of it.
+
+    is_of_site: the groups are known to come from `site`. If False, their tags decide.
     """
     into, out, name = rules(groups), rules(groups, egress=True), _group_names(groups)
     found = []
@@ -272,48 +283,48 @@ def groups_of_interface(groups: Sequence[Raw], clients: Sequence[str], is_of_sit
         found.append(Gap(f"{name} nothing out"))
     if any(rule.cidr is None and rule.lets(TCP) for rule in into):
         return found
-    letting = [rule.cidr for rule in into if rule.lets(TCP) and rule.cidr is not None]
-    cut = [cidr for cidr in clients if not any(Cidr(cidr).overlaps(each) for each in letting)]
+    allowing = [rule.cidr for rule in into if rule.lets(TCP) and rule.cidr is not None]
+    cut = [cidr for cidr in clients if not any(Cidr(cidr).overlaps(each) for each in allowing)]
     if cut:
         found.append(Gap(f"{name} nothing of the clients {', '.join(cut)} in"))
-    elif is_of_site or all(_is_of_site(group) for group in groups):
-        part = _outside(clients, [rule for rule in into if rule.protocol == EVERY_PROTOCOL])
+    elif is_of_site or all(_has_pair_tag(group) for group in groups):
+        part = _uncovered(clients, [rule for rule in into if rule.protocol == EVERY_PROTOCOL])
         if part:
             found.append(Gap(f"{name} only a part of what the clients {', '.join(part)} send in", cuts_off=False))
     return found
 
 
 def groups_of_hosts(groups: Sequence[Raw], others: Sequence[str]) -> list[Gap]:
-    """What the security groups of a host's own interface keep back of the other hosts, by their addresses.
+    """Return the cluster traffic from the addresses `others` that a node's own security groups block.
 
-    A rule that names a group counts, because the hosts share one.
+    A rule that refers to a group is assumed to admit the other nodes, because the nodes share a group.
     """
     into, name = rules(groups), _group_names(groups)
     closed = [
         what
         for what, kinds, port in BETWEEN_HOSTS
-        if _outside(others, [rule for rule in into if rule.protocol in kinds and rule.ports >> port & 1])
+        if _uncovered(others, [rule for rule in into if rule.protocol in kinds and rule.ports >> port & 1])
         and not any(rule.cidr is None and rule.protocol in kinds and rule.ports >> port & 1 for rule in into)
     ]
     return [Gap(f"{name} no {' and no '.join(closed)} in from the other host", cuts_off=False)] if closed else []
 
 
 def non_client_networks(groups: Sequence[Raw], clients: Sequence[str]) -> list[str]:
-    """Networks that may send anything, and are no clients."""
-    letting = [rule for rule in rules(groups) if rule.protocol == EVERY_PROTOCOL and rule.cidr is not None]
+    """Return the networks that the groups admit for all protocols although they are not clients."""
+    allowing = [rule for rule in rules(groups) if rule.protocol == EVERY_PROTOCOL and rule.cidr is not None]
     own = [Rule(EVERY_PROTOCOL, EVERY_PORT, Cidr(cidr)) for cidr in clients]
-    return _outside([str(rule.cidr) for rule in letting], own)
+    return _uncovered([str(rule.cidr) for rule in allowing], own)
 
 
 def tracking_problem(groups: Sequence[Raw], wanted: Optional[bool] = None) -> str:
-    """What is wrong with the rules by which AWS keeps no state of the clients' flows. Empty if nothing is.
+    """Check the rules that exempt client flows from security group tracking. Return a message, or an empty string.
 
-    wanted: whether they are to be there. None: as `site` makes all of them or none, the one for path MTU discovery
-    tells it. Groups that others made are not judged by that.
+    wanted: whether the rules should exist. If None, infer that from the rules present, including the one for path MTU
+    discovery, because `site` creates all or none of them. Groups from other sources are then not checked.
     """
-    if wanted is None and not all(_is_of_site(group) for group in groups):
+    if wanted is None and not all(_has_pair_tag(group) for group in groups):
         return ""
-    to_all = [rule for rule in rules(groups) if rule.cidr == Cidr(EVERYONE)]
+    to_all = [rule for rule in rules(groups) if rule.cidr == Cidr(ANY_ADDRESS)]
     untracked = [name for name in (TCP, UDP) if any(rule.lets(name) and rule.ports == EVERY_PORT for rule in to_all)]
     if wanted is None:
         wanted = bool(untracked) or any(rule.protocol == "icmp" for rule in to_all)
@@ -326,7 +337,7 @@ def tracking_problem(groups: Sequence[Raw], wanted: Optional[bool] = None) -> st
     )
 
 
-def _is_of_site(group: Raw) -> bool:
+def _has_pair_tag(group: Raw) -> bool:
     return any(field(each, "Key") == PAIR_TAG for each in field(group, "Tags") or ())
 
 
@@ -335,7 +346,7 @@ def _group_names(groups: Sequence[Raw]) -> str:
     return f"the security group {names[0]} lets" if len(names) == 1 else f"the security groups {', '.join(names)} let"
 
 
-def _outside(cidrs: Sequence[str], letting: Sequence[Rule]) -> list[str]:
-    """Those of these networks that the rules do not cover as a whole."""
-    covered = [*ipaddress.collapse_addresses(rule.cidr for rule in letting if rule.cidr is not None)]
+def _uncovered(cidrs: Sequence[str], allowing: Sequence[Rule]) -> list[str]:
+    """Return the networks that the rules do not cover completely."""
+    covered = [*ipaddress.collapse_addresses(rule.cidr for rule in allowing if rule.cidr is not None)]
     return [cidr for cidr in cidrs if not any(Cidr(cidr).subnet_of(each) for each in covered)]

@@ -1,10 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Where the routes of a table lead: the one judge of that, on hosts and controller. PRIVATE to the collection.
+"""Resolve the targets of VPC routes, and check a NAT subnet's routes to the internet and back to its clients.
 
-No I/O. Routes are read in EC2's own spelling (DestinationCidrBlock) and in that of amazon.aws's modules
-(destination_cidr_block).
+Shared by the nodes and the control node. No I/O. Input may have boto3's keys (DestinationCidrBlock) or those of
+amazon.aws (destination_cidr_block).
+
+Nodes store the messages, and drift.py matches them against patterns, so keep their wording stable.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -18,39 +22,39 @@ Raw = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network
 
 EVERYWHERE = "0.0.0.0/0"
-PROPAGATED = "EnableVgwRoutePropagation"  # the origin of routes that a VPN gateway has put there
-# What a subnet with a NAT of its own leads to: it is a private one.
+PROPAGATED = "EnableVgwRoutePropagation"  # the Origin of routes propagated by a VPN gateway
+# ID prefixes of NAT devices. A subnet whose default route points to one is private.
 OTHER_NATS = ("nat-", "eni-", "i-")
-TARGET = re.compile(r"(?!destination|.*owner).*(id|arn)")
+TARGET_KEY = re.compile(r"(?!destination|.*owner).*(id|arn)")  # keys that name a route's target, in lowercase
 
 
 class Gone(str):
-    """The target of a route that is not there any more: EC2 drops what follows the route."""
+    """The ID of a route target that no longer exists. The route is a blackhole: EC2 drops its packets."""
 
 
 def field(raw: Raw, name: str) -> Any:
-    """What EC2 calls `name`, in either spelling. None if it isn't there."""
+    """Return the value under the CamelCase key `name` or its snake_case form, or None if both are absent."""
     return raw[name] if name in raw else raw.get(re.sub(r"(?<=.)([A-Z])", r"_\1", name).lower())
 
 
 def default_route(routes: Iterable[Raw]) -> Raw:
-    """The route for whatever has no other one, or an empty one.
+    """Return the effective route for 0.0.0.0/0, or an empty dictionary.
 
-    Beside a static route, a propagated one to the same destination has no effect. EC2 lists both, in any order.
+    A static route overrides a propagated route to the same destination. EC2 lists both, in any order.
     """
     found = (each for each in routes if field(each, "DestinationCidrBlock") == EVERYWHERE)
     return min(found, key=lambda each: field(each, "Origin") == PROPAGATED, default={})
 
 
 def target(route: Raw) -> str:
-    """The id that a route leads to, empty if it names none. Of an instance, EC2 also names the interface."""
+    """Return the ID of a route's target, or an empty string. For an instance, return the ENI, which EC2 also lists."""
     interface = field(route, "NetworkInterfaceId")
-    named = (value for key, value in route.items() if value and TARGET.fullmatch(key.replace("_", "").lower()))
+    named = (value for key, value in route.items() if value and TARGET_KEY.fullmatch(key.replace("_", "").lower()))
     return str(interface or next(named, ""))
 
 
 def led_to(routes: Iterable[Raw]) -> str:
-    """Where the default route leads: empty without one, and `Gone` if its target no longer exists."""
+    """Return the default route's target: empty if there is no such route, and a `Gone` if it is a blackhole."""
     route = default_route(routes)
     if not route:
         return ""
@@ -58,12 +62,12 @@ def led_to(routes: Iterable[Raw]) -> str:
     return Gone(name) if field(route, "State") == "blackhole" else name
 
 
-def leads_nowhere(led: str) -> bool:
-    return not led or isinstance(led, Gone)
+def leads_nowhere(next_hop: str) -> bool:
+    return not next_hop or isinstance(next_hop, Gone)
 
 
 def table_of(subnet_id: str, tables: Iterable[Raw]) -> Raw:
-    """A subnet's route table: its own one, or else the VPC's main one. Empty if neither is among `tables`."""
+    """Return a subnet's own route table, else the VPC's main table, or an empty dictionary if `tables` has neither."""
     main: Raw = {}
     for table in tables:
         for association in field(table, "Associations") or ():
@@ -75,25 +79,25 @@ def table_of(subnet_id: str, tables: Iterable[Raw]) -> Raw:
 
 
 def internet_route_problem(routes: Collection[Raw]) -> str:
-    """Why a NAT behind these routes can't reach the internet, as the end of a sentence. Empty if it can."""
-    led = led_to(routes)
-    if not led and any(target(each).startswith("igw-") for each in routes):
-        return ""  # by several routes that are all together everywhere
-    if led and not isinstance(led, Gone) and not led.startswith(OTHER_NATS):
+    """Return why these routes keep a NAT instance off the internet, as the end of a sentence, or an empty string."""
+    next_hop = led_to(routes)
+    if not next_hop and any(target(each).startswith("igw-") for each in routes):
+        return ""  # several narrower routes may cover the internet together
+    if next_hop and not isinstance(next_hop, Gone) and not next_hop.startswith(OTHER_NATS):
         return ""
-    if not led:
+    if not next_hop:
         return f"has no route for {EVERYWHERE}"
-    gone = ", which is gone" if isinstance(led, Gone) else ""
-    return f"sends {EVERYWHERE} to {led}{gone}, and not to an internet gateway"
+    gone = ", which is gone" if isinstance(next_hop, Gone) else ""
+    return f"sends {EVERYWHERE} to {next_hop}{gone}, and not to an internet gateway"
 
 
 def non_default_routes(routes: Iterable[Raw], interface_ids: Collection[str]) -> list[tuple[str, str]]:
-    """Other routes than the default one that lead to these interfaces: each destination with its interface."""
-    led = ((_destination(each), field(each, "NetworkInterfaceId")) for each in routes)
+    """Return (destination, ENI ID) for each non-default route to one of these ENIs."""
+    targets = ((_destination(each), field(each, "NetworkInterfaceId")) for each in routes)
     return [
-        (where, interface)
-        for where, interface in led
-        if where != EVERYWHERE and interface and interface in interface_ids
+        (destination, interface)
+        for destination, interface in targets
+        if destination != EVERYWHERE and interface and interface in interface_ids
     ]
 
 
@@ -102,36 +106,36 @@ def _destination(route: Raw) -> str:
     return str(next((value for value in (field(route, name) for name in names) if value), ""))
 
 
-def no_way_back(client: Cidr, vpc_id: str, table_id: str, subnet_id: str, routes: Iterable[Raw]) -> str:
-    """Why clients outside of the VPC would get no answers from a NAT in this subnet. Empty if they get them."""
-    ways = _ways(client, routes)
-    if any(_leads_back(route) for route in ways):
+def return_route_problem(client: Cidr, vpc_id: str, table_id: str, subnet_id: str, routes: Iterable[Raw]) -> str:
+    """Return why replies from this subnet cannot reach clients outside the VPC, or an empty string if they can."""
+    candidates = _candidate_routes(client, routes)
+    if any(_leads_back(route) for route in candidates):
         return ""
     start = f"the clients {client} are outside of {vpc_id}, and"
-    leads = target(ways[0]) if ways else ""
-    if leads.startswith("pcx-"):
-        return f"{start} {table_id} leads to them by {leads}: AWS lets no peered VPC use a NAT"
-    gone = f", because {leads} is gone" if ways and field(ways[0], "State") == "blackhole" else ""
+    next_hop = target(candidates[0]) if candidates else ""
+    if next_hop.startswith("pcx-"):
+        return f"{start} {table_id} leads to them by {next_hop}: AWS lets no peered VPC use a NAT"
+    gone = f", because {next_hop} is gone" if candidates and field(candidates[0], "State") == "blackhole" else ""
     return (
         f"{start} {table_id}, the route table of {subnet_id}, has no route back to them{gone}: they would get no"
         " answers. Add the route, or leave them out"
     )
 
 
-def _ways(client: Cidr, routes: Iterable[Raw]) -> list[Raw]:
-    """The routes that packets to these clients may take, the closest match first."""
+def _candidate_routes(client: Cidr, routes: Iterable[Raw]) -> list[Raw]:
+    """Return the routes that packets to these clients may take, longest prefix first."""
     found: list[tuple[int, Raw]] = []
-    listed = []
+    prefix_list_routes = []
     for route in routes:
-        where = field(route, "DestinationCidrBlock")
+        destination = field(route, "DestinationCidrBlock")
         if field(route, "DestinationPrefixListId"):
-            listed.append(route)  # what is in the list is not known here
-        elif where and Cidr(where).overlaps(client):
-            found.append((Cidr(where).prefixlen, route))
-    found.sort(key=lambda way: -way[0])
+            prefix_list_routes.append(route)  # the list's contents are unknown, so it may match
+        elif destination and Cidr(destination).overlaps(client):
+            found.append((Cidr(destination).prefixlen, route))
+    found.sort(key=lambda match: -match[0])
     parts = [route for length, route in found if length > client.prefixlen]
     whole = [route for length, route in found if length <= client.prefixlen][:1]
-    return [*parts, *whole, *(route for route in listed if not target(route).startswith("vpce-"))]
+    return [*parts, *whole, *(route for route in prefix_list_routes if not target(route).startswith("vpce-"))]
 
 
 def _leads_back(route: Raw) -> bool:

@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module eni_move does. This module util is PRIVATE to the collection.
+"""Implementation of the eni_move module, which attaches, detaches or moves a network interface (ENI).
 
-Find the interface, predict the move, check what EC2 would refuse half-way (an interface taken from its holder and
-then refused by the new one is an outage), move, and see to delete_on_termination. All under one deadline.
+`run()` finds the ENI, predicts the move, validates it, executes it and sets delete_on_termination, all under one
+deadline. Validation precedes the first write, because a detach followed by a rejected attach is an outage.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -33,17 +35,17 @@ MODIFY = "ModifyNetworkInterfaceAttribute"
 
 
 class Module(Protocol):
-    """What is used of AnsibleAWSModule."""
+    """The part of AnsibleAWSModule that this module uses."""
 
     check_mode: bool
     params: dict[str, Any]
 
     def warn(self, warning: str) -> None:
-        """Tell the user, and go on."""
+        """Show a warning to the user."""
 
 
 class Instance(NamedTuple):
-    """The instance that shall hold the interface. interfaces: interface id per device index."""
+    """The target instance. `interfaces` maps device indexes to ENI IDs."""
 
     instance_id: str
     instance_type: str
@@ -66,7 +68,7 @@ class Instance(NamedTuple):
 
 
 def run(module: Module, ec2: Ec2, clock: Clock, deadline: float) -> dict[str, Any]:
-    """Carry out the module's task, or raise Failure. Returns the module's result."""
+    """Run the module and return its result, or raise Failure."""
     wanted = to_wanted(module.params)
     try:
         interface = find(ec2, module.params["eni_id"], module.params["filters"])
@@ -84,14 +86,14 @@ def run(module: Module, ec2: Ec2, clock: Clock, deadline: float) -> dict[str, An
     except MoveError as error:
         raise Failure(str(error), **failure_details(error)) from error
     except ApiError as error:
-        raise Failure(f"EC2 could not be asked about the move: {error}", code=error.code) from error
+        raise Failure(f"an EC2 query before the move failed: {error}", code=error.code) from error
     return finish(module.params, ec2, outcome)
 
 
 def to_wanted(params: dict[str, Any]) -> Wanted:
     if params["state"] == "detached" and params["instance_id"]:
         raise Failure(
-            "instance_id says where an interface goes, so it is not for state=detached. "
+            "instance_id names the target instance, so it is not for state=detached. "
             "To detach the interface only from a certain instance, use from_instance_id."
         )
     index = params["device_index"]
@@ -109,7 +111,7 @@ def to_wanted(params: dict[str, Any]) -> Wanted:
 
 
 def find(ec2: Ec2, eni_id: Optional[str], filters: Optional[dict[str, Any]]) -> Interface:
-    """The one interface that is meant; Failure if there is none, or more than one."""
+    """Return the ENI selected by ID or filters. Raise Failure unless exactly one matches."""
     if not eni_id and not filters:
         raise Failure("filters is empty: it would match every network interface of the region")
     wanted = {"network-interface-id": eni_id} if eni_id else dict(filters or {})
@@ -125,7 +127,7 @@ def find(ec2: Ec2, eni_id: Optional[str], filters: Optional[dict[str, Any]]) -> 
 
 
 def check(module: Module, ec2: Ec2, raw: dict[str, Any], interface: Interface, wanted: Wanted) -> Wanted:
-    """Refuse what EC2 would refuse, before the first write. Returns wanted with the instance's used indexes."""
+    """Raise Failure if EC2 would reject the move. Return `wanted` with the instance's used device indexes."""
     refuse_immovable(raw, interface)
     if wanted.instance_id is None:
         return wanted
@@ -168,9 +170,9 @@ def refuse_instance(interface: Interface, wanted: Wanted, instance: Instance) ->
             f"{interface.interface_id} is in {interface.availability_zone} and {instance.instance_id} in "
             f"{instance.availability_zone}: a network interface cannot leave its availability zone"
         )
-    there = instance.interfaces.get(wanted.device_index) if wanted.device_index is not None else None
-    if there not in (None, interface.interface_id):
-        raise Failure(f"device index {wanted.device_index} of {instance.instance_id} is taken by {there}")
+    occupant = instance.interfaces.get(wanted.device_index) if wanted.device_index is not None else None
+    if occupant not in (None, interface.interface_id):
+        raise Failure(f"device index {wanted.device_index} of {instance.instance_id} is taken by {occupant}")
 
 
 def refuse_full(interface: Interface, instance: Instance, limit: int) -> None:
@@ -194,27 +196,27 @@ def refuse_other_index(interface: Interface, wanted: Wanted) -> None:
 def predicted(
     params: dict[str, Any], before: Interface, after: Interface, actions: tuple[Action, ...], raw: dict[str, Any]
 ) -> dict[str, Any]:
-    """The result of check mode; `interface` is as it is, with the attachment that it would have."""
-    listed = [as_result(action) for action in actions]
+    """Return the result for check mode. Its `interface` is the current ENI with the predicted attachment."""
+    results = [as_result(action) for action in actions]
     held = after.held
     if held is not None and wrong_flag(params, held):
-        listed.append(flag_action(after, held, "predicted"))
+        results.append(flag_action(after, held, "predicted"))
         after = after._replace(attachment=held._replace(delete_on_termination=params["delete_on_termination"]))
     return {
-        "changed": bool(listed),
+        "changed": bool(results),
         "interface": described(raw, after),
         "instance_id": after.holder,
         "previous_instance_id": before.holder,
         "forced": any(action.force for action in actions),
         "duration": 0.0,
-        "actions": listed,
+        "actions": results,
         "diff": diff(before, after),
     }
 
 
 def finish(params: dict[str, Any], ec2: Ec2, outcome: Outcome) -> dict[str, Any]:
-    """See to delete_on_termination after the move, and build the result."""
-    interface, listed = outcome.interface, [as_result(action) for action in outcome.actions]
+    """Set delete_on_termination after the move and return the module's result."""
+    interface, results = outcome.interface, [as_result(action) for action in outcome.actions]
     held, changed = interface.held, outcome.changed
     if held is not None and wrong_flag(params, held):
         wanted_flag = params["delete_on_termination"]
@@ -226,9 +228,9 @@ def finish(params: dict[str, Any], ec2: Ec2, outcome: Outcome) -> dict[str, Any]
                 f"{interface}, but delete_on_termination could not be set to {wanted_flag}: {error}",
                 code=error.code,
                 changed=changed,
-                actions=listed,
+                actions=results,
             ) from error
-        listed.append(flag_action(interface, held, "ok"))
+        results.append(flag_action(interface, held, "ok"))
         changed = True
     return {
         "changed": changed,
@@ -237,13 +239,13 @@ def finish(params: dict[str, Any], ec2: Ec2, outcome: Outcome) -> dict[str, Any]
         "previous_instance_id": outcome.previous_instance_id,
         "forced": outcome.forced,
         "duration": round(outcome.duration, 3),
-        "actions": listed,
+        "actions": results,
         "diff": diff(outcome.before, interface),
     }
 
 
 def described(raw: dict[str, Any], interface: Interface) -> dict[str, Any]:
-    """EC2's last answer, with this state in it if that is a later one."""
+    """Convert EC2's last description to a result, with the attachment of `interface` if that differs."""
     result = to_result(raw)
     if to_interface(raw).held != interface.held:
         result["status"] = interface.status
@@ -277,10 +279,10 @@ def failure_details(error: MoveError) -> dict[str, Any]:
 
 
 def diff(before: Interface, after: Interface) -> dict[str, Any]:
-    return {"before": _shown(before), "after": _shown(after)}
+    return {"before": _diff_fields(before), "after": _diff_fields(after)}
 
 
-def _shown(interface: Interface) -> dict[str, Any]:
+def _diff_fields(interface: Interface) -> dict[str, Any]:
     held = interface.held
     return {
         "instance_id": interface.holder,

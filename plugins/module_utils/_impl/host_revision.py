@@ -1,7 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module nat_host_revision compares. This module util is PRIVATE to the collection."""
+"""Hash a node's packages, configuration files and Pacemaker configuration, for the nat_host_revision module.
+
+A changed hash (the "revision") means that the machine image used to replace the node is out of date.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -12,10 +17,10 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from xml.etree import ElementTree
 
-OURS = "evernat"  # in the paths of the files that the roles write
-TREES = ("/etc", "/usr/local", "/usr/lib/ocf/resource.d")
-# What they write under other names, and which services start at boot.
-FURTHER = (
+PATH_MARKER = "evernat"  # identifies the roles' files in the directories below
+SEARCHED_DIRECTORIES = ("/etc", "/usr/local", "/usr/lib/ocf/resource.d")
+# Files that the roles write under other names, and the systemd links that enable services at boot.
+EXTRA_PATHS = (
     "/etc/corosync",
     "/etc/conntrackd",
     "/etc/systemd",
@@ -23,8 +28,8 @@ FURTHER = (
     "/usr/lib/ocf/lib/evernat-current",
 )
 
-# Pacemaker's own properties, and what operators and agents write while the cluster runs.
-RUNNING_PROPERTIES = {
+# Cluster properties that Pacemaker, operators or agents set at run time. They are excluded from the hash.
+RUNTIME_PROPERTIES = {
     "cluster-infrastructure",
     "cluster-name",
     "dc-version",
@@ -32,64 +37,71 @@ RUNNING_PROPERTIES = {
     "last-lrm-refresh",
     "maintenance-mode",
 }
-MOVED_BY_HAND = "cli-"  # how crm_resource begins the ids of its constraints
-LAST_HOLDER = "holder"
+MANUAL_CONSTRAINT_PREFIX = "cli-"  # starts the ID of each constraint that crm_resource creates
+LAST_HOLDER_PREFIX = "holder"  # starts the names of the properties that record the last active node
 
 
 def revision(packages: Iterable[str], paths: Iterable[str], cib: str) -> str:
-    """A short hash of all that matters in an image of this host.
+    """Return a short hash of everything that matters in an image of this node.
 
-    packages: a line each. paths: what files() returns. cib: what `cibadmin --query` prints.
+    packages: one line per package.
+    paths: the result of `files()`.
+    cib: the output of `cibadmin --query`.
     """
-    said = [sorted(packages), {path: _digest(path) for path in paths}, settings(cib)]
-    return hashlib.sha256(json.dumps(said, sort_keys=True).encode()).hexdigest()[:12]
+    state = [sorted(packages), {path: _digest(path) for path in paths}, settings(cib)]
+    return hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()[:12]
 
 
 def files(root: Path = Path("/")) -> list[str]:
-    """The paths of all files and links that the roles have made, below `root`."""
-    found = {path for tree in TREES for path in _all(root / tree[1:]) if OURS in str(path.relative_to(root))}
-    return sorted(map(str, found.union(*(_all(root / path[1:]) for path in FURTHER))))
+    """Return the paths of all files and links under `root` that the roles manage."""
+    found = {
+        path
+        for tree in SEARCHED_DIRECTORIES
+        for path in _walk(root / tree[1:])
+        if PATH_MARKER in str(path.relative_to(root))
+    }
+    return sorted(map(str, found.union(*(_walk(root / path[1:]) for path in EXTRA_PATHS))))
 
 
 def settings(cib: str) -> str:
-    """Pacemaker's configuration without what changes while the cluster runs."""
+    """Return Pacemaker's configuration as canonical XML, without run-time state."""
     configuration = ElementTree.fromstring(cib).find("configuration")
     if configuration is None:
         raise ValueError("Pacemaker's settings have no configuration")
-    _remove_passing(configuration)
+    _remove_runtime_state(configuration)
     for section in list(configuration):
         if section.tag == "nodes" or len(section) == 0:
             configuration.remove(section)
     return ElementTree.canonicalize(ElementTree.tostring(configuration, encoding="unicode"), strip_text=True)
 
 
-def _remove_passing(element: ElementTree.Element) -> None:
-    """Remove what changes by itself, and each group of which nothing else is left."""
+def _remove_runtime_state(element: ElementTree.Element) -> None:
+    """Remove run-time state recursively, and any element that becomes empty as a result."""
     for child in list(element):
         had_children = len(child) > 0
-        _remove_passing(child)
-        if _changes_by_itself(child) or (had_children and len(child) == 0):
+        _remove_runtime_state(child)
+        if _is_runtime_state(child) or (had_children and len(child) == 0):
             element.remove(child)
 
 
-def _changes_by_itself(element: ElementTree.Element) -> bool:
+def _is_runtime_state(element: ElementTree.Element) -> bool:
     if element.tag == "nvpair":
         name = element.get("name", "")
-        return name in RUNNING_PROPERTIES or name.startswith(LAST_HOLDER)
-    return element.get("id", "").startswith(MOVED_BY_HAND)
+        return name in RUNTIME_PROPERTIES or name.startswith(LAST_HOLDER_PREFIX)
+    return element.get("id", "").startswith(MANUAL_CONSTRAINT_PREFIX)
 
 
-def _all(path: Path) -> Iterator[Path]:
-    """The files and links at or below a path. Python's caches are no settings."""
+def _walk(path: Path) -> Iterator[Path]:
+    """Yield the files and links at or under a path, except for Python's bytecode caches."""
     if path.is_symlink() or path.is_file():
         yield path
     elif path.is_dir() and path.name != "__pycache__":
         for child in path.iterdir():
-            yield from _all(child)
+            yield from _walk(child)
 
 
 def _digest(path: str) -> str:
-    """Of a link, where it leads. Otherwise the permissions and a hash of the content."""
+    """Return a link's target, or a file's mode and content hash."""
     if os.path.islink(path):
         return os.readlink(path)
     with open(path, "rb") as file:

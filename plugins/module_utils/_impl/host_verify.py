@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How a host of a pair is asked all that a verification wants to know, side by side. PRIVATE to the collection.
+"""Run verification commands and an egress test concurrently on a node, for the nat_host_verify module.
 
-It runs on the host, with what that has: of an earlier release it needs the commands only.
+The code uses only the node's installed commands, so it also works on nodes with an earlier release.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -18,59 +20,71 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from urllib.parse import urlsplit
 
-Answer = dict[str, Any]  # rc, stdout and stderr
+Answer = dict[str, Any]  # a command's result: rc, stdout and stderr
 
 TIMEOUT = 10.0  # seconds, for each step of a connection to the internet
-BLOCKED, TRIES, PAUSE = 2, 4, 2.0  # of `evernat trace`: after a move, AWS may need a moment
-NOT_RUN = 127
-# Troubles that end by a planned move, which begins with a verification, and rights without which the pair works.
-HINTS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
+# `evernat trace` exits with BLOCKED until AWS has applied a failover, so it gets TRIES attempts, PAUSE seconds apart.
+BLOCKED, TRIES, PAUSE = 2, 4, 2.0
+NOT_RUN = 127  # the exit code reported for a command that cannot be started
+# Problem kinds that do not fail a verification. A switchover, which itself starts with a verification, fixes some of
+# them, and "rights" means missing IAM permissions that the cluster can work without.
+NON_FATAL_KINDS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
 
 
-def run_checks(questions: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, Answer]:
-    """The answers by name. questions: `commands`, each with its argv, and if wanted `status` and `egress`."""
-    status = questions.get("status")
-    with ThreadPoolExecutor(len(questions["commands"]) + 1) as pool:
-        asked = {name: pool.submit(_run, command, pause) for name, command in questions["commands"].items()}
-        said = _run(status, pause) if status else {}
-        egress = questions.get("egress")
-        if egress and serves(parse_status(said), questions["host"]):
-            asked["egress"] = pool.submit(_egress, egress["url"], egress["source"])
-        answers = {name: each.result() for name, each in asked.items()}
+def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, Answer]:
+    """Run the checks and return their results by name.
+
+    checks: `commands` (each with its argv), and optionally `status` and `egress`.
+    """
+    status = checks.get("status")
+    with ThreadPoolExecutor(len(checks["commands"]) + 1) as pool:
+        futures = {name: pool.submit(_run, command, pause) for name, command in checks["commands"].items()}
+        output = _run(status, pause) if status else {}
+        egress = checks.get("egress")
+        if egress and serves(parse_status(output), checks["host"]):
+            futures["egress"] = pool.submit(_egress, egress["url"], egress["source"])
+        results = {name: each.result() for name, each in futures.items()}
     if status:
-        answers["status"] = _settled(said, lambda: _run(status, pause), questions["patience"], pause)
-    return answers
+        results["status"] = _wait_until_settled(output, lambda: _run(status, pause), checks["settle_seconds"], pause)
+    return results
 
 
-def _settled(said: Answer, again: Callable[[], Answer], patience: float, pause: Callable[[float], None]) -> Answer:
-    """A rehearsal forgets what was put right. What passes by itself, as after a boot or a move, may do so."""
-    if faults(parse_status(said)):
-        said = again()
-    left = patience
+def _wait_until_settled(
+    output: Answer, read_status: Callable[[], Answer], settle_seconds: float, pause: Callable[[float], None]
+) -> Answer:
+    """Return the status once transient problems, as after a boot or failover, have cleared or the time is up.
+
+    The first retry is immediate, because the dry run among the commands clears problems that are already fixed.
+    """
+    if faults(parse_status(output)):
+        output = read_status()
+    left = settle_seconds
     while (
-        left > 0 and faults(parse_status(said)) and all(each.get("passes", True) for each in faults(parse_status(said)))
+        left > 0
+        and faults(parse_status(output))
+        and all(each.get("passes", True) for each in faults(parse_status(output)))
     ):
         pause(1.0)
         left -= 1.0
-        said = again()
-    return said
+        output = read_status()
+    return output
 
 
-def parse_status(said: Answer) -> dict[str, Any]:
-    """What `evernat status --json` said. Empty where it did not answer."""
+def parse_status(output: Answer) -> dict[str, Any]:
+    """Parse the output of `evernat status --json`. Return an empty dictionary if it is missing or invalid."""
     try:
-        return dict(json.loads(said.get("stdout") or "{}"))
+        return dict(json.loads(output.get("stdout") or "{}"))
     except ValueError:
         return {}
 
 
 def faults(pair: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """What a verification fails for."""
-    return [each for each in pair.get("troubles") or [] if each["kind"] not in HINTS]
+    """Return the problems in a status that fail a verification."""
+    return [each for each in pair.get("troubles") or [] if each["kind"] not in NON_FATAL_KINDS]
 
 
 def serves(pair: Mapping[str, Any], host: str) -> bool:
-    """Whether a host serves the clients whose Elastic IP it was given: those of its own zone, or all."""
+    """Return whether a node is active for its own zone's egress IP, or for the floating ENI."""
     if pair.get("services"):
         return any(each["name"] == host == each["holder"] for each in pair["services"])
     return bool(pair.get("holder") == host)
@@ -97,16 +111,16 @@ def _run(command: Mapping[str, Any], pause: Callable[[float], None]) -> Answer:
 
 
 def _egress(url: str, source: str) -> Answer:
-    """What the URL answers to a request from this address."""
+    """Fetch the URL from the given source address, and return the outcome as a command result."""
     target = urlsplit(url)
     kind = http.client.HTTPSConnection if target.scheme == "https" else http.client.HTTPConnection
     try:
         connection = kind(target.hostname or "", target.port, timeout=TIMEOUT, source_address=(source, 0))
         connection.request("GET", target._replace(scheme="", netloc="", path=target.path or "/", fragment="").geturl())
-        answer = connection.getresponse()
-        body = answer.read(1024).decode(errors="replace").strip()
+        response = connection.getresponse()
+        body = response.read(1024).decode(errors="replace").strip()
     except (OSError, ValueError, http.client.HTTPException) as error:
         return {"rc": 1, "stdout": "", "stderr": f"no answer from {url} to {source}: {error}"}
-    if answer.status != 200:
-        return {"rc": 1, "stdout": "", "stderr": f"{url} answered {answer.status}"}
+    if response.status != 200:
+        return {"rc": 1, "stdout": "", "stderr": f"{url} answered {response.status}"}
     return {"rc": 0, "stdout": body, "stderr": ""}

@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module nat_sourcedest does. This module util is PRIVATE to the collection.
+"""Implementation of the nat_sourcedest module, which turns EC2's source/destination check on or off.
 
-The check is an attribute of each interface. EC2 refuses to set it by the instance once that has two interfaces.
+The check is set on each ENI, because EC2 refuses to set it on an instance that has more than one.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -13,11 +15,11 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
-READ_BACK_INTERVAL = 0.5
+READ_BACK_INTERVAL = 0.5  # seconds
 
 
 def run(params: dict[str, Any], check_mode: bool, ec2: Ec2) -> dict[str, Any]:
-    """Carry out the module's task, or raise Failure. Returns the module's result."""
+    """Run the module and return its result, or raise Failure."""
     wanted: bool = params["source_dest_check"]
     try:
         found = find(ec2, params["eni_ids"], params["instance_ids"], params["interfaces"])
@@ -39,7 +41,7 @@ def run(params: dict[str, Any], check_mode: bool, ec2: Ec2) -> dict[str, Any]:
 
 
 def find(ec2: Ec2, eni_ids: list[str], instance_ids: list[str], interfaces: str) -> dict[str, dict[str, Any]]:
-    """The interfaces that are meant, by id; Failure if an id leads to none."""
+    """Return the selected ENIs by ID. Raise Failure if an ENI ID or instance ID matches none."""
     found: dict[str, dict[str, Any]] = {}
     if eni_ids:
         found.update(_by_id(ec2.interfaces({"network-interface-id": eni_ids})))
@@ -61,7 +63,7 @@ def find(ec2: Ec2, eni_ids: list[str], instance_ids: list[str], interfaces: str)
 
 
 def read_back(ec2: Ec2, found: dict[str, dict[str, Any]], done: list[str], wanted: bool) -> None:
-    """Wait until EC2 shows what it accepted; Failure at the deadline."""
+    """Wait until EC2 reports the new value. Raise Failure at the deadline."""
     while True:
         try:
             shown = ec2.interfaces({"network-interface-id": done})
@@ -78,7 +80,7 @@ def read_back(ec2: Ec2, found: dict[str, dict[str, Any]], done: list[str], wante
 
 
 def result(found: dict[str, dict[str, Any]], changed: list[str], wanted: bool) -> dict[str, Any]:
-    """changed: the ids whose check was set, or would be."""
+    """Build the module's result. `changed` lists the ENIs that were modified, or would be in check mode."""
     before = {eni_id: raw["SourceDestCheck"] for eni_id, raw in found.items()}
     after = {eni_id: wanted if eni_id in changed else value for eni_id, value in before.items()}
     return {

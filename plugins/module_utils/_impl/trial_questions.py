@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module trial_questions does: it asks EC2 what its documentation leaves open. PRIVATE to the collection.
+"""Probe undocumented EC2 API behavior and measure read lag, for the trial_questions module.
 
-It asks with network interfaces, an Elastic IP and a route table of its own, which nobody uses. They have the tags that
-it was given, by which the caller removes them.
+The `trial` playbook, which tests failover in the user's AWS account, reports the results. The probes use two temporary
+ENIs, an Elastic IP and a route table. These get the caller's tags, by which the caller deletes them.
+
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -14,44 +16,46 @@ from typing import Any, Callable
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, Clock
-from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import INTERVAL, SHOWN_SECONDS, measure
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import INTERVAL, VISIBLE_TIMEOUT, measure
 
 DRY_RUN = "DryRunOperation"
-TAG = "evernat:trial-change"  # the number of the change
-NOWHERE = "192.0.2.0/24"  # for documentation, so nobody sends there
+TAG = "evernat:trial-change"  # set to a sequence number, to time how soon a tag becomes visible
+UNUSED_CIDR = "192.0.2.0/24"  # reserved for documentation, so a route to it carries no traffic
 
 Answer = dict[str, str]
 
 
 def run(ec2: Ec2, clock: Clock, deadline: float, subnet_id: str, tags: dict[str, str]) -> dict[str, Any]:
-    """answers: the questions with what was seen. ages: how old EC2's answers were."""
+    """Return `answers` (each question with the observed behavior) and `ages` (the measured read lag)."""
     answers = [
         _answer(
-            "May all interfaces be listed at once? Large accounts must say where to look.",
+            "May all interfaces be listed at once? Large accounts must use a filter.",
             lambda: ec2.request("describe_network_interfaces"),
         )
     ]
     ages: list[dict[str, Any]] = []
     try:
-        things = _make(ec2, subnet_id, tags)
-        answers += _of_addresses(ec2, clock, things)
-        for what, change, ask in _changes(ec2, clock, things):
-            ages.append(measure(clock, deadline, what, change, ask))
+        scratch = _create_resources(ec2, subnet_id, tags)
+        answers += _probe_associations(ec2, clock, scratch)
+        for what, change, read in _changes(ec2, clock, scratch):
+            ages.append(measure(clock, deadline, what, change, read))
     except ApiError as error:
-        answers.append({"question": "How does EC2 treat what moves?", "seen": f"not asked to the end: {error}"})
+        answers.append(
+            {"question": "How does EC2 handle the calls of a failover?", "seen": f"the probes did not finish: {error}"}
+        )
     return {"answers": answers, "ages": ages}
 
 
 @dataclass(frozen=True)
-class Things:
-    """What is asked with: nobody uses it."""
+class ScratchResources:
+    """The temporary Elastic IP, ENIs and route table used by the API probes."""
 
     address: str
     interfaces: tuple[str, str]
     table: str
 
 
-def _make(ec2: Ec2, subnet_id: str, tags: dict[str, str]) -> Things:
+def _create_resources(ec2: Ec2, subnet_id: str, tags: dict[str, str]) -> ScratchResources:
     tagged = [{"Key": key, "Value": value} for key, value in tags.items()]
 
     def with_tags(kind: str) -> list[dict[str, Any]]:
@@ -64,35 +68,35 @@ def _make(ec2: Ec2, subnet_id: str, tags: dict[str, str]) -> Things:
     address = ec2.request("allocate_address", Domain="vpc", TagSpecifications=with_tags("elastic-ip"))["AllocationId"]
     first, second = interface(), interface()
     table = ec2.request("create_route_table", VpcId=first["VpcId"], TagSpecifications=with_tags("route-table"))
-    return Things(
+    return ScratchResources(
         address, (first["NetworkInterfaceId"], second["NetworkInterfaceId"]), table["RouteTable"]["RouteTableId"]
     )
 
 
-def _associate(ec2: Ec2, things: Things, number: int, again: bool, dry_run: bool = False) -> str:
+def _associate(ec2: Ec2, scratch: ScratchResources, number: int, reassociate: bool, dry_run: bool = False) -> str:
     answer = ec2.request(
         "associate_address",
-        AllocationId=things.address,
-        NetworkInterfaceId=things.interfaces[number % 2],
-        AllowReassociation=again,
+        AllocationId=scratch.address,
+        NetworkInterfaceId=scratch.interfaces[number % 2],
+        AllowReassociation=reassociate,
         DryRun=dry_run,
     )
     return str(answer["AssociationId"])
 
 
-def _of_addresses(ec2: Ec2, clock: Clock, things: Things) -> list[Answer]:
-    stale = _once_known(clock, lambda: _associate(ec2, things, 0, again=False))
+def _probe_associations(ec2: Ec2, clock: Clock, scratch: ScratchResources) -> list[Answer]:
+    stale = _retry_until_visible(clock, lambda: _associate(ec2, scratch, 0, reassociate=False))
     found = [
         _answer(
-            "What does a DryRun say of an association that exists?",
-            lambda: _associate(ec2, things, 0, again=False, dry_run=True),
+            "What does a DryRun return for an existing association?",
+            lambda: _associate(ec2, scratch, 0, reassociate=False, dry_run=True),
         ),
         _answer(
             "Is an Elastic IP taken from its owner without AllowReassociation?",
-            lambda: _associate(ec2, things, 1, again=False),
+            lambda: _associate(ec2, scratch, 1, reassociate=False),
         ),
     ]
-    _associate(ec2, things, 1, again=True)
+    _associate(ec2, scratch, 1, reassociate=True)
     found.append(
         _answer(
             "Does an old association ID still disassociate the address?",
@@ -102,27 +106,31 @@ def _of_addresses(ec2: Ec2, clock: Clock, things: Things) -> list[Answer]:
     return found
 
 
-def _changes(ec2: Ec2, clock: Clock, things: Things) -> list[tuple[str, Callable[[int], Any], Callable[[], Any]]]:
-    """What a pair with a host per zone changes and reads when it moves a service, with the calls for it."""
-    route = {"RouteTableId": things.table, "DestinationCidrBlock": NOWHERE}
+def _changes(
+    ec2: Ec2, clock: Clock, scratch: ScratchResources
+) -> list[tuple[str, Callable[[int], Any], Callable[[], Any]]]:
+    """Return (description, write, read) for each kind of change that a failover between zones makes."""
+    route = {"RouteTableId": scratch.table, "DestinationCidrBlock": UNUSED_CIDR}
 
     def address() -> dict[str, Any]:
-        wanted = [{"Name": "allocation-id", "Values": [things.address]}]
+        wanted = [{"Name": "allocation-id", "Values": [scratch.address]}]
         return dict(next(iter(ec2.request("describe_addresses", Filters=wanted)["Addresses"]), {}))
 
     def tag(number: int) -> str:
-        ec2.request("create_tags", Resources=[things.address], Tags=[{"Key": TAG, "Value": str(number)}])
+        ec2.request("create_tags", Resources=[scratch.address], Tags=[{"Key": TAG, "Value": str(number)}])
         return str(number)
 
     def put_route(number: int) -> str:
-        put, target = "create_route" if number == 1 else "replace_route", things.interfaces[number % 2]
-        _once_known(clock, lambda: ec2.request(put, **route, NetworkInterfaceId=target))
+        put, target = "create_route" if number == 1 else "replace_route", scratch.interfaces[number % 2]
+        _retry_until_visible(clock, lambda: ec2.request(put, **route, NetworkInterfaceId=target))
         return target
 
     def target() -> Any:
-        wanted = [{"Name": "route-table-id", "Values": [things.table]}]
+        wanted = [{"Name": "route-table-id", "Values": [scratch.table]}]
         tables = ec2.request("describe_route_tables", Filters=wanted)["RouteTables"]
-        routes = [each for table in tables for each in table["Routes"] if each.get("DestinationCidrBlock") == NOWHERE]
+        routes = [
+            each for table in tables for each in table["Routes"] if each.get("DestinationCidrBlock") == UNUSED_CIDR
+        ]
         return routes[0].get("NetworkInterfaceId") if routes else None
 
     return [
@@ -133,27 +141,27 @@ def _changes(ec2: Ec2, clock: Clock, things: Things) -> list[tuple[str, Callable
         ),
         (
             "an Elastic IP that has moved",
-            lambda number: _associate(ec2, things, number + 1, again=True),  # it is on the second interface
+            lambda number: _associate(ec2, scratch, number + 1, reassociate=True),  # starts on the second ENI
             lambda: address().get("AssociationId"),
         ),
         ("a changed route", put_route, target),
     ]
 
 
-def _once_known(clock: Clock, call: Callable[[], Any]) -> Any:
-    """The call's result, once EC2 knows what was made a moment ago. Raises ApiError."""
+def _retry_until_visible(clock: Clock, call: Callable[[], Any]) -> Any:
+    """Return the call's result, retrying while EC2 does not find a new resource. Raise ApiError on failure."""
     began = clock.now()
     while True:
         try:
             return call()
         except ApiError as error:
-            if not error.code.endswith(".NotFound") or clock.now() - began > SHOWN_SECONDS:
+            if not error.code.endswith(".NotFound") or clock.now() - began > VISIBLE_TIMEOUT:
                 raise
         clock.sleep(INTERVAL)
 
 
 def _answer(question: str, call: Callable[[], Any]) -> Answer:
-    """The question, with EC2's answer to one call."""
+    """Make one call and return its outcome together with the question."""
     try:
         call()
     except ApiError as error:

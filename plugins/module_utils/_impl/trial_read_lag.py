@@ -1,7 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How old EC2's answers are: a value is changed, and asked for again and again. PRIVATE to the collection."""
+"""Measure EC2's eventual consistency: change a value, then poll to see how long reads return the old one.
+
+Called by trial_questions.py.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -10,53 +15,55 @@ from typing import Any, Callable, Optional
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import Clock
 
 CHANGES = 5
-INTERVAL = 0.1  # seconds between two questions
-SHOWN_SECONDS = 30.0  # that a change may take to be shown
-WATCHED_SECONDS = 3.0  # after that, in which an old answer may still come
+INTERVAL = 0.1  # seconds between reads
+VISIBLE_TIMEOUT = 30.0  # seconds to wait for a change to become visible
+STALE_WATCH_SECONDS = 3.0  # how long to keep polling after that, in case the old value reappears
 
 
 def measure(
-    clock: Clock, deadline: float, what: str, change: Callable[[int], Any], ask: Callable[[], Any]
+    clock: Clock, deadline: float, what: str, change: Callable[[int], Any], read: Callable[[], Any]
 ) -> dict[str, Any]:
-    """Change a value some times, as long as there is time.
+    """Change a value up to CHANGES times before the deadline, and return the longest lags.
 
-    change: gives it a new value, by the number of the change, and returns that. ask: returns what EC2 tells.
+    what: a label for the report.
+    change: takes a sequence number, writes a new value and returns it.
+    read: returns the value that EC2 reports.
     """
-    shown: list[float] = []
-    old: list[float] = []
+    visible_after: list[float] = []
+    stale_ages: list[float] = []
     times = 0
-    while times < CHANGES and clock.now() + WATCHED_SECONDS < deadline:
+    while times < CHANGES and clock.now() + STALE_WATCH_SECONDS < deadline:
         times += 1
         wanted, changed = change(times), clock.now()
-        first = _until_shown(clock, min(deadline, changed + SHOWN_SECONDS), wanted, ask)
+        first = _wait_until_visible(clock, min(deadline, changed + VISIBLE_TIMEOUT), wanted, read)
         if first is not None:
-            shown.append(first - changed)
-            old.append(_oldest_after(clock, first, wanted, ask, changed))
+            visible_after.append(first - changed)
+            stale_ages.append(_last_stale_age(clock, first, wanted, read, changed))
     return {
         "what": what,
         "n": times,
-        "not_shown": times - len(shown),
-        "longest_until_shown_s": _longest(shown),
-        "longest_old_after_new_s": _longest(old),
+        "not_shown": times - len(visible_after),
+        "longest_until_shown_s": _longest(visible_after),
+        "longest_old_after_new_s": _longest(stale_ages),
     }
 
 
-def _until_shown(clock: Clock, deadline: float, wanted: Any, ask: Callable[[], Any]) -> Optional[float]:
-    """The moment of the first new answer."""
+def _wait_until_visible(clock: Clock, deadline: float, wanted: Any, read: Callable[[], Any]) -> Optional[float]:
+    """Return the time at which a read first shows the new value, or None at the deadline."""
     while clock.now() < deadline:
-        if ask() == wanted:
+        if read() == wanted:
             return clock.now()
         clock.sleep(INTERVAL)
     return None
 
 
-def _oldest_after(clock: Clock, first: float, wanted: Any, ask: Callable[[], Any], changed: float) -> float:
-    """How long ago the value had been changed when EC2 told the old one for the last time. 0 if it never did."""
+def _last_stale_age(clock: Clock, first: float, wanted: Any, read: Callable[[], Any], changed: float) -> float:
+    """Return the seconds from the change to the last stale read after `first`, or 0 if there was none."""
     age = 0.0
-    while clock.now() < first + WATCHED_SECONDS:
-        asked = clock.now()
-        if ask() != wanted:
-            age = asked - changed
+    while clock.now() < first + STALE_WATCH_SECONDS:
+        read_at = clock.now()
+        if read() != wanted:
+            age = read_at - changed
         clock.sleep(INTERVAL)
     return age
 

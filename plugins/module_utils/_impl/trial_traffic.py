@@ -1,7 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module trial_traffic does: waits for what a client's record is to show. PRIVATE to the collection."""
+"""Wait for test traffic to stabilize and summarize it, for the trial_traffic module.
+
+The `trial` playbook calls the module before and after each fault that it injects. The input is the event log ("record")
+that _traffic/client.py writes.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -12,13 +18,14 @@ from .._traffic.record import Record, from_moment, parse, summarise
 from .._traffic.timeline import runs
 from .._traffic.waiting import is_established, is_over
 
-INTERVAL = 1.0  # seconds between two looks at the record
+INTERVAL = 1.0  # seconds between reads of the record
 
 
 def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: Clock) -> dict[str, Any]:
-    """Without `since` wait until all is established; else until what came after that moment is over.
+    """Wait until traffic has recovered from a fault at the time `since`, or, if that is None, until it is established.
 
-    `read` returns the record's text, or an empty one as long as there is none. What has not come in time is told too.
+    `read` returns the record's text, which is empty until the file exists. After a timeout, the statistics are still
+    returned, with `settled` false.
     """
     deadline = clock.now() + timeout
     while True:
@@ -32,7 +39,7 @@ def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: 
 
 
 def figures(record: Record, since: float) -> dict[str, Any]:
-    """What the client saw, without the single packets. An outage that has no end yet has no length."""
+    """Return downtime and connection statistics. `outage_ms` is None while an outage is still in progress."""
     alive, connections = record.survived()
     open_end = any(outage.end is None for outage in record.outages)
     packets = [(probe.sent - since, probe.answered is not None) for probe in record.probes]

@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The client's truth: its probes and connections, written down as JSON lines (see record.py).
+"""Send test traffic through a NAT to server.py and log the results as JSON lines (see record.py).
 
-A UDP probe every 10 ms, a new TCP connection every 100 ms, long TCP connections that talk (echo) or listen (download),
-and a bulk download whose bytes are checked. It ends when its standard input is closed, and by itself after --seconds.
+Runs a UDP probe every 10 ms, a new TCP connection every 100 ms, long TCP flows (echo and download), and a verified bulk
+download. Exits when standard input is closed, or after --seconds.
+
 PRIVATE to the collection.
 """
 
@@ -32,18 +33,18 @@ from .protocol import (
     wait_for_end_of_input,
 )
 
-LOST_AFTER = 2.0  # seconds without an answer
+LOST_AFTER = 2.0  # seconds without a reply
 CONNECT_SECONDS = 1.0
-TALK_SECONDS = 0.1  # between two messages of a talking flow
-FLOW_GAP = 0.25  # seconds of silence on a long flow that are worth a line
-TELL_SECONDS, TELL_BULK_SECONDS = 1.0, 0.1  # between two lines of a flow whose data comes
-STALL = 0.05  # seconds that the client itself came too late
+ECHO_SECONDS = 0.1  # between messages of an echo flow
+FLOW_GAP = 0.25  # seconds without data that are logged as a gap
+LOG_SECONDS, LOG_BULK_SECONDS = 1.0, 0.1  # between "alive" lines of a flow
+STALL = 0.05  # seconds of client delay that are logged
 DRAIN_SECONDS = 0.5
-FAILED = (OSError, asyncio.TimeoutError)  # which Python 3.9 has not among the OSErrors
+FAILED = (OSError, asyncio.TimeoutError)  # not an OSError in Python 3.9
 
 
 class Log:
-    """Appends whole lines to the record file. Others (marks) append to it too."""
+    """The record file. Tests append marks to it, so write whole lines."""
 
     def __init__(self, path: Path) -> None:
         self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
@@ -78,14 +79,14 @@ class Probes(asyncio.DatagramProtocol):
         now = time.monotonic()
         (number,) = struct.unpack("!Q", data[:8])
         sent = self._pending.pop(number, None)
-        if sent is not None:  # else: it came after it was written off
+        if sent is not None:  # else it was already logged as lost
             self._log.add("udp", now, n=number, sent=sent, seen=data[8:].decode())
 
     def error_received(self, exc: Exception) -> None:
-        """An unreachable network loses the packet; that it was lost is found by its missing answer."""
+        """Ignore the error: the probe will be logged as lost."""
 
-    def write_off(self, older_than: float) -> None:
-        """Count as lost what was sent before this moment and has no answer."""
+    def expire(self, older_than: float) -> None:
+        """Log pending probes sent before this time as lost."""
         for number, sent in list(self._pending.items()):
             if sent > older_than:
                 break
@@ -98,27 +99,27 @@ class Probes(asyncio.DatagramProtocol):
 
 
 class Flow(asyncio.Protocol):
-    """A long TCP connection; writes down when its data pauses and when it ends."""
+    """A long TCP connection that logs its gaps and its end."""
 
-    tell_seconds = TELL_SECONDS
+    log_seconds = LOG_SECONDS
 
     def __init__(self, name: str, log: Log) -> None:
         self._name, self._log = name, log
-        self._last = self._told = time.monotonic()
+        self._last = self._logged = time.monotonic()
         self._number = 0
         self._open = False
         self._renewed = 0
 
-    def say(self, event: str, moment: float | None = None, **values: object) -> None:
+    def log(self, event: str, moment: float | None = None, **values: object) -> None:
         self._log.add("flow", moment, flow=self._name, event=event, **values)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
         self._open = True
         self._last = time.monotonic()
-        self.say("open")
+        self.log("open")
 
-    def talk(self) -> None:
+    def send(self) -> None:
         if self._open:
             self._number += 1
             self._transport.write(struct.pack("!Q", self._number))
@@ -126,46 +127,46 @@ class Flow(asyncio.Protocol):
     def data_received(self, _data: bytes) -> None:
         now = time.monotonic()
         if now - self._last >= FLOW_GAP:
-            self.say("gap", now, **{"from": self._last}, last=now)
+            self.log("gap", now, **{"from": self._last}, last=now)
         self._last = now
-        if now - self._told >= self.tell_seconds:
-            self.tell()
+        if now - self._logged >= self.log_seconds:
+            self.report()
 
-    def tell(self) -> None:
-        self._told = time.monotonic()
-        self.say("alive", last=self._last)
+    def report(self) -> None:
+        self._logged = time.monotonic()
+        self.log("alive", last=self._last)
 
     def connection_lost(self, exc: Exception | None) -> None:
         if self._open:
             self._open = False
-            self.say("closed", last=self._last, error=_describe(exc))
+            self.log("closed", last=self._last, error=_describe(exc))
 
     def end(self) -> None:
-        """The client's own end, which is not the flow's."""
+        """Close the flow without logging it as closed."""
         if self._open:
-            self.tell()
+            self.report()
             self._open = False
             self._transport.abort()
 
     def is_over(self, silence: float) -> bool:
-        """Whether it was closed, or had no data for so many seconds."""
+        """Return whether the flow is closed or idle for `silence` seconds."""
         return not self._open or time.monotonic() - self._last > silence
 
     def renew(self) -> None:
-        """What comes next is another flow, with a name of its own."""
+        """Close the flow and start again under a new name."""
         if self._open:
             self._open = False
-            self.say("closed", last=self._last, error="no data")
+            self.log("closed", last=self._last, error="no data")
             self._transport.abort()
         self._renewed += 1
         self._name = f"{self._name.partition('/')[0]}/{self._renewed + 1}"
-        self.say("opening")
+        self.log("opening")
 
 
 class BulkFlow(Flow):
     """A bulk download, checked byte by byte. Wrong bytes end it."""
 
-    tell_seconds = TELL_BULK_SECONDS
+    log_seconds = LOG_BULK_SECONDS
 
     def __init__(self, name: str, log: Log) -> None:
         super().__init__(name, log)
@@ -183,9 +184,9 @@ class BulkFlow(Flow):
         self._received += len(data)
         super().data_received(data)
 
-    def tell(self) -> None:
-        self._told = time.monotonic()
-        self.say("alive", last=self._last, bytes=self._received)
+    def report(self) -> None:
+        self._logged = time.monotonic()
+        self.log("alive", last=self._last, bytes=self._received)
 
 
 class Client:
@@ -193,8 +194,8 @@ class Client:
         self._options = options
         self._log = Log(options.record)
         self._probes = Probes(self._log)
-        self._talkers = [Flow(f"echo-{number + 1}", self._log) for number in range(options.echo_flows)]
-        self._listeners = [Flow(f"download-{number + 1}", self._log) for number in range(options.download_flows)]
+        self._echoes = [Flow(f"echo-{number + 1}", self._log) for number in range(options.echo_flows)]
+        self._downloads = [Flow(f"download-{number + 1}", self._log) for number in range(options.download_flows)]
         self._bulk = [BulkFlow("bulk", self._log)] if options.bulk else []
 
     async def run(self) -> None:
@@ -203,31 +204,31 @@ class Client:
         await loop.create_datagram_endpoint(lambda: self._probes, remote_addr=(target, ECHO_PORT))
         self._log.add("start")
         for flow in self._flows():
-            flow.say("opening")
+            flow.log("opening")
         tasks = [
             asyncio.create_task(self._tick()),
-            asyncio.create_task(self._connect_again_and_again()),
-            *(asyncio.create_task(self._open(flow, target, ECHO_PORT)) for flow in self._talkers),
-            *(asyncio.create_task(self._open(flow, other, DOWNLOAD_PORT)) for flow in self._listeners),
+            asyncio.create_task(self._connect_loop()),
+            *(asyncio.create_task(self._open(flow, target, ECHO_PORT)) for flow in self._echoes),
+            *(asyncio.create_task(self._open(flow, other, DOWNLOAD_PORT)) for flow in self._downloads),
             *(asyncio.create_task(self._open(flow, other, BULK_PORT)) for flow in self._bulk),
-            *([asyncio.create_task(self._provoke_an_error(target))] if self._options.icmp else []),
+            *([asyncio.create_task(self._probe_icmp(target))] if self._options.icmp else []),
         ]
         ended = asyncio.create_task(wait_for_end_of_input(self._options.seconds))
         done, _pending = await asyncio.wait([ended, *tasks[:2]], return_when=asyncio.FIRST_COMPLETED)
         for task in tasks:
             task.cancel()
         for task in done:
-            task.result()  # the tick must not die unseen
+            task.result()  # raise a task's error
         await self._drain()
 
     def _flows(self) -> list[Flow]:
-        return [*self._talkers, *self._listeners, *self._bulk]
+        return [*self._echoes, *self._downloads, *self._bulk]
 
     async def _tick(self) -> None:
-        """Every 10 ms, on a fixed beat: send the probe, let talkers talk whose turn it is, write off, flush."""
+        """Every 10 ms, send a probe and the echo messages that are due, expire probes and flush."""
         interval = self._options.udp_interval
         due = time.monotonic()
-        turns = itertools.cycle(_turns(self._talkers, max(1, round(TALK_SECONDS / interval))))
+        turns = itertools.cycle(_turns(self._echoes, max(1, round(ECHO_SECONDS / interval))))
         while True:
             now = time.monotonic()
             if now - due > STALL:
@@ -235,13 +236,13 @@ class Client:
                 due = now
             self._probes.send()
             for flow in next(turns):
-                flow.talk()
-            self._probes.write_off(now - LOST_AFTER)
+                flow.send()
+            self._probes.expire(now - LOST_AFTER)
             self._log.flush()
             due += interval
             await asyncio.sleep(max(0.0, due - time.monotonic()))
 
-    async def _connect_again_and_again(self) -> None:
+    async def _connect_loop(self) -> None:
         running: set[asyncio.Task[None]] = set()
         number = 0
         while True:
@@ -257,33 +258,33 @@ class Client:
         with socket.socket() as connection:
             connection.setblocking(False)
             try:
-                seen = await asyncio.wait_for(_ask(connection, server), CONNECT_SECONDS)
+                seen = await asyncio.wait_for(_fetch(connection, server), CONNECT_SECONDS)
             except FAILED as error:
                 self._log.add("tcp", start=start, ok=False, server=server, error=_describe(error))
                 return
         self._log.add("tcp", start=start, ok=bool(seen), server=server, seen=seen)
 
     async def _open(self, flow: Flow, server: str, port: int) -> None:
-        """Connect a long flow; with --renew again each time that it is over."""
+        """Connect a long flow. With --renew, reconnect when it ends."""
         await _connect(flow, server, port)
         silence = self._options.renew
         while silence:
             while not flow.is_over(silence):
-                await asyncio.sleep(TELL_SECONDS)
+                await asyncio.sleep(LOG_SECONDS)
             flow.renew()
             await _connect(flow, server, port)
 
-    async def _provoke_an_error(self, server: str) -> None:
-        """Write down whether an ICMP error comes: the kernel takes one only if the NAT has translated it."""
+    async def _probe_icmp(self, server: str) -> None:
+        """Log whether an ICMP error arrives. The kernel accepts it only if the NAT translated it."""
         loop = asyncio.get_running_loop()
         came = False
         while not came:
-            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as asker:
-                asker.setblocking(False)
-                asker.connect((server, CLOSED_PORT))
+            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+                probe.setblocking(False)
+                probe.connect((server, CLOSED_PORT))
                 try:
-                    asker.send(b"?")
-                    await asyncio.wait_for(loop.sock_recv(asker, 1), CONNECT_SECONDS)
+                    probe.send(b"?")
+                    await asyncio.wait_for(loop.sock_recv(probe, 1), CONNECT_SECONDS)
                 except ConnectionRefusedError:
                     came = True
                 except FAILED:
@@ -291,11 +292,11 @@ class Client:
             self._log.add("icmp", came=came)
 
     async def _drain(self) -> None:
-        """Wait for the last answers, then write off the rest, and close."""
+        """Wait for the last replies, expire the rest, and close."""
         deadline = time.monotonic() + DRAIN_SECONDS
         while self._probes.pending and time.monotonic() < deadline:
             await asyncio.sleep(0.01)
-        self._probes.write_off(time.monotonic())
+        self._probes.expire(time.monotonic())
         for flow in self._flows():
             flow.end()
         self._log.add("end", cpu=time.process_time())
@@ -303,7 +304,7 @@ class Client:
 
 
 async def _connect(flow: Flow, server: str, port: int) -> None:
-    """Try until it works: what counts begins when the flow is open."""
+    """Retry until connected. Measurement starts when the flow is open."""
     loop = asyncio.get_running_loop()
     while True:
         with contextlib.suppress(*FAILED):
@@ -312,8 +313,8 @@ async def _connect(flow: Flow, server: str, port: int) -> None:
         await asyncio.sleep(0.05)
 
 
-async def _ask(connection: socket.socket, server: str) -> str:
-    """What the server says of the caller's address."""
+async def _fetch(connection: socket.socket, server: str) -> str:
+    """Return the source address that the server reports."""
     loop = asyncio.get_running_loop()
     await loop.sock_connect(connection, (server, HTTP_PORT))
     await loop.sock_sendall(connection, b"GET / HTTP/1.0\r\n\r\n")
@@ -324,7 +325,7 @@ async def _ask(connection: socket.socket, server: str) -> str:
 
 
 def _turns(flows: list[Flow], count: int) -> list[list[Flow]]:
-    """The flows spread over so many turns, so that they don't all talk at once."""
+    """Split the flows into `count` groups that send in turn."""
     return [flows[turn::count] for turn in range(count)]
 
 
@@ -344,8 +345,8 @@ def main() -> None:
     parser.add_argument("--download-flows", type=int, default=10)
     parser.add_argument("--bulk", action=argparse.BooleanOptionalAction, default=True)
     parser.add_argument("--icmp", action="store_true", help="see whether ICMP errors come back")
-    parser.add_argument("--renew", type=float, default=0.0, help="open long connections again that are silent so long")
-    parser.add_argument("--seconds", type=float, default=900.0, help="end by itself after this time")
+    parser.add_argument("--renew", type=float, default=0.0, help="reopen flows that are idle for this many seconds")
+    parser.add_argument("--seconds", type=float, default=900.0, help="exit after this time")
     asyncio.run(Client(parser.parse_args()).run())
 
 

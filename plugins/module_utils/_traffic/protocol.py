@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What client and server agree on: the ports, and the content of a bulk download. PRIVATE to the collection."""
+"""Ports and helpers shared by the test traffic client and server. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -9,22 +9,22 @@ import asyncio
 import struct
 
 ECHO_PORT, DOWNLOAD_PORT, BULK_PORT, HTTP_PORT = 7, 19, 20, 80
-CLOSED_PORT = 9  # where no server listens, so that its host answers with an ICMP error
-BLOCK = 1024  # bytes that all carry the number of their block
+CLOSED_PORT = 9  # no server listens here, so the host returns an ICMP error
+BLOCK = 1024  # bytes; each block repeats its own number
 
 
 def content(offset: int, length: int) -> bytes:
-    """The `length` bytes of a download that begin at `offset`. Each follows from its offset, so lost data is seen."""
+    """Return `length` bytes of the bulk download from `offset`. They depend on the offset, to detect lost data."""
     first, end = offset // BLOCK, -(-(offset + length) // BLOCK)
     blocks = b"".join(struct.pack("!Q", number) * (BLOCK // 8) for number in range(first, end))
     return blocks[offset - first * BLOCK :][:length]
 
 
 async def wait_for_end_of_input(seconds: float) -> None:
-    """Until standard input is closed (the parent ended, or wants this process to), at most `seconds`."""
+    """Wait until the parent process closes standard input or exits, for at most `seconds`."""
     loop = asyncio.get_running_loop()
     ended = asyncio.Event()
-    # A pipe that nobody writes to becomes readable only when it is closed.
+    # A pipe without data becomes readable only when it is closed.
     loop.add_reader(0, ended.set)
     try:
         await asyncio.wait_for(ended.wait(), seconds)

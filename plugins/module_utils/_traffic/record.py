@@ -1,19 +1,21 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Pure: what the client wrote down, read back and summed up. Times are seconds of the machine's monotonic clock.
+"""Parse the event log ("record") of client.py, and compute outages and connection survival.
 
-The file holds one JSON object a line, with "t" (when it was written) and "kind":
-    start, end         the client's run; end has "cpu" (seconds used)
-    udp                probe "n", sent at "sent", answered at "t"; "seen": source address and port at the server
-    lost               probe "n", sent at "sent", not answered within 2 s
-    tcp                new connection begun at "start": "ok", "seen", or "error"
-    flow               a long connection "flow": "event" is opening, open, alive (at most once a second; a bulk
-                       download ten times, with its "bytes" so far), gap (since "from"), closed ("error"); "last" is
-                       when its last data came
-    icmp               whether an ICMP error "came" for a packet to a closed port
-    stall              the client itself stood still until "t" for "seconds": then it sent nothing, so nothing was lost
-    mark               "label", written by the test
+Used by the trial_traffic module and the lab. Times are seconds on the client's monotonic clock.
+
+Each line is a JSON object with "t" (when it was logged) and one of these values of "kind":
+    start, end   the client started or exited; end has "cpu" (seconds used)
+    udp          probe "n", sent at "sent", answered at "t"; "seen" is its source address and port at the server
+    lost         probe "n", sent at "sent", not answered within 2 s
+    tcp          a new connection begun at "start", with "ok" and either "seen" or "error"
+    flow         an "event" of the long connection "flow": opening, open, alive (at most once a second, or ten
+                 times for a bulk download, with its "bytes" so far), gap (since "from") or closed (with "error");
+                 "last" is when data last arrived
+    icmp         "came" is whether a packet to a closed port returned an ICMP error
+    stall        the client itself paused for "seconds" until "t"; it sent nothing, so nothing was lost
+    mark         a "label" added by a test
 """
 
 from __future__ import annotations
@@ -25,9 +27,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-MINIMUM_GAP = 0.03  # seconds: shorter gaps are single packets lost, not outages
+MINIMUM_GAP = 0.03  # seconds; a shorter gap counts as packet loss, not as an outage
 FLOW_SILENCE = 1.5  # seconds without data after which a long flow counts as dead
-FLOW_BEAT = 0.25  # seconds: a shorter outage fits between two messages of a long flow
+MINIMUM_FLOW_OUTAGE = 0.25  # seconds: a shorter outage fits between two messages of a long flow
 
 
 @dataclass(frozen=True)
@@ -42,7 +44,7 @@ class Probe:
 
 @dataclass(frozen=True)
 class Connect:
-    """One new TCP connection, with a request and an answer."""
+    """One short TCP connection, with a request and a response."""
 
     start: float
     end: float
@@ -53,7 +55,7 @@ class Connect:
 
 @dataclass(frozen=True)
 class Outage:
-    """From the first lost probe's sending to the next answer's arrival. `end` is None if no answer came any more."""
+    """The time from sending the first lost probe to the next reply. `end` is None if no reply followed."""
 
     start: float
     end: float | None
@@ -65,16 +67,18 @@ class Outage:
 
     @property
     def is_felt(self) -> bool:
-        """Whether it is too long to fit between two messages of a long flow."""
-        return self.end is None or self.end - self.start >= FLOW_BEAT
+        """True if the outage is too long to fit between two messages of a long flow."""
+        return self.end is None or self.end - self.start >= MINIMUM_FLOW_OUTAGE
 
 
 @dataclass(frozen=True)
 class Flow:
-    """A long TCP connection, or the UDP probes' exchange, which is named "udp".
+    """A long TCP connection, or the stream of UDP probes, which is named "udp".
 
-    `gaps`: silences of at least 0.25 s as (from, to). `error` says how it ended. The UDP exchange is alive only if the
-    server saw one source address and port from first to last. `arrivals`: a bulk download's (moment, bytes so far).
+    gaps: (start, end) of each period of at least 0.25 s without data.
+    alive: for the UDP flow, this also requires the same source address and port at the server throughout.
+    error: why the flow ended.
+    arrivals: (time, bytes so far) for a bulk download.
     """
 
     name: str
@@ -100,7 +104,7 @@ class Flow:
 
 @dataclass(frozen=True)
 class Record:
-    """All that the client saw."""
+    """The results of one client run."""
 
     probes: tuple[Probe, ...]
     connects: tuple[Connect, ...]
@@ -110,7 +114,7 @@ class Record:
     marks: tuple[tuple[float, str], ...]
     stalls: tuple[tuple[float, float], ...]  # (from, to)
     cpu_seconds: float | None = None
-    icmp_errors: bool | None = None  # whether they reach the client, if it was asked to see
+    icmp_errors: bool | None = None  # whether ICMP errors reach the client; None if not tested
 
     @property
     def sent(self) -> int:
@@ -129,17 +133,17 @@ class Record:
         return len(self.connects) - self.connects_ok
 
     def mark(self, label: str) -> float:
-        """When the last mark of this label was set. KeyError if there is none."""
+        """Return the time of the last mark with this label. Raise KeyError if there is none."""
         return {name: moment for moment, name in self.marks}[label]
 
     def since(self, moment: float) -> list[Outage]:
-        """The outages that were not over at `moment`."""
+        """Return the outages that had not ended before `moment`."""
         return [outage for outage in self.outages if outage.end is None or outage.end >= moment]
 
     def survived(self, since: float | None = None) -> tuple[int, int]:
-        """How many flows live, and how many there are. Only data after `since` shows life.
+        """Return the number of live flows that received data after `since`, and the total number of flows.
 
-        By default that is the end of the last outage long enough to be felt by a flow.
+        `since` defaults to the end of the last outage that was long enough to affect a flow.
         """
         if since is None:
             ends = [math.inf if outage.end is None else outage.end for outage in self.outages if outage.is_felt]
@@ -147,20 +151,20 @@ class Record:
         return sum(1 for flow in self.flows if flow.alive and flow.had_data_after(since)), len(self.flows)
 
     def died(self) -> list[str]:
-        """How each flow ended that is not alive."""
+        """Return the name and cause of failure of each dead flow."""
         return [f"{flow.name}: {flow.error or 'no data'}" for flow in self.flows if not flow.alive]
 
     @property
     def longest_pause(self) -> float:
-        """Seconds: the largest gap of the flows that are alive."""
+        """The longest gap in any live flow, in seconds."""
         return max((flow.largest_gap for flow in self.flows if flow.alive), default=0.0)
 
     def egress_addresses(self) -> list[str]:
-        """The addresses that servers saw, without repetition, in order of their first appearance."""
+        """Return the distinct source addresses that the servers reported, in order of first appearance."""
         return list(dict.fromkeys(address for _moment, address in self.egress))
 
     def summary(self) -> dict[str, Any]:
-        """For JSON: figures without the single packets."""
+        """Return JSON-serializable statistics, without individual packets."""
         return {
             "sent": self.sent,
             "lost": self.lost,
@@ -177,19 +181,19 @@ class Record:
 
 
 def read(path: Path, minimum_gap: float = MINIMUM_GAP) -> Record:
-    """Sum up a record file."""
+    """Read and summarize a record file."""
     return summarise(parse(path.read_text()), minimum_gap)
 
 
 def parse(text: str) -> list[dict[str, Any]]:
-    """The events of a record. A last line that is not whole, or was cut off by a kill, is left out."""
+    """Return a record's events. Skip a last line that is still being written or was truncated by a kill."""
     return [json.loads(line) for line in text.splitlines(keepends=True) if line.endswith("\n")]
 
 
 def from_moment(events: Iterable[dict[str, Any]], moment: float) -> list[dict[str, Any]]:
-    """What the client would have written down if it had begun then, with the connections that were open."""
+    """Return the events from `moment` on, keeping only the long flows that were open at that time."""
     events = list(events)
-    before = {event["flow"]: event["event"] for event in _of(events, "flow") if event["t"] < moment}
+    before = {event["flow"]: event["event"] for event in _events_of_kind(events, "flow") if event["t"] < moment}
     open_then = {name for name, event in before.items() if event not in ("opening", "closed")}
     return [
         event
@@ -200,30 +204,33 @@ def from_moment(events: Iterable[dict[str, Any]], moment: float) -> list[dict[st
 
 
 def summarise(events: Iterable[dict[str, Any]], minimum_gap: float = MINIMUM_GAP) -> Record:
-    """`minimum_gap`: seconds; what is shorter is no outage (its lost packets are counted all the same)."""
+    """Build a Record. A gap shorter than `minimum_gap` seconds is not an outage, but its packets count as lost."""
     events = list(events)
-    probes = sorted(map(_probe, _of(events, "udp", "lost")), key=lambda probe: probe.number)
-    connects = sorted(map(_connect, _of(events, "tcp")), key=lambda connect: connect.start)
-    ends = _of(events, "end")
+    probes = sorted(map(_probe, _events_of_kind(events, "udp", "lost")), key=lambda probe: probe.number)
+    connects = sorted(map(_connect, _events_of_kind(events, "tcp")), key=lambda connect: connect.start)
+    ends = _events_of_kind(events, "end")
     last = max((event["t"] for event in events if event["kind"] != "mark"), default=0.0)
     pauses = outages(probes, minimum_gap)
-    names = dict.fromkeys(event["flow"] for event in _of(events, "flow"))
-    flows = [_flow(name, [event for event in _of(events, "flow") if event["flow"] == name], last) for name in names]
+    names = dict.fromkeys(event["flow"] for event in _events_of_kind(events, "flow"))
+    flows = [
+        _flow(name, [event for event in _events_of_kind(events, "flow") if event["flow"] == name], last)
+        for name in names
+    ]
     return Record(
         probes=tuple(probes),
         connects=tuple(connects),
-        flows=(*flows, *_exchange(probes, pauses, last)),
+        flows=(*flows, *_udp_flow(probes, pauses, last)),
         outages=tuple(pauses),
         egress=tuple(_egress(probes, connects)),
-        marks=tuple((event["t"], event["label"]) for event in _of(events, "mark")),
-        stalls=tuple((event["t"] - event["seconds"], event["t"]) for event in _of(events, "stall")),
+        marks=tuple((event["t"], event["label"]) for event in _events_of_kind(events, "mark")),
+        stalls=tuple((event["t"] - event["seconds"], event["t"]) for event in _events_of_kind(events, "stall")),
         cpu_seconds=ends[-1]["cpu"] if ends else None,
-        icmp_errors=next((event["came"] for event in reversed(_of(events, "icmp"))), None),
+        icmp_errors=next((event["came"] for event in reversed(_events_of_kind(events, "icmp"))), None),
     )
 
 
 def outages(probes: Iterable[Probe], minimum_gap: float = MINIMUM_GAP) -> list[Outage]:
-    """Runs of lost probes that lasted at least `minimum_gap` seconds. Probes are in the order of their sending."""
+    """Return the runs of lost probes that lasted at least `minimum_gap` seconds. `probes` must be in send order."""
     found: list[Outage] = []
     start, lost = 0.0, 0
     for probe in probes:
@@ -238,7 +245,7 @@ def outages(probes: Iterable[Probe], minimum_gap: float = MINIMUM_GAP) -> list[O
     return found
 
 
-def _of(events: Iterable[dict[str, Any]], *kinds: str) -> list[dict[str, Any]]:
+def _events_of_kind(events: Iterable[dict[str, Any]], *kinds: str) -> list[dict[str, Any]]:
     return [event for event in events if event["kind"] in kinds]
 
 
@@ -262,8 +269,8 @@ def _flow(name: str, events: list[dict[str, Any]], last: float) -> Flow:
     return Flow(name, opened, last_data, gaps, alive, closed["error"] if closed else None, arrivals)
 
 
-def _exchange(probes: list[Probe], pauses: list[Outage], last: float) -> list[Flow]:
-    """The UDP probes as a flow: they leave one socket, so a NAT that keeps its state gives them one port for ever."""
+def _udp_flow(probes: list[Probe], pauses: list[Outage], last: float) -> list[Flow]:
+    """Represent the UDP probes as a flow. They share a socket, so a NAT that keeps its state keeps their port."""
     if not probes:
         return []
     answers = [(probe.answered, probe.seen) for probe in probes if probe.answered is not None]
@@ -276,10 +283,10 @@ def _exchange(probes: list[Probe], pauses: list[Outage], last: float) -> list[Fl
 
 
 def _egress(probes: Iterable[Probe], connects: Iterable[Connect]) -> list[tuple[float, str]]:
-    sightings = [(probe.answered, probe.seen) for probe in probes if probe.answered is not None and probe.seen]
-    sightings += [(connect.end, connect.seen) for connect in connects if connect.seen]
+    observations = [(probe.answered, probe.seen) for probe in probes if probe.answered is not None and probe.seen]
+    observations += [(connect.end, connect.seen) for connect in connects if connect.seen]
     changes: list[tuple[float, str]] = []
-    for moment, seen in sorted(sightings):
+    for moment, seen in sorted(observations):
         address = seen.rpartition(":")[0]
         if not changes or changes[-1][1] != address:
             changes.append((moment, address))

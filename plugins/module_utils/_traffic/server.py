@@ -1,15 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Servers for the client to talk to. They tell each peer which address it seems to have.
+"""Test servers for client.py, which measures NAT downtime.
 
-UDP 7    echo, with the source address and port that was seen
+UDP 7    echo, plus the peer's address and port
 TCP 7    echo
 TCP 19   pushes a few bytes 10 times a second
-TCP 20   a bulk download that never ends, at a set rate
-TCP 80   HTTP: answers the peer's address and port, and closes
+TCP 20   an endless bulk download at a set rate
+TCP 80   HTTP: returns the peer's address and port, and closes
 
-Prints `ready`, and serves until its standard input is closed. PRIVATE to the collection.
+Prints `ready`, and runs until standard input is closed. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from .protocol import BULK_PORT, DOWNLOAD_PORT, ECHO_PORT, HTTP_PORT, content, w
 
 PUSH_INTERVAL = 0.1
 BULK_INTERVAL = 0.02
-BULK_RATE = 20.0  # Mbit/s, which leaves a small machine's processors to the hosts
+BULK_RATE = 20.0  # Mbit/s; leaves CPU time for the nodes on a small machine
 MAXIMUM_SECONDS = 4 * 3600.0
-UNREAD_LIMIT = 65536  # bytes kept for a peer that went away without a word
+UNREAD_LIMIT = 65536  # bytes buffered for an unresponsive peer
 
 
 class UdpEcho(asyncio.DatagramProtocol):
@@ -57,7 +57,7 @@ class Http(Stream):
 
 
 class Download(Stream):
-    """One peer that is sent to; `peers` holds all of them."""
+    """One peer's slow download; `peers` holds all of them."""
 
     peers: ClassVar[set[Download]] = set()
 
@@ -80,7 +80,7 @@ class Download(Stream):
 
 
 class Bulk(Stream):
-    """One peer's bulk download. What a slow peer has missed of its rate is not made up for."""
+    """One peer's bulk download. A slow peer does not catch up later."""
 
     peers: ClassVar[set[Bulk]] = set()
 
@@ -99,7 +99,7 @@ class Bulk(Stream):
 
     @classmethod
     async def push(cls, rate: float) -> None:
-        """`rate` in Mbit/s."""
+        """Send to each peer at `rate` Mbit/s."""
         length = round(rate * 1e6 / 8 * BULK_INTERVAL)
         while True:
             for peer in cls.peers:
@@ -110,7 +110,7 @@ class Bulk(Stream):
 async def serve(addresses: list[str], bulk_rate: float) -> None:
     loop = asyncio.get_running_loop()
     for address in addresses:
-        # One socket for each address: an answer must leave from the address that was asked.
+        # One socket per address: a reply must come from the address that was queried.
         await loop.create_datagram_endpoint(UdpEcho, local_addr=(address, ECHO_PORT))
         for protocol, port in (
             (TcpEcho, ECHO_PORT),

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The few shapes that pictures are made of. Pure: numbers and words in, SVG out. PRIVATE to the collection."""
+"""Build SVG elements as strings, for the failover timeline and the benchmark charts.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ GRID = "#e4e7eb"
 
 
 def document(width: float, height: float, shapes: Iterable[str]) -> str:
-    """A whole picture on white."""
+    """Return a complete SVG document with a white background."""
     head = [
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}"',
         ' font-family="DejaVu Sans, Verdana, sans-serif" font-size="13">',

@@ -1,7 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What a run looked like from the client's side, as a picture (SVG). Pure. PRIVATE to the collection."""
+"""Draw an SVG timeline of a failover: the client's answered and lost packets, and the failover's phases.
+
+Used by the report of the `trial` playbook and by the lab's demo. No I/O.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -11,16 +16,17 @@ from dataclasses import dataclass, field
 
 from . import svg
 
+# Chart width, margins and row height, in pixels.
 WIDTH = 1080
 LEFT = 190
 RIGHT = 30
-NOTE = 290  # where rows end with words
+NOTE = 290  # the right margin if any row has a note
 ROW = 26
 
 
 @dataclass(frozen=True)
 class Phase:
-    """A named span of the takeover, in seconds after the fault."""
+    """A named phase of the failover. Times are seconds after the fault."""
 
     name: str
     start: float
@@ -33,7 +39,7 @@ class Phase:
 
 @dataclass(frozen=True)
 class Lane:
-    """A row of dots: what the client sent at `t` seconds after the fault, and whether it was answered."""
+    """One row of the chart. Each event is a packet: (seconds after the fault, whether it was answered)."""
 
     name: str
     events: Sequence[tuple[float, bool]]
@@ -42,7 +48,7 @@ class Lane:
 
 @dataclass(frozen=True)
 class Timeline:
-    """All that the picture shows. Times are seconds after the fault."""
+    """The contents of the chart. Times are seconds after the fault."""
 
     title: str
     subtitle: str
@@ -54,7 +60,7 @@ class Timeline:
 
 
 def runs(events: Iterable[tuple[float, bool]]) -> list[tuple[float, float, bool]]:
-    """Neighbouring dots of one colour become one bar: a picture of thousands of packets stays small."""
+    """Merge adjacent events with the same outcome into bars, which keeps a chart of thousands of packets small."""
     found: list[tuple[float, float, bool]] = []
     for moment, good in sorted(events):
         if found and found[-1][2] == good and moment - found[-1][1] < 0.25:
@@ -65,7 +71,7 @@ def runs(events: Iterable[tuple[float, bool]]) -> list[tuple[float, float, bool]
 
 
 def timeline_svg(line: Timeline) -> str:
-    """The client's packets over the phases of the takeover."""
+    """Return the SVG chart, with the client's packets above the phases of the failover."""
     first, last = line.window
     right = NOTE if any(lane.note for lane in line.lanes) else RIGHT
     scale = (WIDTH - LEFT - right) / (last - first)

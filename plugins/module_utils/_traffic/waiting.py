@@ -1,44 +1,49 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""When a client's record tells enough: before a fault, and after it. Pure. PRIVATE to the collection."""
+"""Decide from the test client's record whether traffic is ready for a fault, or has recovered from one.
+
+Used by the trial_traffic module and the lab. No I/O.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
 from .record import Flow, Record
 
-ESTABLISHED_SECONDS = 3.0  # a kernel takes a UDP exchange for a stream after 2 s: what is younger is not replicated
-FLOWS_SECONDS = 5.0  # for a busy machine's connections to go on
+ESTABLISHED_SECONDS = 3.0  # conntrack treats a UDP flow as a stream after 2 s; younger flows are not replicated
+FLOWS_SECONDS = 5.0  # extra time for connections to resume on a busy machine
 
 
-def patience(outage: float) -> float:
-    """Seconds after an outage of so many seconds within which a long connection goes on, if it does at all.
+def recovery_timeout(outage: float) -> float:
+    """Return the seconds within which a surviving connection resumes after an outage of `outage` seconds.
 
-    TCP doubles the time between two tries, so the next one comes at most as long after the outage as that lasted.
+    TCP doubles its retransmission timeout, so the next attempt follows the outage by at most the outage's length.
     """
     return outage + FLOWS_SECONDS
 
 
 def is_established(record: Record, now: float) -> bool:
-    """Whether every long connection is open, and has been for long enough to be replicated, with no packet lost."""
+    """Return whether all long connections are old enough to be replicated and no recent probe was lost."""
     latest = {flow.name.partition("/")[0]: flow for flow in record.flows}
     probes = [probe for probe in record.probes if probe.sent >= now - ESTABLISHED_SECONDS]
     return (
         len(latest) > 1
-        and all(_is_old(flow, now) for flow in latest.values())
+        and all(_is_flow_established(flow, now) for flow in latest.values())
         and all(probe.answered is not None for probe in probes)
     )
 
 
-def _is_old(flow: Flow, now: float) -> bool:
+def _is_flow_established(flow: Flow, now: float) -> bool:
     return flow.alive and flow.opened is not None and now - flow.opened >= ESTABLISHED_SECONDS
 
 
 def is_over(record: Record, now: float) -> bool:
-    """Whether packets are answered again, and the long connections had the time to go on."""
+    """Return whether probes are answered again and the long connections have had time to resume."""
     if not record.probes or record.probes[-1].answered is None:
         return False
     last = record.outages[-1] if record.outages else None
     if last is None or last.end is None:
         return last is None and now - record.probes[0].sent >= FLOWS_SECONDS
-    return now - last.end >= patience(last.end - last.start)
+    return now - last.end >= recovery_timeout(last.end - last.start)

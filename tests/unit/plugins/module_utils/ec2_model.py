@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A small EC2 with one interface, on a virtual clock: what the engine's tests run against.
+"""A simulated EC2 with one ENI and a virtual clock, for the tests of ENI moves.
 
-It answers as EC2 does (one attachment, attach refused while in use, detach by attachment id, states that take time),
-and can be slow, deny, lose replies before or after the effect, and answer with old reads.
+Like EC2, it allows one attachment, rejects an attach while the ENI is in use, detaches by attachment ID, and takes
+time to change state. It can delay or deny calls, lose responses before or after the effect, and return stale reads.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
     ATTACH,
     DESCRIBE,
     DETACH,
-    READ_HOLDS,
+    MAX_READ_AGE,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
@@ -58,7 +58,7 @@ def read_before(calls: list[Call], number: int) -> Optional[Interface]:
         if calls[at].result not in BUSY:
             return None
         at -= 1
-    return calls[at].read if write.sent <= calls[at].sent + READ_HOLDS else None
+    return calls[at].read if write.sent <= calls[at].sent + MAX_READ_AGE else None
 
 
 @dataclass(frozen=True)

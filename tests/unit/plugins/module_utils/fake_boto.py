@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A boto3 client of EC2 without a network: two hosts, an interface between them, and answers that can be prepared."""
+"""A fake boto3 EC2 client with two instances, one floating ENI and scriptable responses."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""EC2 through boto3: the engine's client, errors, retries and deadlines."""
+"""Test the boto3 wrappers: ENI calls, error conversion, retries and deadlines."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How plans are carried out: side by side, after lost answers, and while AWS doesn't know yet what was just made."""
+"""Test plan execution: concurrency, lost responses and eventual consistency."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ def test_a_new_instance_profile_gets_time_to_be_known() -> None:
     boto.prepared["run_instances"] = [NO_PROFILE] * 40
     assert 80 <= taken(boto, one(start("a", seconds=120)))[2] < 100
     boto.prepared["run_instances"] = [NO_PROFILE] * 40
-    with pytest.raises(Refused, match=r"Invalid IAM Instance Profile name\. That was to start a"):
+    with pytest.raises(Refused, match=r"Invalid IAM Instance Profile name\. The call was needed to start a"):
         taken(boto, one(start("a")))
 
 
@@ -122,7 +122,7 @@ def test_a_missing_right_is_named_at_once() -> None:
     boto = Boto()
     told_by_aws = "User: x is not authorized to perform: iam:PassRole on resource: y"
     boto.prepared["run_instances"] = [refusal("UnauthorizedOperation", told_by_aws)] * 2
-    with pytest.raises(Denied, match=r"iam:PassRole on resource: y\. That was to start a") as caught:
+    with pytest.raises(Denied, match=r"iam:PassRole on resource: y\. The call was needed to start a") as caught:
         taken(boto, one(start("a", tolerates=["UnauthorizedOperation"])))
     assert caught.value.permission == "iam:PassRole"
     assert taken(boto, one(start("a", tolerates=[ANY])))[1] == {"code": "UnauthorizedOperation", "refused": told_by_aws}
@@ -133,7 +133,7 @@ def test_the_last_answer_counts_if_nobody_is_told_what_is_waited_for() -> None:
     asked = query("describe_addresses", {}, until=lambda answer: bool(answer["Addresses"]), seconds=10)
     _steps, answer, seconds = taken(boto, one(asked))
     assert (answer, 8 <= seconds <= 10) == ({"Addresses": []}, True)
-    with pytest.raises(Refused, match=r"The time is over\. This was still waiting for EC2"):
+    with pytest.raises(Refused, match=r"Timed out waiting for EC2"):
         taken(boto, one(asked._replace(waits_for="EC2")))
 
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module nat_host asks EC2 for, and what it makes of the answers."""
+"""Test the nat_host module's RunInstances calls and its handling of the responses."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ def test_a_host_that_is_there_is_left() -> None:
     ("answer", "more", "said"),
     [
         (refusal("DryRunOperation", status=412), {}, ""),
-        (refusal("UnauthorizedOperation", "on resource: arn:aws:ec2:x:1:volume/*"), {}, "demand tags"),
+        (refusal("UnauthorizedOperation", "on resource: arn:aws:ec2:x:1:volume/*"), {}, "requires tags"),
         (refusal("Unsupported", "t3.small is not supported in your Availability Zone"), {}, "refuses to start nat-a"),
         # The default group stands in for the pair's, which is yet to be made.
         (refusal("UnauthorizedOperation", "arn:aws:ec2:x:1:security-group/sg-0"), {"security_group_ids": []}, ""),

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong with a pair in AWS, out of what EC2 showed."""
+"""Test the detection of cluster problems in EC2 resource descriptions."""
 
 from __future__ import annotations
 
@@ -70,10 +70,10 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
     "a stopped host": (
         lambda pair, seen, wanted: pair["hosts"][1].update(state="stopped"), "host-lost", "nat-b is stopped",
     ),
-    "a host that is gone": (lambda pair, seen, wanted: pair["hosts"].pop(), "host-lost", "nat-b is not there"),
-    "nobody has it": (lambda pair, seen, wanted: pair.update(holder=None), "unserved", "is attached to no host"),
+    "a host that is gone": (lambda pair, seen, wanted: pair["hosts"].pop(), "host-lost", "nat-b is missing"),
+    "nobody has it": (lambda pair, seen, wanted: pair.update(holder=None), "unserved", "is not attached"),
     "its host is stopped": (
-        lambda pair, seen, wanted: pair["hosts"][0].update(state="stopped"), "unserved", "which does not run",
+        lambda pair, seen, wanted: pair["hosts"][0].update(state="stopped"), "unserved", "which is not running",
     ),
     "its own check": (
         lambda pair, seen, wanted: pair.update(source_dest_check=True), "cut-off", "the source/dest check is on",
@@ -146,7 +146,7 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
     ),
     "strangers that are let in": (
         lambda pair, seen, wanted: wanted.update(client_cidrs=["10.0.2.0/25"]),
-        "drift", "also lets 10.0.2.0/24 in, for whom the pair doesn't forward",
+        "drift", "also admits 10.0.2.0/24, which the cluster does not serve",
     ),
     "flows that AWS tracks": (
         lambda pair, seen, wanted: seen["groups"][0]["IpPermissions"].pop(1),

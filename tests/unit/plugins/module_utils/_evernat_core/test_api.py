@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an error of AWS means, and which calls are made again."""
+"""Test the classification of AWS errors, and which calls are retried."""
 
 from __future__ import annotations
 

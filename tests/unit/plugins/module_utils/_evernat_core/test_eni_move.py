@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The engine's loop against a small EC2 on a virtual clock: one mover, chosen faults."""
+"""Test a single ENI move against a simulated EC2, with a virtual clock and injected faults."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
     ATTACH,
     DESCRIBE,
     DETACH,
-    READ_HOLDS,
+    MAX_READ_AGE,
     MoveError,
     Outcome,
     move,
@@ -592,8 +592,8 @@ def test_a_read_does_not_hold_for_ever() -> None:
     reads = [call.sent for call in model.calls if call.action == DESCRIBE]
     last = max(number for number, call in enumerate(model.calls) if call.action == DETACH)
     assert read_before(model.calls, last)
-    assert reads[1] - reads[0] >= READ_HOLDS
-    assert reads[2] - reads[1] >= READ_HOLDS
+    assert reads[1] - reads[0] >= MAX_READ_AGE
+    assert reads[2] - reads[1] >= MAX_READ_AGE
 
 
 def test_a_move_that_does_not_wait_ends_with_the_attach() -> None:
@@ -638,7 +638,7 @@ def test_events_tell_each_call_and_decision() -> None:
 def test_an_attach_before_the_first_read_is_told_too() -> None:
     events: list[dict[str, Any]] = []
     run(Model(holder=None), on_event=events.append, is_free=True)
-    state = "eni-1 is available, as nobody should have it"
+    state = "eni-1 is available (assumed without a read)"
     assert events[0] == {"event": "decision", "at": 0, "step": "attach", "state": state, "device_index": 1}
 
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What holds of every move, whatever EC2, the network and a second mover do. Times are virtual."""
+"""Test the invariants of an ENI move under random faults and a competing move, on a virtual clock."""
 
 from __future__ import annotations
 

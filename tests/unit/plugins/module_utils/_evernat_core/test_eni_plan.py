@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The engine's decisions, one read at a time."""
+"""Test the step that the ENI planner chooses for each read."""
 
 from __future__ import annotations
 
@@ -153,7 +153,7 @@ REFUSALS: list[tuple[str, Interface, Wanted, dict[str, Any], str, str]] = [
     ("taken away again", held(B, "detaching"), to(B), RIVAL, "LostRace", "detaching from i-b"),
     ("nobody: lost race", held(C), to(None), RIVAL, "LostRace", "i-c"),
     ("from: held by another", held(C), to(B, from_instance_id=A), {}, "NotHeldBy", "not held by i-a"),
-    ("from: held by nobody", FREE, to(B, from_instance_id=A), {}, "NotHeldBy", "nobody holds eni-1, i-a neither"),
+    ("from: held by nobody", FREE, to(B, from_instance_id=A), {}, "NotHeldBy", "eni-1 is detached, not held by i-a"),
     ("chosen index taken", FREE, to(B, device_index=1, used_indexes=frozenset({1})), {}, "IndexTaken", "i-b"),
     ("no index left", FREE, to(B, used_indexes=frozenset(range(40))), {}, "IndexTaken", "no free device index"),
     ("no time for an attach", held(A), to(B), {"left": 1.5}, "Timeout", "too little time is left (1.5 s)"),
@@ -194,7 +194,7 @@ def test_prediction(interface: Interface, wanted: Wanted, actions: list[Any], ho
     assert all(action.result == "predicted" for action in predicted)
 
 
-@pytest.mark.parametrize(("interface", "text"), [(held(A), "not held by i-c"), (FREE, "i-c neither")])
+@pytest.mark.parametrize(("interface", "text"), [(held(A), "not held by i-c"), (FREE, "is detached, not held by i-c")])
 def test_prediction_refuses_as_the_move_would(interface: Interface, text: str) -> None:
     with pytest.raises(MoveError, match=text) as caught:
         predict(interface, to(B, from_instance_id=C))

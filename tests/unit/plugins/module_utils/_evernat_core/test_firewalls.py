@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What network ACLs and security groups keep back of a NAT's packets."""
+"""Test the detection of network ACLs and security groups that block NAT traffic."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where a table's default route leads, in whatever order and spelling EC2 and amazon.aws tell its routes."""
+"""Test route resolution, for any route order and for the key formats of both boto3 and amazon.aws."""
 
 from __future__ import annotations
 
@@ -102,12 +102,12 @@ def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
 )
 def test_the_closest_route_decides_whether_clients_outside_get_answers(routes: list[dict[str, Any]], said: str) -> None:
     table = [LOCAL, to("0.0.0.0/0", "igw-1"), {"DestinationIpv6CidrBlock": "::/0"}, *routes]
-    told = core_routes.no_way_back(core_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", table)
+    told = core_routes.return_route_problem(core_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", table)
     assert (said in told, bool(told)) == (True, bool(said))
 
 
 def test_clients_that_no_route_matches_get_no_answers() -> None:
-    assert "has no route back" in core_routes.no_way_back(
+    assert "has no route back" in core_routes.return_route_problem(
         core_routes.Cidr("10.8.1.0/24"), "vpc-1", "rtb-1", "subnet-1", [LOCAL]
     )
 

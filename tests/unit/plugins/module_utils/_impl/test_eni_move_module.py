@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module eni_move refuses, does and returns."""
+"""Test the validation, API calls and results of the eni_move module."""
 
 from __future__ import annotations
 
@@ -242,7 +242,7 @@ def test_another_error_about_the_types_limit_is_a_failure_of_the_module() -> Non
     boto = FakeBoto()
     boto.prepared["describe_instance_types"] = [refusal("AuthFailure")]
     result = AwsModule(boto).run(eni_move, eni_id=ENI, instance_id=B)
-    assert (result["msg"], result["code"]) == ("EC2 could not be asked about the move: AuthFailure: no", "AuthFailure")
+    assert (result["msg"], result["code"]) == ("an EC2 query before the move failed: AuthFailure: no", "AuthFailure")
 
 
 @pytest.mark.parametrize(

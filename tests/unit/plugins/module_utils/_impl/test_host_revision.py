@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What makes a new image of a host worth while, and what doesn't."""
+"""Test which changes alter a node's revision and therefore require a new image."""
 
 from __future__ import annotations
 
@@ -100,9 +100,9 @@ def test_packages_and_the_roles_files_count_and_no_others(host: Path) -> None:
     [
         ({"dpkg-query": (2, "", "broken")}, [], "broken"),
         ({"cibadmin": (102, "", "not connected")}, [], "not connected"),
-        ({"cibadmin": (0, "<cib", "")}, [], "revision is not known: ParseError"),
-        ({"cibadmin": (0, "<cib/>", "")}, [], "revision is not known: ValueError"),
-        ({"cibadmin": (0, cib(), "")}, ["/nowhere"], "revision is not known: FileNotFoundError"),
+        ({"cibadmin": (0, "<cib", "")}, [], "Could not compute this node's revision: ParseError"),
+        ({"cibadmin": (0, "<cib/>", "")}, [], "Could not compute this node's revision: ValueError"),
+        ({"cibadmin": (0, cib(), "")}, ["/nowhere"], "Could not compute this node's revision: FileNotFoundError"),
     ],
 )
 def test_a_host_that_cannot_tell_all_has_no_revision(said: dict[str, Any], paths: list[str], told: str) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a host runs the commands of a verification, and asks the internet."""
+"""Test the verification commands and the egress test on a node."""
 
 from __future__ import annotations
 
@@ -11,7 +11,12 @@ from unittest import mock
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import TIMEOUT, run_checks
 
-STATUS = {"host": "nat-a", "commands": {}, "status": {"argv": ["evernat"], "environment": {"B": "b"}}, "patience": 0}
+STATUS = {
+    "host": "nat-a",
+    "commands": {},
+    "status": {"argv": ["evernat"], "environment": {"B": "b"}},
+    "settle_seconds": 0,
+}
 SERVES = subprocess.CompletedProcess([], 0, '{"holder": "nat-a"}', "")
 
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module nat_sourcedest refuses, does and returns."""
+"""Test the validation, API calls and results of the nat_sourcedest module."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the trial asks EC2, with which objects, and what it makes of the answers."""
+"""Test the trial's EC2 API probes: their temporary resources, calls and results."""
 
 from __future__ import annotations
 
@@ -90,8 +90,8 @@ def test_all_that_it_makes_has_the_tags_by_which_it_is_removed() -> None:
 
 def test_a_refusal_ends_the_questions_and_not_the_trial() -> None:
     told = asked_of(Ec2(refuses="create_route_table"))
-    assert (told["answers"][-1]["seen"], told["ages"]) == ("not asked to the end: UnauthorizedOperation: no", [])
-    assert told["answers"][-1]["question"] == "How does EC2 treat what moves?"
+    assert (told["answers"][-1]["seen"], told["ages"]) == ("the probes did not finish: UnauthorizedOperation: no", [])
+    assert told["answers"][-1]["question"] == "How does EC2 handle the calls of a failover?"
 
 
 def test_it_reads_and_changes_its_own_things_alone() -> None:

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How old EC2's answers are: answers that lag behind, and that go back, on a virtual clock."""
+"""Test the read lag measurement with delayed and non-monotonic reads, on a virtual clock."""
 
 from __future__ import annotations
 

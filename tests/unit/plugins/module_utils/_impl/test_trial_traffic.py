@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module trial_traffic waits for, and tells, out of a client's record."""
+"""Test the wait conditions and statistics of the trial_traffic module."""
 
 from __future__ import annotations
 

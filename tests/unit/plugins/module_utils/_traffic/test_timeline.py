@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The picture of what a client saw: where its bars and words are."""
+"""Test the positions of bars and labels in the SVG timeline."""
 
 from __future__ import annotations
 
