@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Time that only sleepers move on, for one thread and for several."""
+"""Virtual clocks that advance only during sleeps, for single-threaded and multi-threaded tests."""
 
 from __future__ import annotations
 

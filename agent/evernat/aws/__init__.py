@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""AWS: signed calls, the metadata service, and connections that end in time."""
+"""A minimal AWS client: signed Query API calls, instance metadata, and HTTP with strict timeouts."""

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What EC2 describes, in the form that boto3 gives it: the controller and the hosts share their judges."""
+"""Convert EC2's XML responses to the dicts and lists that boto3 returns.
+
+This lets `watcher.checks.vpc_path` use the same checks in `_evernat_core` as the Ansible modules, which use boto3.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
-# Names that differ from those in XML by more than their first letter.
+# XML name: boto3 name. All other names only get a capital first letter.
 NAMES = {
     "associationSet": "Associations",
     "entrySet": "Entries",
@@ -22,16 +25,16 @@ NAMES = {
 
 
 def from_xml(element: Element) -> Any:
-    """A structure, a list, or a text. What is empty is an empty text: XML doesn't tell what it would be."""
+    """Convert an element to a dict, list or string. An empty element becomes "", because XML has no types."""
     children = [*element]
     if not children:
         return (element.text or "").strip()
     if all(_name(child) == "item" for child in children):
         return [from_xml(child) for child in children]
-    return {_spelled(_name(child)): from_xml(child) for child in children}
+    return {_boto_name(_name(child)): from_xml(child) for child in children}
 
 
-def _spelled(name: str) -> str:
+def _boto_name(name: str) -> str:
     return NAMES.get(name, name[:1].upper() + name[1:])
 
 

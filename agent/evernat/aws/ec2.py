@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small client for EC2, and for AWS's other Query APIs.
+"""A small client for EC2 and the other AWS Query APIs. `aws.session` creates the instances.
 
-Credentials live in this process's memory only. A call never repeats a write by itself: the engine reads first. Only
-where EC2 did not look at a request (expired credentials, a wrong clock) is it sent again.
+Credentials are kept only in process memory. The client does not retry writes, because the caller must read the current
+state first. It resends a request only if AWS rejected it unprocessed (expired credentials or clock skew).
 """
 
 from __future__ import annotations
@@ -25,18 +25,21 @@ if TYPE_CHECKING:
 
 
 API_VERSION = "2016-11-15"
-DRY_RUN = "DryRunOperation"  # how EC2 says yes to a dry run
-SKEW_MIN = 30.0  # a smaller difference between the clocks is not why a signature was refused
+DRY_RUN = "DryRunOperation"  # the error code of a successful dry run
+SKEW_MIN = 30.0  # seconds; a smaller clock skew does not explain a rejected signature
 
 _STALE_CREDENTIALS = frozenset(
     {"ExpiredToken", "ExpiredTokenException", "RequestExpired", "InvalidClientTokenId", "AuthFailure"}
 )
 _CLOCK_SUSPECT = frozenset({"RequestExpired", "AuthFailure", "SignatureDoesNotMatch", "InvalidSignatureException"})
-_ROUTE_EXISTS, _NO_ROUTE = "RouteAlreadyExists", "no route defined"  # a code, and what a message has
+_ROUTE_EXISTS, _NO_ROUTE = "RouteAlreadyExists", "no route defined"  # an error code, and part of an error message
 
 
 class Ec2:
-    """The engine's client. Each call takes the seconds it may last, and raises ApiError."""
+    """A Query API client, with the calls that `_evernat_core.eni_move` needs.
+
+    Each call takes a timeout in seconds and raises ApiError on failure.
+    """
 
     def __init__(
         self,
@@ -49,9 +52,11 @@ class Ec2:
         private_ip: str = "",
         mac: str = "",
     ) -> None:
-        """service, version: another of AWS's Query APIs, for `ask`.
+        """Create a client.
 
-        private_ip: of the interface to be described; or mac, where that is not its first address.
+        service, version: select another AWS Query API, to be called with `ask`.
+        private_ip: the primary address of the ENI, used as a filter by `describe`.
+        mac: used as the filter instead if the address is a secondary one.
         """
         self.region = region
         self._service = service
@@ -62,9 +67,9 @@ class Ec2:
         self._fetch_credentials = credentials
         self._credentials: Credentials | None = None
         self._wall_clock = wall_clock
-        self._fresh: Credentials | None = None  # credentials that were fetched for the call under way
-        self._skew = 0.0  # EC2's clock minus ours, as it is put into signatures
-        self._measured_skew = 0.0  # the same, by the last answer
+        self._fresh: Credentials | None = None  # set if the credentials were fetched for the current request
+        self._skew = 0.0  # EC2's clock minus the local clock, as applied to signatures
+        self._measured_skew = 0.0  # the same difference, measured from the last response
         self._attached_since: dict[str, float] = {}  # attachment id: time.monotonic()
 
     def describe(self, interface_id: str, timeout: float) -> Interface:
@@ -75,7 +80,7 @@ class Ec2:
             raise ApiError("InvalidNetworkInterfaceID.NotFound", f"there is no {which} in {self.region}")
         interface = responses.read_interface(items[0])
         if interface.interface_id != interface_id:
-            raise ApiError("BadAnswer", f"EC2 was asked for {interface_id} and showed {interface.interface_id}")
+            raise ApiError("BadAnswer", f"requested {interface_id}, but EC2 returned {interface.interface_id}")
         if interface.attachment is not None:
             since = responses.attach_time(items[0])
             if since is not None:
@@ -94,29 +99,29 @@ class Ec2:
         self._call(parameters, timeout)
 
     def may_attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> None:
-        """DryRun of attach: returns if it is permitted, else raises ApiError."""
+        """Dry-run an attach. Raises ApiError unless it is permitted."""
         self._dry_run(_attach_parameters(interface_id, instance_id, device_index), timeout)
 
     def may_detach(self, attachment_id: str, timeout: float) -> None:
-        """DryRun of detach: returns if it is permitted, else raises ApiError."""
+        """Dry-run a detach. Raises ApiError unless it is permitted."""
         self._dry_run({"Action": "DetachNetworkInterface", "AttachmentId": attachment_id}, timeout)
 
     def ask(self, parameters: Mapping[str, str], timeout: float) -> ElementTree.Element:
-        """Any other call: its answer. Raises ApiError."""
+        """Call any API action and return the parsed XML response. Raises ApiError."""
         return self._call(parameters, timeout)[0]
 
     def dry_run(self, parameters: Mapping[str, str], timeout: float) -> None:
-        """DryRun of any other call: raises ApiError if EC2 would refuse it, but for what is so at the moment alone."""
+        """Dry-run any API action. Raises ApiError if EC2 would reject it; see `check_permitted` for exceptions."""
         check_permitted(lambda: self._dry_run(parameters, timeout))
 
     def attached_for(self, attachment_id: str) -> float | None:
-        """Seconds since an attachment that was described began, by EC2's clock; None if not known."""
+        """Return the age in seconds, by EC2's clock, of an attachment seen by `describe`, or None if unknown."""
         since = self._attached_since.get(attachment_id)
         return None if since is None else time.monotonic() - since
 
     @property
     def clock_error(self) -> float:
-        """EC2's clock minus this host's in seconds, by the last answer; 0.0 before it."""
+        """EC2's clock minus the local clock in seconds, from the last response; 0.0 before the first."""
         return self._measured_skew
 
     def _dry_run(self, parameters: Mapping[str, str], timeout: float) -> None:
@@ -128,22 +133,24 @@ class Ec2:
 
     def _call(self, parameters: Mapping[str, str], timeout: float) -> tuple[ElementTree.Element, float | None]:
         try:
-            return self._call_and_cure(parameters, time.monotonic() + timeout)
+            return self._call_with_recovery(parameters, time.monotonic() + timeout)
         except ApiError as error:
             if error.code != DRY_RUN and self._service == "ec2":
                 api_errors.count(error.code)
             raise
 
-    def _call_and_cure(self, parameters: Mapping[str, str], end: float) -> tuple[ElementTree.Element, float | None]:
+    def _call_with_recovery(
+        self, parameters: Mapping[str, str], end: float
+    ) -> tuple[ElementTree.Element, float | None]:
         try:
             return self._call_once(parameters, end)
         except ApiError as error:
-            if not self._cured(error.code):
+            if not self._recover(error.code):
                 raise
         return self._call_once(parameters, end)
 
-    def _cured(self, code: str) -> bool:
-        """Whether what made EC2 refuse the signature was put right here."""
+    def _recover(self, code: str) -> bool:
+        """Correct the clock skew or discard stale credentials. Return True if the request should be resent."""
         if code in _CLOCK_SUSPECT and abs(self._measured_skew - self._skew) > SKEW_MIN:
             self._skew = self._measured_skew
             return True
@@ -163,32 +170,32 @@ class Ec2:
         }
         now = self._wall_clock() + self._skew
         signed = sign("POST", self.server.path, "", headers, body, self._credentials, self.region, self._service, now)
-        answer = self.server.request("POST", self.server.path, signed, body, end - time.monotonic())
-        if answer.server_time is not None:
-            self._measured_skew = answer.server_time - self._wall_clock()
-        return responses.parse(answer), answer.server_time
+        response = self.server.request("POST", self.server.path, signed, body, end - time.monotonic())
+        if response.server_time is not None:
+            self._measured_skew = response.server_time - self._wall_clock()
+        return responses.parse(response), response.server_time
 
 
 def check_permitted(dry_run: Callable[[], None]) -> None:
-    """Raises ApiError if a dry run was refused, but for what is so at the moment alone.
+    """Run a dry run and raise its ApiError, unless the error only reflects a resource's current state.
 
-    That is an interface in use, a host that is stopped, a route that exists or doesn't yet. Any other refusal would
-    stand in the way of the real call too, whatever its code is.
+    Such states are an ENI in use, a stopped instance, and a route that already exists or does not exist yet. Any other
+    error would also block the real call, regardless of its code.
     """
     try:
         dry_run()
     except ApiError as error:
-        is_of_route = error.code == _ROUTE_EXISTS or _NO_ROUTE in error.message.lower()
-        if not (error.stale or error.index_taken or is_of_route):
+        is_route_state = error.code == _ROUTE_EXISTS or _NO_ROUTE in error.message.lower()
+        if not (error.stale or error.index_taken or is_route_state):
             raise
 
 
 def describe_interface_call(interface_id: str, private_ip: str, mac: str = "") -> dict[str, str]:
-    """The call that shows one interface.
+    """Return the DescribeNetworkInterfaces parameters for one ENI.
 
-    By filter, not by id: unfiltered calls share a smaller budget (EC2 developer guide, request throttling). And by its
-    address too: in an account with many interfaces EC2 refuses the call without a filter of that kind (API reference).
-    mac: in its place, where the address is a secondary one.
+    The ID is passed as a filter, because unfiltered calls share a smaller rate limit (EC2 developer guide, request
+    throttling). The address is a second filter, because EC2 rejects the call without such a filter in an account with
+    many ENIs (API reference). Pass `mac` instead if the address is a secondary one.
     """
     parameters = {
         "Action": "DescribeNetworkInterfaces",

@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where an AWS service's API is."""
+"""Build and parse the endpoint URLs of AWS services, for the API clients and the connectivity checks."""
 
 from __future__ import annotations
 
 import socket
 
-# By a region's beginning, as botocore's partitions have them.
+# Region prefix and DNS suffix of the AWS partitions that do not use amazonaws.com, as listed in botocore.
 DNS_SUFFIXES = (
     ("cn-", "amazonaws.com.cn"),
     ("eusc-", "amazonaws.eu"),
@@ -15,30 +15,30 @@ DNS_SUFFIXES = (
     ("us-isof-", "csp.hci.ic.gov"),
     ("eu-isoe-", "cloud.adc-e.uk"),
 )
-INSIDE = tuple((socket.inet_aton(first), socket.inet_aton(last)) for first, last in (
+PRIVATE_RANGES = tuple((socket.inet_aton(first), socket.inet_aton(last)) for first, last in (
     ("10.0.0.0", "10.255.255.255"), ("100.64.0.0", "100.127.255.255"),
     ("172.16.0.0", "172.31.255.255"), ("192.168.0.0", "192.168.255.255"),
 ))  # fmt: skip
 
 
 def aws_endpoint(service: str, region: str) -> str:
-    """URL of a service's own API in a region."""
+    """Return the URL of a service's regional endpoint."""
     suffix = next((suffix for begin, suffix in DNS_SUFFIXES if region.startswith(begin)), "amazonaws.com")
     return f"https://{service}.{region}.{suffix}"
 
 
 def ec2_endpoint(url: str | None, region: str) -> str:
-    """URL of the EC2 API: the one that is given, or the region's own."""
+    """Return `url` if it is set, otherwise the regional EC2 endpoint."""
     return url or aws_endpoint("ec2", region)
 
 
 def address_of(url: str) -> tuple[str, int]:
-    """Name and port of a server."""
+    """Return the host name and port of a URL."""
     scheme, _unused, rest = url.partition("://")
     name, _unused, port = rest.partition("/")[0].partition(":")
     return name, int(port) if port else 443 if scheme == "https" else 80
 
 
 def is_vpc_address(address: str) -> bool:
-    """Whether it is an IPv4 address of a VPC, as an endpoint there has: it says nothing of the internet."""
-    return ":" not in address and any(first <= socket.inet_aton(address) <= last for first, last in INSIDE)
+    """Return True for a private IPv4 address, as a VPC endpoint has. Reaching one proves no internet access."""
+    return ":" not in address and any(first <= socket.inet_aton(address) <= last for first, last in PRIVATE_RANGES)

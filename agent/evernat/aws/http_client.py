@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HTTP and HTTPS requests that end in time, whatever is slow: name service, connect, TLS or the server."""
+"""An HTTP(S) client whose timeout covers the whole request: DNS, connect, TLS and the response.
+
+It is used for the AWS APIs, the instance metadata service and event delivery.
+"""
 
 from __future__ import annotations
 
@@ -22,13 +25,13 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 
-ANSWER_MAX = 1 << 20
+MAX_RESPONSE_BYTES = 1 << 20
 
 Result = TypeVar("Result")
 
 
 class Response:
-    """An HTTP answer: `server_time` is its Date header in seconds since the epoch, None without one."""
+    """An HTTP response. `server_time` is its Date header in seconds since the epoch, or None if absent."""
 
     def __init__(self, status: int, body: bytes, server_time: float | None) -> None:
         self.status = status
@@ -36,18 +39,18 @@ class Response:
         self.server_time = server_time
 
 
-def within(seconds: float, what: str, work: Callable[[], Result]) -> Result:
-    """Do work in a thread of its own, for no longer than `seconds`.
+def within(seconds: float, what: str, call: Callable[[], Result]) -> Result:
+    """Run `call` in a thread and wait at most `seconds` for its result. `what` names the server in the error.
 
-    Raises ApiError "Timeout" when it takes longer: no socket option bounds name service and a trickling server alike.
-    The thread is left behind; its socket has a timeout too, and the process ends soon.
+    Raises ApiError "Timeout" after that time; no socket option limits both DNS and a server that trickles data. The
+    thread is abandoned: its socket has a timeout too, and the process exits soon.
     """
     done: list[Result] = []
     failed: list[BaseException] = []
 
     def run() -> None:
         try:
-            done.append(work())
+            done.append(call())
         except BaseException as error:  # raised again in the caller's thread
             failed.append(error)
 
@@ -62,7 +65,7 @@ def within(seconds: float, what: str, work: Callable[[], Result]) -> Result:
 
 
 class HttpClient:
-    """One HTTP(S) server, by one connection that is kept open between calls."""
+    """A client for one HTTP(S) server, with one keep-alive connection. `what` names the server in errors."""
 
     def __init__(self, url: str, what: str) -> None:
         parts = urlsplit(url)
@@ -78,7 +81,7 @@ class HttpClient:
         self._opening: threading.Thread | None = None
 
     def open_early(self, timeout: float) -> None:
-        """Connect in the background, ahead of the first request. If that fails, the request tries again, and tells."""
+        """Connect in the background. If that fails, the first request connects again and reports any error."""
 
         def connect() -> None:
             with contextlib.suppress(OSError, http.client.HTTPException, ValueError):
@@ -90,7 +93,7 @@ class HttpClient:
         self._opening.start()
 
     def request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> Response:
-        """Raises ApiError Timeout, ConnectionError or BadAnswer."""
+        """Send a request. Raises ApiError with the code Timeout, ConnectionError or BadAnswer."""
         try:
             return within(timeout, self.what, lambda: self._request(method, path, headers, body, timeout))
         except ApiError:
@@ -119,9 +122,9 @@ class HttpClient:
             connection.sock.settimeout(timeout)
         connection.request(method, path, body=body or None, headers=dict(headers))
         response = connection.getresponse()
-        answer = response.read(ANSWER_MAX)
+        answer = response.read(MAX_RESPONSE_BYTES)
         if not response.isclosed():
-            raise ValueError(f"an answer of more than {ANSWER_MAX} bytes")
+            raise ValueError(f"an answer of more than {MAX_RESPONSE_BYTES} bytes")
         return Response(response.status, answer, _http_date(response.getheader("Date")))
 
     def _connect(self, timeout: float) -> http.client.HTTPConnection:
@@ -130,7 +133,7 @@ class HttpClient:
         return _SecureConnection(self.name, self.port, timeout)
 
     def close(self) -> None:
-        """Break the connection off. Only the socket: to close its reader would wait for a thread that still reads."""
+        """Abort the connection. Only shut the socket down: closing its reader would wait for a thread still reading."""
         connection, self._connection = self._connection, None
         if connection is not None and connection.sock is not None:
             with contextlib.suppress(OSError):
@@ -138,7 +141,7 @@ class HttpClient:
 
 
 class _SecureConnection(http.client.HTTPConnection):
-    """HTTPS to a server by its name, or by its last good address. Its certificate has to be the name's."""
+    """An HTTPS connection that falls back to a cached address. The certificate must always match the host name."""
 
     default_port = 443
 
@@ -158,10 +161,10 @@ class _SecureConnection(http.client.HTTPConnection):
 
 
 def tls_context() -> ssl.SSLContext:
-    """Verifies the server's certificate and name.
+    """Return a TLS context that verifies the server's certificate and host name.
 
-    The system's authorities are looked up one by one, by the hashed names that Debian gives them: to load all of them,
-    as `create_default_context()` does, takes longer than to load Python.
+    CA certificates are loaded on demand from Debian's hashed directory. Loading all of them, as
+    `create_default_context()` does, takes longer than starting Python.
     """
     folder = ssl.get_default_verify_paths().capath
     with contextlib.suppress(OSError):
@@ -173,11 +176,11 @@ def tls_context() -> ssl.SSLContext:
 
 
 def _http_date(text: str | None) -> float | None:
-    return seconds_since_epoch(text or "", "%a, %d %b %Y %H:%M:%S GMT")  # no other form may be made (RFC 9110)
+    return seconds_since_epoch(text or "", "%a, %d %b %Y %H:%M:%S GMT")  # the only format servers may send (RFC 9110)
 
 
 def seconds_since_epoch(text: str, form: str) -> float | None:
-    """Seconds since the epoch; None for what is no time."""
+    """Parse a UTC time with a strptime format into seconds since the epoch. Return None if it is invalid."""
     try:
         return float(calendar.timegm(time.strptime(text, form)))
     except (ValueError, OverflowError):

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A connection to a server by its name, or by its last good address while nobody can resolve the name.
+"""Open a TCP connection by host name, falling back to the last known good address if DNS fails.
 
-Name servers that reach the internet through this pair are silent just when a host must ask EC2 for the interface. The
-address proves nothing: who connects checks the certificate for the name.
+DNS servers that reach the internet through this NAT cluster fail exactly when a node must call EC2 to fail over. The
+cached address is not trusted: `aws.http_client` still verifies the certificate against the host name.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ import time
 from evernat.state import directory
 from evernat.util import parsers
 
-PATIENCE = 0.5  # seconds that the name service gets where a last good address is known
+DNS_WAIT_SECONDS = 0.5  # how long to wait for DNS if a cached address exists
 
 
-class _Question(threading.Thread):
-    """A name that is being resolved. No option bounds getaddrinfo: one that hangs is left behind."""
+class _Lookup(threading.Thread):
+    """A DNS lookup in a thread. getaddrinfo has no timeout, so a lookup that hangs is abandoned."""
 
     def __init__(self, name: str, port: int) -> None:
         super().__init__(daemon=True)
@@ -38,17 +38,17 @@ class _Question(threading.Thread):
 
 
 def connect(name: str, port: int, timeout: float) -> socket.socket:
-    """A connection to the server. Raises OSError, or UnicodeError for what is no name."""
+    """Return a socket connected to the server. Raises OSError, or UnicodeError for an invalid host name."""
     end = time.monotonic() + timeout
-    question, known = _Question(name, port), cached_address(name)
-    question.start()
-    question.join(min(PATIENCE, timeout) if known else timeout)
-    if known and not question.found:
+    lookup, known = _Lookup(name, port), cached_address(name)
+    lookup.start()
+    lookup.join(min(DNS_WAIT_SECONDS, timeout) if known else timeout)
+    if known and not lookup.found:
         with contextlib.suppress(OSError):
             return socket.create_connection((known, port), max(0.1, end - time.monotonic()))
-        question.join(max(0.0, end - time.monotonic()))
-    failure: OSError | UnicodeError = question.error or socket.timeout(f"{name} could not be resolved in time")
-    for address in question.found:
+        lookup.join(max(0.0, end - time.monotonic()))
+    failure: OSError | UnicodeError = lookup.error or socket.timeout(f"{name} could not be resolved in time")
+    for address in lookup.found:
         try:
             return socket.create_connection((address, port), max(0.1, end - time.monotonic()))
         except OSError as error:
@@ -57,14 +57,14 @@ def connect(name: str, port: int, timeout: float) -> socket.socket:
 
 
 def cached_address(name: str) -> str:
-    """The server's last good address; empty if none is known."""
+    """Return the last known good address of a host name, or an empty string."""
     with contextlib.suppress(OSError, ValueError), open(_file(name), encoding="ascii") as file:
         return parsers.ipv4(file.read(100).strip())
     return ""
 
 
 def cache_address(name: str, address: str) -> None:
-    """Note an address that answered for the name. Also after a reboot it is known."""
+    """Store a working address for a host name. The cache survives a reboot."""
     if address == name or cached_address(name) == address:
         return
     path = _file(name)

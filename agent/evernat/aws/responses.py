@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2's answers: XML turned into interfaces, attachments and errors."""
+"""Parse EC2's XML responses into Interface, Attachment and ApiError objects for the EC2 clients."""
 
 from __future__ import annotations
 
@@ -13,31 +13,31 @@ from evernat.util import parsers
 from evernat.util.log import one_line
 
 
-def parse(answer: Response) -> ElementTree.Element:
+def parse(response: Response) -> ElementTree.Element:
     try:
-        text = answer.body.decode()  # EC2 speaks UTF-8; what the text itself says of its encoding is not believed
+        text = response.body.decode()  # EC2 sends UTF-8; ignore the document's encoding declaration
         if "<!DOCTYPE" in text:
-            raise ValueError("entities, which could be endless, are declared there alone")
+            raise ValueError("a DOCTYPE could declare entities that expand without limit")
         root = ElementTree.fromstring(text)
     except (ElementTree.ParseError, ValueError):
-        raise ApiError("BadAnswer", f"EC2 answered HTTP {answer.status} and no XML") from None
-    if answer.status == 200:
+        raise ApiError("BadAnswer", f"EC2 answered HTTP {response.status} and no XML") from None
+    if response.status == 200:
         return root
     request_id = _text(root, "{*}RequestID") or _text(root, "{*}RequestId")
     code = one_line(_text(root, ".//{*}Error/{*}Code"))
     if not code:
-        raise ApiError("BadAnswer", f"EC2 answered HTTP {answer.status} without an error code", request_id)
-    raise answered(answer.status, code, essence(_text(root, ".//{*}Error/{*}Message")), request_id)
+        raise ApiError("BadAnswer", f"EC2 answered HTTP {response.status} without an error code", request_id)
+    raise answered(response.status, code, shorten_denial(_text(root, ".//{*}Error/{*}Message")), request_id)
 
 
-def essence(message: str) -> str:
-    """A denial's action and resource without all that stands round them: Pacemaker shows the beginning of a line."""
+def shorten_denial(message: str) -> str:
+    """Reduce an IAM denial to its action and resource, because Pacemaker shows only the start of a long message."""
     _unused, found, rest = message.partition("is not authorized to perform: ")
     words = rest.split()
     if not found or not words:
         return message
     resource = words[3] if words[1:3] == ["on", "resource:"] and len(words) > 3 else ""
-    return f"this host's role may not do {words[0]}" + (f" on {resource}" if resource else "")
+    return f"this node's role is denied {words[0]}" + (f" on {resource}" if resource else "")
 
 
 def read_interface(item: ElementTree.Element) -> Interface:
@@ -59,7 +59,7 @@ def read_interface(item: ElementTree.Element) -> Interface:
 def _attachment(element: ElementTree.Element) -> Attachment:
     return Attachment(
         attachment_id=required(element, "attachmentId"),
-        instance_id=_text(element, "{*}instanceId") or "unknown",  # of another account: no instance id is shown
+        instance_id=_text(element, "{*}instanceId") or "unknown",  # EC2 omits the ID of another account's instance
         device_index=_device_index(_text(element, "{*}deviceIndex") or "0"),
         status=required(element, "status"),
         delete_on_termination=_text(element, "{*}deleteOnTermination") == "true",
@@ -69,7 +69,7 @@ def _attachment(element: ElementTree.Element) -> Attachment:
 def _device_index(text: str) -> int:
     index = parsers.number(text)
     if index is None:
-        raise ApiError("BadAnswer", f"EC2 showed {text[:40]!r} for a device index")
+        raise ApiError("BadAnswer", f"EC2 returned {text[:40]!r} for a device index")
     return index
 
 

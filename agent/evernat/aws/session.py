@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Connections to AWS, with the rights of this host's role. One is for one thread."""
+"""Create AWS API clients that use the instance's IAM role. A client must not be shared between threads."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
 
 CONNECT_SECONDS = 3.0
-# Beside EC2: what each is called in messages, and the version of its API.
+# The services other than EC2, each with its name in messages and its API version.
 SERVICES = {
     "autoscaling": ("Auto Scaling", "2011-01-01"),
     "cloudformation": ("CloudFormation", "2010-05-15"),
@@ -27,7 +27,10 @@ def ec2_client(
     mac: str = "",
     is_urgent: bool = False,
 ) -> ec2.Ec2:
-    """private_ip, mac: as Ec2 has them. is_urgent: connect now, while the metadata service is asked."""
+    """Return an EC2 client. See `ec2.Ec2` for `private_ip` and `mac`.
+
+    is_urgent: connect in the background right away, while the credentials are fetched.
+    """
     server = HttpClient(ec2_endpoint(endpoint, region), "the EC2 endpoint")
     if is_urgent:
         server.open_early(CONNECT_SECONDS)
@@ -35,7 +38,7 @@ def ec2_client(
 
 
 def service_client(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
-    """Another of AWS's Query APIs, by its name in SERVICES."""
+    """Return a client for one of the Query APIs in SERVICES."""
     what, version = SERVICES[name]
     server = HttpClient(aws_endpoint(name, region), what)
     return ec2.Ec2(region, server, (metadata or Metadata()).credentials, service=name, version=version)

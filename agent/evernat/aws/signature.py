@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""AWS Signature Version 4."""
+"""Sign AWS API requests with Signature Version 4."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ ALGORITHM = "AWS4-HMAC-SHA256"
 
 
 class Credentials:
-    """Temporary credentials of a role. Has no readable repr, so that none gets into a log or a traceback."""
+    """Temporary IAM role credentials. The repr hides them from logs and tracebacks."""
 
     def __init__(self, access_key: str, secret_key: str, token: str) -> None:
         self.access_key = access_key
@@ -39,7 +39,7 @@ def sign(
     service: str,
     now: float,
 ) -> dict[str, str]:
-    """The headers with an AWS Signature Version 4. `path` and `query` are in their canonical form already."""
+    """Return the headers with the signature added. `path` and `query` must be in canonical form."""
     stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(now))
     headers = {**headers, "X-Amz-Date": stamp}
     if credentials.token:

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The kernel's table of connections with what each has carried, and those that end meanwhile.
+"""Read the conntrack table with its traffic counters, and its destroy events, over netlink.
 
-It may have hundreds of thousands: so a dump is taken as it comes, and read afterwards, without an object for each part.
+`evernat top` and the CloudWatch metrics use this. The table can have hundreds of thousands of entries, so a dump is
+kept as raw netlink datagrams ("pieces") and parsed afterwards, without creating an object per attribute.
 """
 
 from __future__ import annotations
@@ -18,20 +19,21 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    # Addresses and ports, its number, client, server; then packets and bytes of each way: None if nobody counts them.
+    # (address and port tuple, conntrack ID, client address, server address, counters). The counters are packets and
+    # bytes for each direction, or None if accounting is off.
     Connection = tuple[bytes, bytes, bytes, bytes, "tuple[int, int, int, int] | None"]
 
 
-CONNTRACK = 1 << 8  # the subsystem
-NEW, GET, DELETE = CONNTRACK | 0, CONNTRACK | 1, CONNTRACK | 2
-DESTROYED = 1 << 2  # the group that hears of each connection that ends
-TUPLE, COUNTERS, REPLY_COUNTERS, ID = 1, 9, 10, 12
-COUNTERS_SIZE = 28  # of a head, and two numbers of 8 bytes with heads of their own
+CONNTRACK = 1 << 8  # the nfnetlink subsystem
+NEW, GET, DELETE = CONNTRACK | 0, CONNTRACK | 1, CONNTRACK | 2  # message types
+DESTROYED = 1 << 2  # the multicast group for destroy events
+TUPLE, COUNTERS, REPLY_COUNTERS, ID = 1, 9, 10, 12  # attribute types (CTA_*)
+COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own header
 IPV4_TUPLE_MIN = 24
 SO_RCVBUFFORCE = 33
-ROOM = 64 << 20  # bytes for the ends of connections while nobody reads them
+EVENT_BUFFER_BYTES = 64 << 20  # holds destroy events until they are read
 DUMP_SECONDS = 20.0
-PIECE = 1 << 17
+RECV_BYTES = 1 << 17
 
 HEAD = struct.Struct("=IHH")
 ATTRIBUTE = struct.Struct("=HH")
@@ -39,25 +41,25 @@ NUMBERS = struct.Struct(">4xQ4xQ")
 
 
 def dump() -> list[bytes]:
-    """The whole IPv4 table as the kernel sends it, for `read`. Raises OSError."""
+    """Return the whole IPv4 table as raw datagrams for `read`. Raises OSError."""
     pieces = []
     with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
         body = struct.pack("=BBH", socket.AF_INET, 0, 0)
         kernel._send(GET, body, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
         give_up = time.monotonic() + DUMP_SECONDS
         while time.monotonic() < give_up:
-            piece = kernel._socket.recv(PIECE)
+            piece = kernel._socket.recv(RECV_BYTES)
             _unused, kind, _unused = HEAD.unpack_from(piece)
             if kind == netlink.NLMSG_ERROR:
                 netlink._raise_if_error(piece[16:])
             pieces.append(piece)
             if _ends(piece):
                 return pieces
-    raise TimeoutError(f"the kernel did not tell all connections within {DUMP_SECONDS:.0f} s")
+    raise TimeoutError(f"the conntrack table dump did not finish within {DUMP_SECONDS:.0f} s")
 
 
 def _ends(piece: bytes) -> bool:
-    """Whether a dump is over with this piece."""
+    """Return True if this datagram is the last of a dump."""
     offset = 0
     while offset + 16 <= len(piece):
         length, kind, _unused = HEAD.unpack_from(piece, offset)
@@ -68,9 +70,10 @@ def _ends(piece: bytes) -> bool:
 
 
 class DestroyEvents:
-    """Hears of each connection that ends, as long as it is open.
+    """A subscription to conntrack destroy events, which lasts until the context exits.
 
-    pieces: what was heard, for `read`. lost: the kernel had no room for some of it.
+    pieces: the datagrams received, for `read`.
+    lost: the socket buffer overflowed and events were dropped.
     """
 
     def __init__(self) -> None:
@@ -79,7 +82,7 @@ class DestroyEvents:
         self._socket = socket.socket(
             socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, netlink.NETLINK_NETFILTER
         )
-        self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, ROOM)
+        self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, EVENT_BUFFER_BYTES)
         self._socket.bind((0, DESTROYED))
 
     def __enter__(self) -> DestroyEvents:
@@ -89,12 +92,12 @@ class DestroyEvents:
         self._socket.close()
 
     def receive(self, seconds: float = 0.0) -> int:
-        """Take what comes within a time; without one, what has come. Returns the number of pieces until now."""
+        """Receive events for `seconds`, or only the queued ones by default. Return the total number of datagrams."""
         end = time.monotonic() + seconds
         while True:
             self._socket.settimeout(max(0.0, end - time.monotonic()))
             try:
-                self.pieces.append(self._socket.recv(PIECE))
+                self.pieces.append(self._socket.recv(RECV_BYTES))
             except (BlockingIOError, socket.timeout):
                 return len(self.pieces)
             except OSError as error:
@@ -104,7 +107,7 @@ class DestroyEvents:
 
 
 def read(piece: bytes) -> Iterator[Connection]:
-    """The connections of a piece."""
+    """Yield the connections in one datagram."""
     offset, end = 0, len(piece)
     unpack, numbers = ATTRIBUTE.unpack_from, NUMBERS.unpack_from
     while offset + 20 <= end:
@@ -130,5 +133,5 @@ def read(piece: bytes) -> Iterator[Connection]:
                 number = piece[at + 4 : at + 8]
             at += (size + 3) & ~3 or 4
         if len(key) >= IPV4_TUPLE_MIN:
-            # Within the attribute: heads of itself, of the addresses and of each address.
+            # The offsets skip the 4-byte headers of the tuple, of the nested address pair and of each address.
             yield key, number, key[12:16], key[20:24], sent + received if sent and received else None

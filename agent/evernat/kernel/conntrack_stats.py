@@ -1,36 +1,37 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The kernel's table of connections: how full it is, and what it had to drop."""
+"""Read the conntrack table's usage and drop counters from /proc, for the monitor action and the metrics."""
 
 from __future__ import annotations
 
 from evernat.kernel import procfs
 
 TRACKING = "/proc/sys/net/netfilter/nf_conntrack_"
-NEARLY_FULL = 0.9  # of the table of connections; from 95 % on the kernel drops what is only half open
-STATISTICS = "/proc/net/stat/nf_conntrack"  # a line of hexadecimal numbers for each processor
+NEARLY_FULL = 0.9  # share of nf_conntrack_max; from 95 % the kernel drops half-open connections
+STATISTICS = "/proc/net/stat/nf_conntrack"  # one line of hexadecimal counters per CPU
 DROPS = ("insert_failed", "drop", "early_drop")
 
 
 def connections() -> tuple[int | None, int | None]:
-    """How many connections are tracked here, and how many can be; None while nothing is tracked."""
+    """Return the current and maximum number of entries, or (None, None) if conntrack is not loaded."""
     try:
-        count, most = (int(procfs.read(f"{TRACKING}{name}")) for name in ("count", "max"))
+        count, maximum = (int(procfs.read(f"{TRACKING}{name}")) for name in ("count", "max"))
     except (OSError, ValueError):
         return None, None
-    return count, most
+    return count, maximum
 
 
 def capacity_warnings() -> list[str]:
-    """Whether the table of connections has hardly any room left. The other host's would fill as fast: nothing moves."""
-    count, most = connections()
-    if not most or count is None or count < most * NEARLY_FULL:
+    """Return a warning if the table is nearly full. A failover would not help: the peer's would fill as fast."""
+    count, maximum = connections()
+    if not maximum or count is None or count < maximum * NEARLY_FULL:
         return []
-    return [f"the table of connections is nearly full (nf_conntrack_max is {most}): new ones may be dropped"]
+    # tests/faults matches this text in the journal.
+    return [f"the table of connections is nearly full (nf_conntrack_max is {maximum}): new ones may be dropped"]
 
 
 def dropped() -> dict[str, int]:
-    """How often a connection could not be made, by the kernel's own names, since this host booted."""
+    """Return the conntrack drop counters since boot, summed over all CPUs and keyed by the kernel's names."""
     try:
         with open(STATISTICS) as file:
             names, *processors = [line.split() for line in file]

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host's data path as a whole: rules and kernel switches that a command (parameter data_path) checks and applies.
+"""Check and restore the data path: the firewall rules, routing rules and sysctl settings that NAT needs.
 
-The command knows what is right, and takes a tenth of a second and a dozen children to say so. So it is asked only
-where the kernel is not as it was at the command's last good answer: a fingerprint of it costs a millisecond.
+The resource agents and the watcher delegate this to the router command (OCF parameter data_path). Its check takes 0.1 s
+and a dozen child processes, while a fingerprint of the kernel state takes 1 ms. The command therefore runs only if the
+fingerprint has changed since the last successful check.
 """
 
 from __future__ import annotations
@@ -23,24 +24,24 @@ if TYPE_CHECKING:
 
 
 FILE = "/run/evernat-{}.path"
-FAST_PATH = "/etc/evernat/fast-path.rules"  # there while known connections are to skip the rules
+FAST_PATH = "/etc/evernat/fast-path.rules"  # exists if established connections should bypass the rules
 CHECK_SECONDS, APPLY_SECONDS = 5.0, 8.0
-REPEATED, REPEATED_SECONDS = 3, 900.0  # so many repairs within such a time: something here keeps breaking it
+REPEATED, REPEATED_SECONDS = 3, 900.0  # this many repairs in this time mean that something keeps undoing them
 IPV4 = "/proc/sys/net/ipv4"
-LINK_SWITCHES = ("forwarding", "rp_filter", "send_redirects")
+LINK_SYSCTLS = ("forwarding", "rp_filter", "send_redirects")
 CONNTRACK = "/proc/sys/net/netfilter"
-COUNTER = "nf_conntrack_count"  # the only one there that is no setting
+COUNTER = "nf_conntrack_count"  # the only nf_conntrack_ file that is not a setting
 
 
 class PathError(Exception):
-    """The command, or the kernel, did not tell: nothing is known about the data path."""
+    """The router command failed or the kernel could not be read, so the state of the data path is unknown."""
 
 
 class CheckState:
-    """What is remembered from one monitor to the next, in /run: lost with it at a boot, and nothing depends on it.
+    """The state kept in /run between monitor actions. Losing it, as on a reboot, is harmless.
 
-    good: the fingerprint at the command's last good answer. repairs: when something was repaired (whole seconds of the
-    monotonic clock).
+    good: the fingerprint at the last successful check.
+    repairs: the times of recent repairs, in whole monotonic seconds.
     """
 
     def __init__(self, good: str, repairs: Sequence[int]) -> None:
@@ -48,25 +49,25 @@ class CheckState:
         self.repairs = list(repairs)
 
     def repeated(self, now: float) -> int:
-        """The number of recent repairs where it is no accident any more, else 0."""
+        """Return the number of recent repairs if there are at least REPEATED, otherwise 0."""
         recent = [at for at in self.repairs if 0 <= now - at <= REPEATED_SECONDS]
         return len(recent) if len(recent) >= REPEATED else 0
 
 
 class DataPath:
-    """The data path of this host. command: None where there is none."""
+    """This node's data path. `command` is the path of the router command, or None if none is configured."""
 
     def __init__(self, command: str | None, service_id: str | None) -> None:
         self.command = command
-        self.file = FILE.format(service_id)  # where the memory is kept
+        self.file = FILE.format(service_id)  # stores the CheckState
 
     def is_unchanged(self) -> bool:
-        """Whether there is no need to ask the command: the kernel is as at its last good answer. Raises PathError."""
+        """Return True if there is no command or no change since the last successful check. Raises PathError."""
         return not self.command or fingerprint() == self.load_state().good
 
     def missing(self, deadline: Deadline) -> list[str]:
-        """What the command finds missing; empty if all is as it should be. Raises PathError."""
-        before = fingerprint()  # a change that comes while the command looks counts as not looked at
+        """Run the command's check and return what is missing, or an empty list. Raises PathError."""
+        before = fingerprint()  # taken first, so that a change during the check triggers another check
         done = process.run([str(self.command), "check"], min(CHECK_SECONDS, deadline.left()))
         if done.returncode == 1 and done.stdout:
             return done.stdout.splitlines()
@@ -76,13 +77,13 @@ class DataPath:
         return []
 
     def apply(self, deadline: Deadline) -> None:
-        """Have the command put it right. Raises PathError."""
+        """Run the command to restore the data path. Raises PathError."""
         done = process.run([str(self.command), "apply"], min(APPLY_SECONDS, deadline.left()))
         if done.returncode != 0:
             raise PathError(process.failure_reason(done))
 
     def query(self, verb: str) -> list[str]:
-        """What the command answers to another question; nothing where it knows none, as an earlier release's."""
+        """Return a subcommand's output, or an empty list if it fails, as when an earlier release lacks it."""
         return self.answer(verb) or []
 
     def answer(self, verb: str) -> list[str] | None:
@@ -93,25 +94,25 @@ class DataPath:
         return done.stdout.splitlines() if done.returncode == 0 else None
 
     def record_repair(self) -> None:
-        memory = self.load_state()
-        memory.repairs.append(int(time.monotonic()))
-        self.save_state(memory)
+        state = self.load_state()
+        state.repairs.append(int(time.monotonic()))
+        self.save_state(state)
 
     def forget_repairs(self) -> None:
-        """The operator has seen them: a probe is what `crm_resource --cleanup` has run."""
-        memory = self.load_state()
-        if memory.repairs:
-            self.save_state(CheckState(memory.good, []))
+        """Clear the repair history. A probe calls this, so `crm_resource --cleanup` acknowledges the warning."""
+        state = self.load_state()
+        if state.repairs:
+            self.save_state(CheckState(state.good, []))
 
     def repair_warnings(self) -> list[str]:
-        """What the operator is to be told of repairs that do not last."""
+        """Return a warning if the data path has needed repeated repairs."""
         if not self.load_state().repeated(time.monotonic()):
-            return []  # the text has no number: Pacemaker keeps the first reason while the code stays the same
+            return []  # the text omits the count: Pacemaker keeps the first reason until the exit code changes
         often = f"repaired {REPEATED} times or more within {REPEATED_SECONDS / 60:.0f} min"
         return [f"{often}: another tool on this host keeps changing it; the log shows what was repaired (repaired=)"]
 
     def load_state(self) -> CheckState:
-        """An empty one if there is none, or none that can be read."""
+        """Return the stored state, or an empty state if the file is missing or unreadable."""
         try:
             with open(self.file) as file:
                 repairs, _unused, good = file.read().partition("\n")
@@ -120,23 +121,24 @@ class DataPath:
         moments = [parsers.number(word) for word in repairs.split()]
         return CheckState(good, [at for at in moments if at is not None])
 
-    def save_state(self, memory: CheckState) -> None:
-        """Without a place to write to, each monitor asks the command again."""
+    def save_state(self, state: CheckState) -> None:
+        """Store the state. If that fails, every monitor action runs the command's check again."""
         now = time.monotonic()
-        repairs = " ".join(str(at) for at in memory.repairs if 0 <= now - at <= REPEATED_SECONDS)
+        repairs = " ".join(str(at) for at in state.repairs if 0 <= now - at <= REPEATED_SECONDS)
         with contextlib.suppress(OSError):
             file = os.open(self.file, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
             try:
-                os.write(file, f"{repairs}\n{memory.good}".encode())
+                os.write(file, f"{repairs}\n{state.good}".encode())
             finally:
                 os.close(file)
 
 
 def fingerprint() -> str:
-    """All that the command judges, as the kernel tells it in a moment. Raises PathError.
+    """Return a cheap summary of all kernel state that the router command checks. Raises PathError.
 
-    The ruleset by its generation, which each change of it raises; routing rules and switches by their values; links by
-    their index, because what hangs on one goes with it. Network namespaces that share /run are told apart.
+    It contains the nftables generation, which every ruleset change increments, the routing rules, the sysctl values,
+    and the link indexes, because a link's configuration disappears with it. It also identifies the network namespace,
+    because several may share /run.
     """
     try:
         with Netlink() as kernel:
@@ -145,18 +147,18 @@ def fingerprint() -> str:
             ]
             links = [f"link {link.index}" for link in kernel.links()]
         place = [f"net {os.stat('/proc/self/ns/net').st_ino}", f"nft {netlink.ruleset_generation()}"]
-        return "\n".join([*place, *links, *rules, *_switches()])
+        return "\n".join([*place, *links, *rules, *_sysctls()])
     except OSError as error:
         raise PathError(f"the kernel's state could not be read: {error}") from error
 
 
-def _switches() -> Iterator[str]:
+def _sysctls() -> Iterator[str]:
     folders = sorted(os.listdir(f"{IPV4}/conf"))
-    paths = [f"{IPV4}/ip_forward", *(f"{IPV4}/conf/{link}/{name}" for link in folders for name in LINK_SWITCHES)]
-    with contextlib.suppress(FileNotFoundError):  # connections are tracked only where a rule asks for it
+    paths = [f"{IPV4}/ip_forward", *(f"{IPV4}/conf/{link}/{name}" for link in folders for name in LINK_SYSCTLS)]
+    with contextlib.suppress(FileNotFoundError):  # conntrack is loaded only once a rule needs it
         paths += [f"{CONNTRACK}/{name}" for name in sorted(os.listdir(CONNTRACK)) if _is_setting(name)]
     for path in paths:
-        with contextlib.suppress(OSError), open(path, "rb") as file:  # a link may just be going
+        with contextlib.suppress(OSError), open(path, "rb") as file:  # a link may disappear meanwhile
             yield f"{path} {file.read().decode().strip()}"
 
 

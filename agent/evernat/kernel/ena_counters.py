@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWS has held back because the instance type allows no more: counters of its network driver, ENA.
+"""Read the ENA driver's counters of packets that AWS throttled for exceeding the instance's network allowances.
 
-They are what `ethtool --statistics` shows, asked for as it does. Links of other drivers have none.
+The watcher's throttling check calls this. It uses the same ioctls as `ethtool --statistics`. Links with other drivers
+have no such counters.
 """
 
 from __future__ import annotations
@@ -16,33 +17,33 @@ import struct
 from evernat.kernel import procfs
 from evernat.kernel.netlink import Netlink
 
-ENDING = "_allowance_exceeded"
+SUFFIX = "_allowance_exceeded"
 REASONS = ("bw_in", "bw_out", "pps", "conntrack", "linklocal")
-PACKETS = "packets"  # that the link has received and sent, beside them
+PACKETS = "packets"  # an extra counter: all packets that the link received and sent
 
 SIOCETHTOOL = 0x8946
 ETHTOOL_GSTRINGS, ETHTOOL_GSTATS, ETHTOOL_GSSET_INFO = 0x1B, 0x1D, 0x37
 ETH_SS_STATS = 1
 NAME_SIZE, VALUE_SIZE = 32, 8
-# The kernel writes as many as there are by then, not as many as were asked for: queues may have come meanwhile.
+# Room for extra counters. The kernel writes all it has, not the number requested, and queues may have been added.
 SPARE = 4096
 
 
 def read() -> dict[int, dict[str, int]]:
-    """REASONS and PACKETS of each link that has such counters, by its index. Raises OSError."""
+    """Return the REASONS and PACKETS counters of each ENA link, keyed by link index. Raises OSError."""
     found = {}
     with Netlink() as kernel:
         links = kernel.links()
     for link in links:
-        with contextlib.suppress(OSError, ValueError):  # most have none, and one may just be going
-            counters = _of_link(link.name)
+        with contextlib.suppress(OSError, ValueError):  # most links have no counters, and a link may disappear
+            counters = _link_counters(link.name)
             if counters:
-                counters[PACKETS] = sum(procfs.link_counter(link.name, f"{way}_packets") for way in ("rx", "tx"))
+                counters[PACKETS] = sum(procfs.link_counter(link.name, f"{side}_packets") for side in ("rx", "tx"))
                 found[link.index] = counters
     return found
 
 
-def _of_link(name: str) -> dict[str, int]:
+def _link_counters(name: str) -> dict[str, int]:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC) as kernel:
         asked = struct.pack("=IIQI", ETHTOOL_GSSET_INFO, 0, 1 << ETH_SS_STATS, 0)
         _unused, mask, count = struct.unpack_from("=QQI", _ask(kernel, name, asked, 0))
@@ -54,17 +55,17 @@ def _of_link(name: str) -> dict[str, int]:
 
 
 def parse(names: bytes, values: bytes, count: int) -> dict[str, int]:
-    """REASONS among a link's counters: names of 32 bytes, and as many numbers in the same order."""
+    """Extract the REASONS counters from ethtool's parallel arrays of 32-byte names and 8-byte values."""
     found = {}
     for place in range(count):
         name = names[place * NAME_SIZE : (place + 1) * NAME_SIZE].partition(b"\0")[0].decode(errors="replace")
-        if name.endswith(ENDING) and name[: -len(ENDING)] in REASONS:
-            found[name[: -len(ENDING)]] = int(struct.unpack_from("=Q", values, place * VALUE_SIZE)[0])
+        if name.endswith(SUFFIX) and name[: -len(SUFFIX)] in REASONS:
+            found[name[: -len(SUFFIX)]] = int(struct.unpack_from("=Q", values, place * VALUE_SIZE)[0])
     return found
 
 
 def _ask(kernel: socket.socket, link: str, request: bytes, room: int) -> bytes:
-    """The request with what the kernel has written into it, and behind it. Raises OSError."""
+    """Run an ethtool ioctl and return the buffer: the updated request, followed by the data. Raises OSError."""
     buffer = array.array("B", request + bytes(room + SPARE * NAME_SIZE))
     address, _unused = buffer.buffer_info()
     fcntl.ioctl(kernel, SIOCETHTOOL, struct.pack("16sP16x", link.encode(), address))

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who on this host may drop the pair's packets: chains of others' firewall rules, and routing rules before ours."""
+"""Find other software's firewall chains and routing rules that may drop or divert evernat's packets.
+
+`evernat trace` and `evernat status` use this to name the likely cause of blocked traffic.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +18,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
 
 
-PREROUTING, INPUT, FORWARD, OUTPUT, POSTROUTING = range(5)  # the kernel's hooks
-FAMILIES = {1: "inet", 2: "ip"}  # whose chains see IPv4
-OWN = "evernat"  # the pair's table; with iptables, its chains begin so
-ACCEPT = {"evernat-input", "evernat-forward"}  # what the pair needs, so that the rules after them do not see it
+PREROUTING, INPUT, FORWARD, OUTPUT, POSTROUTING = range(5)  # netfilter hook numbers
+FAMILIES = {1: "inet", 2: "ip"}  # the nftables families that handle IPv4
+OWN = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
+ACCEPT = {"evernat-input", "evernat-forward"}  # these chains accept evernat's traffic before later rules can drop it
 
 NFT_MSG_GETCHAIN = NFT_RULES | 4
 NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME, NFTA_CHAIN_HOOK, NFTA_CHAIN_POLICY = 1, 3, 4, 5
@@ -30,7 +33,11 @@ NF_DROP = 0
 
 
 class Chain:
-    """A chain of rules. hook: where the kernel calls it, None where other chains do. leads_to: those that it calls."""
+    """An nftables chain.
+
+    hook: the netfilter hook of a base chain, or None for a regular chain.
+    leads_to: the names of the chains that it jumps to.
+    """
 
     def __init__(self, family: str, table: str, name: str, hook: int | None = None, drops: bool = False) -> None:
         self.family = family
@@ -45,12 +52,12 @@ class Chain:
 
 
 def blocking_chains(hooks: Sequence[int]) -> list[str]:
-    """The chains of others that may drop packets at these hooks, as `nft list chain` takes them. Raises OSError."""
+    """Return the foreign chains that may drop packets at these hooks, in `nft list chain` syntax. Raises OSError."""
     return of_others(_chains(), hooks)
 
 
 def of_others(chains: Iterable[Chain], hooks: Sequence[int]) -> list[str]:
-    """Those that drop by their policy, by a rule, or by a chain that they lead to."""
+    """Return the foreign base chains that drop packets by policy, by a rule or in a chain that they jump to."""
     known = {(chain.family, chain.table, chain.name): chain for chain in chains}
 
     def may_drop(chain: Chain, passed: frozenset[str] = frozenset()) -> bool:
@@ -63,7 +70,7 @@ def of_others(chains: Iterable[Chain], hooks: Sequence[int]) -> list[str]:
 
 
 def _chains() -> list[Chain]:
-    """All of this kernel's that see IPv4, also those that iptables made."""
+    """Read all chains that handle IPv4, including those created by iptables-nft."""
     with Netlink(NETLINK_NETFILTER) as netfilter:
         every = struct.pack("=BBH", socket.AF_UNSPEC, 0, 0)
         chains = [_chain(body) for body in netfilter._dump(NFT_MSG_GETCHAIN, every) if body[0] in FAMILIES]
@@ -90,7 +97,7 @@ def _chain(body: bytes) -> Chain:
 
 
 def _read_rule(chain: Chain, expressions: bytes) -> None:
-    """What a rule does in the end: drop, reject, or lead to another chain."""
+    """Record on the chain whether a rule drops, rejects or jumps to another chain."""
     for _unused, element in attribute_list(expressions, 0):
         values = attributes(element, 0)
         name, data = _text(values.get(NFTA_EXPR_NAME)), values.get(NFTA_EXPR_DATA, b"")
@@ -113,19 +120,19 @@ def _text(value: bytes | None) -> str:
 
 
 def outgoing_link(server: str, client: str, link: str, mark: int | None) -> str:
-    """The link by which the kernel would forward a client's packet; empty where it would not."""
+    """Return the link through which the kernel would forward a client's packet, or "" if it would not."""
     marked = [] if mark is None else ["mark", str(mark)]
     words = _ip("route", "get", server, "from", client, "iif", link, *marked).split()
     return words[words.index("dev") + 1] if "dev" in words else ""
 
 
 def rules_before(priority: int) -> list[str]:
-    """The routing rules that the kernel reads before the pair's, as `ip rule` shows them; the kernel's own left out."""
+    """Return the routing rules ahead of `priority` in `ip rule` format, except the kernel's own rule 0."""
     lines = [line.split(":", 1) for line in _ip("rule", "show").splitlines() if ":" in line]
     return [f"{number}: {what.strip()}" for number, what in lines if number.isdigit() and 0 < int(number) < priority]
 
 
 def _ip(*arguments: str) -> str:
-    """Empty where it refuses: that is an answer too."""
+    """Return the output of `ip -4`, or "" if it fails, as it does when there is no route."""
     done = run(["ip", "-4", *arguments], 2.0)
     return done.stdout if done.returncode == 0 else ""

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ICMP echo to an address by the primary link: does another host serve there?"""
+"""Ping an address through the primary link. The watcher and the start guard use this to detect an active peer."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ SOL_RAW, ICMP_FILTER = 255, 1
 
 
 class Echo:
-    """A socket that is bound to one link and one source address and asks one target. Raises OSError."""
+    """A raw ICMP socket that pings one target from one link and source address. Raises OSError."""
 
     def __init__(self, source: Primary, target: str) -> None:
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_RAW | socket.SOCK_CLOEXEC, socket.IPPROTO_ICMP)
         try:
-            # A raw socket gets all ICMP of the host: the kernel drops all but echo replies of the target.
+            # A raw socket receives all ICMP packets, so have the kernel pass only the target's echo replies.
             self._socket.setsockopt(SOL_RAW, ICMP_FILTER, struct.pack("=I", ~(1 << ECHO_REPLY) & 0xFFFFFFFF))
             self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, source.link.encode() + b"\0")
             self._socket.bind((source.ip, 0))
@@ -49,7 +49,7 @@ class Echo:
         self._socket.send(request(self._cookie, self._sequence))
 
     def answered(self, seconds: float) -> bool:
-        """Whether an answer to any of our requests comes within a time; what is queued counts at zero seconds."""
+        """Return True if a reply to any request arrives within `seconds`. With 0, check only queued replies."""
         end = time.monotonic() + seconds
         while True:
             self._socket.settimeout(max(0.0, end - time.monotonic()))  # 0: do not wait
@@ -57,7 +57,7 @@ class Echo:
                 packet = self._socket.recv(2048)
             except (socket.timeout, BlockingIOError):
                 return False
-            except OSError:  # an earlier request drew an ICMP error
+            except OSError:  # an earlier request caused an ICMP error
                 if time.monotonic() >= end:
                     return False
                 continue
@@ -65,15 +65,15 @@ class Echo:
                 return True
 
     def drain(self) -> bool:
-        """Whether answers are queued; none is afterwards. A burst of late ones must not count round after round."""
-        heard = False
+        """Consume all queued replies and return True if there were any, so that a late burst counts only once."""
+        received = False
         while self.answered(0.0):
-            heard = True
-        return heard
+            received = True
+        return received
 
 
 def answers(source: Primary, target: str, probes: int, interval: float) -> bool:
-    """Ask up to `probes` times, `interval` seconds apart; True at the first answer. Raises OSError."""
+    """Send up to `probes` pings, `interval` seconds apart, and return True on the first reply. Raises OSError."""
     with Echo(source, target) as echo:
         for _unused in range(probes):
             echo.send()
@@ -88,7 +88,7 @@ def request(cookie: bytes, sequence: int) -> bytes:
 
 
 def is_reply(packet: bytes, cookie: bytes) -> bool:
-    """Whether an IPv4 packet is an echo reply that carries our cookie."""
+    """Return True if an IPv4 packet is an echo reply that carries the cookie."""
     if len(packet) < 20:
         return False
     message = packet[(packet[0] & 0x0F) * 4 :]
@@ -96,7 +96,7 @@ def is_reply(packet: bytes, cookie: bytes) -> bool:
 
 
 def checksum(data: bytes) -> int:
-    """The Internet checksum (RFC 1071)."""
+    """Return the Internet checksum (RFC 1071)."""
     total = sum(struct.unpack(f"!{len(data) // 2}H", data))
     total = (total >> 16) + (total & 0xFFFF)
     return ~(total + (total >> 16)) & 0xFFFF

@@ -1,12 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The truth on this host: is the interface here, and does it forward? And what start and stop change on the host.
+"""Inspect, configure and tear down the link, address, routes and routing rules of the ENI that does NAT.
 
-`read_view()` reads the kernel, `faults()` judges what it read without I/O. No API, no metadata service, no disk, no
-child.
+The resource agents call this for start, stop and monitor. `read_view()` reads the kernel state and `faults()` evaluates
+it without I/O. Neither needs the EC2 API, the metadata service, the disk or a child process.
 
-A link may be renamed at any moment: it comes as `eth0`, and udev makes that `ens6`. So it is known by its MAC, then by
-its index. Only a routing rule has to name it: whoever reads or writes one sees to it that the name still holds.
+udev can rename a link at any moment, for example from `eth0` to `ens6`, so a link is identified by its MAC address and
+then by its index. Only routing rules need the name; code that reads or writes them verifies the name afterwards.
 """
 
 from __future__ import annotations
@@ -26,21 +26,23 @@ if TYPE_CHECKING:
 
 
 BLACKHOLE_METRIC = 9999
-INTERNET_MTU = 1500  # of an internet gateway; inside of the VPC it is 9001
+INTERNET_MTU = 1500  # the MTU of an internet gateway; inside the VPC it is 9001
 SYSCTL = "/proc/sys/net/ipv4"
-OWN_ADDRESS = "169.254.69.69"  # of a link that stays: without any address the kernel would forget the link's routes
-UDEV_SECONDS = 1.0  # it takes some ms; a link without its final name can serve as well
-ATTEMPTS = 5  # a link that is renamed while it is read or configured is taken in hand again
-FORWARDING = {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}  # the link's own switches
-STRICT = "1"  # rp_filter: the strict check drops what comes in by another link than the way back
+OWN_ADDRESS = "169.254.69.69"  # placeholder on a permanent link: the kernel deletes routes with the last address
+UDEV_SECONDS = 1.0  # renaming takes a few ms, and a link also works without its final name
+ATTEMPTS = 5  # how often to read or configure a link that is renamed meanwhile
+FORWARDING = {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}  # the required per-link sysctl values
+STRICT = "1"  # strict rp_filter drops packets that arrive on a different link than the return route uses
 
 
 class LinkConfig:
-    """What the interface needs on its host. Its link comes and goes with it.
+    """The network configuration of the floating ENI, whose link exists only while the ENI is attached.
 
-    mac, ip: None where a stop was given bad parameters. gateway: the subnet's router, by default its first address.
-    table, priority: of the interface's own routing. nat_ip: the source that the clients' packets get. mark: of these
-    packets, where that tells them.
+    mac, ip: None if a stop action received invalid parameters.
+    gateway: the subnet's router, by default its first address.
+    table, priority: the ENI's routing table and the priority of its routing rules.
+    nat_ip: the source address of client packets after SNAT.
+    mark: the firewall mark that identifies client packets, if one is used.
     """
 
     mark: int | None = None
@@ -60,29 +62,29 @@ class LinkConfig:
         self.gateway = gateway or first_address(self.subnet)
         self.table = table
         self.priority = priority
-        self.source = ip  # of its routes, which go with the address that they name
+        self.source = ip  # the routes' preferred source; the kernel deletes them with this address
 
     def clients_rule(self, link: str) -> Rule:
-        """By which the clients' packets are led to the interface's table."""
+        """Return the routing rule that sends client packets to the ENI's table."""
         return Rule(self.table, self.priority, link=link)
 
     def is_stopped(self, view: View) -> bool:
-        """The MAC is on no link here, or on one that is down and has lost the address.
+        """Return True if the link is absent, or is down and lacks the address.
 
-        The second is what a stop leaves while EC2 still shows the attachment, and a start before it configures.
+        The second state occurs after a stop while the ENI is still attached, and before a start configures the link.
         """
         return view.link is None or (not view.link.up and not view.has_address(self.ip))
 
     def is_up(self, kernel: Netlink) -> bool:
-        """Whether a stop has left anything."""
+        """Return True if the link is up or the address is assigned, so a stop has not finished."""
         link = find_link(self.mac, kernel.links())
         return (link is not None and link.up) or any(address.ip == self.ip for address in kernel.addresses())
 
     def adopt(self, kernel: Netlink, link: Link) -> None:
-        """What the link needs ahead of the address."""
+        """Prepare the link before the address is added. The floating ENI needs nothing."""
 
     def withdraw(self, kernel: Netlink) -> bool:
-        """The link first, so that nothing comes in."""
+        """Set the link down to stop incoming traffic, then remove the addresses. Return True if anything changed."""
         changed = False
         link = find_link(self.mac, kernel.links()) if self.mac else None
         if link is not None and link.up:
@@ -96,9 +98,9 @@ class LinkConfig:
 
 
 class OwnLink(LinkConfig):
-    """The same where the link is this host's own, and stays: the address comes and goes, and the clients' rule.
+    """The configuration of a permanently attached ENI (multi-AZ), where only the address and client rule come and go.
 
-    The link's group is the mark of one service here: for its packets nftables looks up no route.
+    The link's group is set to the mark of one active service, so that nftables skips the route lookup for its packets.
     """
 
     def __init__(self, *link: Any, mark: int | None, nat_ip: str) -> None:
@@ -120,7 +122,7 @@ class OwnLink(LinkConfig):
             kernel.set_group(link.index, self.mark)
 
     def withdraw(self, kernel: Netlink) -> bool:
-        """The rule first, so that the clients' packets go to the other host."""
+        """Remove the rule, so that client packets go to the peer, then the address. Return True if it was assigned."""
         link = find_link(self.mac, kernel.links())
         if link is not None and link.group == self.mark:
             kernel.set_group(link.index, 0)
@@ -133,7 +135,7 @@ class OwnLink(LinkConfig):
 
 
 class View:
-    """One reading of the kernel. Without a link, nothing beyond forwarding and NAT was read."""
+    """A snapshot of the kernel state for one link. If the link is absent, the other fields are empty."""
 
     def __init__(
         self,
@@ -156,21 +158,21 @@ class View:
 
 
 class HostError(Exception):
-    """The kernel refused or did not answer: the state of this host is not known, or not as wanted."""
+    """A kernel request failed or timed out, so the node's network state is unknown or incorrect."""
 
 
 def first_address(subnet: tuple[str, int]) -> str:
-    """A VPC subnet's router: the address after the network's own."""
+    """Return a VPC subnet's router, which is the network address plus one."""
     return socket.inet_ntoa((int.from_bytes(socket.inet_aton(subnet[0]), "big") + 1).to_bytes(4, "big"))
 
 
 def find_link(mac: str | None, links: list[Link]) -> Link | None:
-    """The link with this MAC (the lowest index: what is stacked on a link may share its MAC)."""
+    """Return the link with this MAC address. The lowest index wins, because stacked links may share the address."""
     return min((link for link in links if link.mac == mac), key=lambda link: link.index, default=None)
 
 
 def read_view(config: LinkConfig) -> View:
-    """Read all that `faults` judges. Raises HostError."""
+    """Read the kernel state that `faults` evaluates. Raises HostError."""
     try:
         with Netlink() as kernel:
             link = find_link(config.mac, kernel.links())
@@ -189,12 +191,12 @@ def read_view(config: LinkConfig) -> View:
 
 
 def is_stopped(view: View, config: LinkConfig) -> bool:
-    """True on positive evidence."""
+    """Return True only if the view proves that the resource is stopped."""
     return config.is_stopped(view)
 
 
 def faults(view: View, config: LinkConfig) -> list[str]:
-    """Why the ENI, whose link is here, does not forward; empty if it does."""
+    """Return the reasons why the attached ENI cannot forward traffic, or an empty list if it can."""
     link = view.link
     if link is None:
         return [f"no link has the MAC {config.mac}"]
@@ -206,7 +208,7 @@ def faults(view: View, config: LinkConfig) -> list[str]:
     if not view.has_address(config.ip):
         found.append(f"address {config.ip} is not on {link.name}")
     if not any(_is_our_default(route, link, config) for route in view.routes):
-        found.append(f"table {config.table} has no default route by {config.gateway} on {link.name}")
+        found.append(f"table {config.table} has no default route via {config.gateway} on {link.name}")
     for rule in _rules(config, link.name):
         if not any(_same_rule(rule, present) for present in view.rules):
             found.append(f"routing rule {_selector(rule)} lookup {rule.table} is missing")
@@ -230,19 +232,19 @@ def _selector(rule: Rule) -> str:
 
 
 def has_carrier(view: View) -> bool:
-    """False where the link is up and its other end is not there: nothing that this host could mend."""
+    """Return False if the link is up but has no carrier, which this node cannot repair."""
     return view.link is None or not view.link.up or view.link.carrier
 
 
 def warnings(view: View, config: LinkConfig) -> list[str]:
-    """What makes a later fault likelier while the ENI forwards now."""
+    """Return problems that do not affect forwarding yet but make a later fault more likely."""
     if any(route.kind == netlink.RTN_BLACKHOLE and route.prefix == 0 for route in view.routes):
         return []
-    return [f"table {config.table} has no blackhole default: packets could leave without NAT during a move"]
+    return [f"table {config.table} has no blackhole default: packets could leave without NAT during a failover"]
 
 
 def missing_for_start(config: LinkConfig) -> list[str]:
-    """What another must have set up before the ENI is any use here (the role `router` does). Raises HostError."""
+    """Return the missing prerequisites of a start, which the role `router` sets up. Raises HostError."""
     try:
         snat = netlink.has_snat_to(str(config.nat_ip))
         forward = procfs.read(f"{SYSCTL}/ip_forward")
@@ -253,7 +255,7 @@ def missing_for_start(config: LinkConfig) -> list[str]:
 
 
 def prepare(config: LinkConfig) -> None:
-    """Before the link is here: what would leave by the ENI goes nowhere, rather than by the primary link, un-NATed."""
+    """Add a blackhole route before the link appears, so that no packet leaves the primary link without NAT."""
     try:
         with Netlink() as kernel:
             kernel.replace_route(Route(config.table, "0.0.0.0", 0, netlink.RTN_BLACKHOLE, metric=BLACKHOLE_METRIC))
@@ -263,7 +265,7 @@ def prepare(config: LinkConfig) -> None:
 
 
 def configure(config: LinkConfig) -> None:
-    """Bring the link into service, under the name that it has in the end. Can be repeated. Raises HostError."""
+    """Configure the link and bring it up, repeating if it is renamed meanwhile. Idempotent. Raises HostError."""
     try:
         with Netlink() as kernel:
             links = kernel.links()
@@ -282,13 +284,13 @@ def configure(config: LinkConfig) -> None:
 
 
 def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link]) -> None:
-    """Rules while the link is still down, then up, then its routes."""
+    """Add the rules while the link is still down, then bring it up, then add its routes."""
     mtu = _mtu_of_vpc(kernel, links, config.mac)
     if link.mtu < mtu:
         kernel.set_mtu(link.index, mtu)
     _ensure_rules(kernel, config, _rules(config, link.name))
     if any(link.switches.get(name) != value for name, value in FORWARDING.items()):
-        kernel.set_switches(link.index, FORWARDING)
+        kernel.set_sysctls(link.index, FORWARDING)
     config.adopt(kernel, link)
     kernel.add_address(Address(link.index, str(config.ip), 32))
     kernel.set_link(link.index, up=True)
@@ -301,9 +303,9 @@ def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link
 
 
 def tear_down(config: LinkConfig) -> bool:
-    """Take the service's address off, wherever it is. True if there was anything. Raises HostError.
+    """Remove the service's address from any link. Return True if there was anything to undo. Raises HostError.
 
-    Rules and blackhole stay: nothing of the clients may leave by another way.
+    The blackhole route and the floating ENI's rules stay, so that client packets cannot leave through another link.
     """
     try:
         with Netlink() as kernel:
@@ -313,7 +315,7 @@ def tear_down(config: LinkConfig) -> bool:
 
 
 def wait_for_link(mac: str, deadline: Deadline) -> Link | None:
-    """The link with this MAC, once it is here and udev has named it; None at the deadline. Raises HostError."""
+    """Return the link with this MAC once it exists and udev has named it, or None on timeout. Raises HostError."""
     link = _wait_until(mac, True, deadline)
     if link is None:
         return None
@@ -324,12 +326,12 @@ def wait_for_link(mac: str, deadline: Deadline) -> Link | None:
 
 
 def wait_until_gone(mac: str | None, deadline: Deadline) -> bool:
-    """Whether no link has this MAC any more, at the deadline at the latest. Raises HostError."""
+    """Wait until no link has this MAC address. Return False on timeout. Raises HostError."""
     return _wait_until(mac, False, deadline) is None
 
 
 def _wait_until(mac: str | None, is_there: bool, deadline: Deadline) -> Link | None:
-    """The link with this MAC, or None, once that is as wanted or the time is up."""
+    """Wait until the link's presence matches `is_there` or the deadline passes. Return the link, or None if absent."""
     try:
         with Netlink(groups=netlink.RTMGRP_LINK) as events, Netlink() as kernel:
             while True:
@@ -342,7 +344,7 @@ def _wait_until(mac: str | None, is_there: bool, deadline: Deadline) -> Link | N
 
 
 class Primary:
-    """The link and the address by which this host reaches its subnet without the ENI."""
+    """The primary link and address, through which this node reaches its subnet without the NAT ENI."""
 
     def __init__(self, link: str, ip: str) -> None:
         self.link = link
@@ -350,7 +352,7 @@ class Primary:
 
 
 def primary(links: list[Link], addresses: list[Address], routes: list[Route], eni_mac: str | None) -> Primary | None:
-    """The link of the main table's best default route, the ENI's own left out. None without one."""
+    """Return the link of the main table's best default route, excluding the NAT ENI, or None if there is none."""
     names = {link.index: link.name for link in links if link.mac != eni_mac}
     defaults = [route for route in routes if route.prefix == 0 and route.index in names]
     for route in sorted(defaults, key=lambda route: route.metric):
@@ -361,19 +363,19 @@ def primary(links: list[Link], addresses: list[Address], routes: list[Route], en
 
 
 def read_primary(eni_mac: str | None) -> Primary | None:
-    """Raises OSError."""
+    """Read the primary link and its address from the kernel. Raises OSError."""
     with Netlink() as kernel:
         return primary(kernel.links(), kernel.addresses(), kernel.routes(netlink.MAIN_TABLE), eni_mac)
 
 
 def _mtu_of_vpc(kernel: Netlink, links: list[Link], eni_mac: str | None) -> int:
-    """What the VPC's machines may send: DHCP has set it on the primary link, and nobody does on the ENI's."""
+    """Return the VPC's MTU. DHCP sets it on the primary link, but not on the NAT ENI's link."""
     found = primary(links, kernel.addresses(), kernel.routes(netlink.MAIN_TABLE), eni_mac)
     return next((link.mtu for link in links if found and link.name == found.link), INTERNET_MTU)
 
 
 def _rules(config: LinkConfig, link: str | None) -> list[Rule]:
-    """From the ENI's address, for what this host itself answers; and by link or mark, for what is forwarded."""
+    """Return the routing rules: by source address for local replies, and by link or mark for forwarded packets."""
     rules = [Rule(config.table, config.priority, source=config.ip)]
     if link is None:
         return rules
@@ -388,7 +390,7 @@ def _ensure_rules(kernel: Netlink, config: LinkConfig, rules: list[Rule]) -> Non
 
 
 def _drop_rules_without_link(kernel: Netlink, config: LinkConfig, links: list[Link]) -> None:
-    """Rules of the ENI's by a name that no link has: it had that name before, here or in another slot."""
+    """Delete the ENI's rules for link names that no longer exist, left by a rename or an earlier attachment."""
     names = {link.name for link in links}
     for rule in kernel.rules():
         is_ours = rule.plain and (rule.table, rule.priority, rule.source) == (config.table, config.priority, None)
@@ -407,7 +409,7 @@ def _is_our_default(route: Route, link: Link, config: LinkConfig) -> bool:
 
 
 def _unless_gone(change: Callable[..., None], *arguments: object, **options: object) -> None:
-    """Make a change; no error if its object has gone: another host may detach the ENI, and its link, at this moment."""
+    """Apply a change, ignoring a vanished link or address: the peer may be detaching the ENI at this moment."""
     try:
         change(*arguments, **options)
     except OSError as error:
@@ -416,11 +418,11 @@ def _unless_gone(change: Callable[..., None], *arguments: object, **options: obj
 
 
 def _is_same(link: Link, other: Link | None) -> bool:
-    """Whether a link that was read twice is still that link, by the same name."""
+    """Return True if two readings of a link have the same index and name."""
     return other is not None and (link.index, link.name) == (other.index, other.name)
 
 
 def _sysctls(link: Link) -> dict[str, str]:
-    """Below net.ipv4: the host's own, and the link's."""
+    """Return the global and per-link sysctl values, keyed by their path below net.ipv4."""
     own = {name: procfs.read(f"{SYSCTL}/{name}") for name in ("ip_forward", "conf/all/rp_filter")}
     return {**own, **{f"conf/{link.name}/{name}": str(value) for name, value in link.switches.items()}}

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kernel networking by netlink: links, addresses, routes, rules; and the NAT rules of nftables, read only.
+"""A minimal netlink client: read and change links, addresses, routes and rules, and read the nftables ruleset.
 
-A whole look costs about a millisecond, where each `ip` or `iptables` would cost several and a process.
+`kernel.netconfig` and the other modules here use it because a full read takes about 1 ms, while each call of `ip` or
+`iptables` takes several and needs a process. The protocol constants come from the Linux headers.
 """
 
 from __future__ import annotations
@@ -48,24 +49,24 @@ IFF_UP = 0x1
 IFF_LOWER_UP = 0x10000
 IFLA_ADDRESS, IFLA_IFNAME, IFLA_MTU, IFLA_AF_SPEC, IFLA_GROUP = 1, 3, 4, 26, 27
 IFLA_INET_CONF = 1
-# What is below /proc/sys/net/ipv4/conf/LINK/, by its place in the kernel's own list.
-SWITCHES = {"forwarding": 1, "send_redirects": 6, "rp_filter": 8}
+# Settings in /proc/sys/net/ipv4/conf/LINK/, each with its IPV4_DEVCONF index.
+LINK_SYSCTLS = {"forwarding": 1, "send_redirects": 6, "rp_filter": 8}
 IFA_LOCAL = 2
 RTA_DST, RTA_OIF, RTA_GATEWAY, RTA_PRIORITY, RTA_PREFSRC, RTA_METRICS, RTA_TABLE = 1, 4, 5, 6, 7, 8, 15
 RTAX_MTU = 2
 FRA_SRC, FRA_IIFNAME, FRA_PRIORITY, FRA_FWMARK, FRA_TABLE, FRA_FWMASK, FRA_PROTOCOL = 2, 3, 6, 10, 15, 16, 21
-MARK_MASK = 0xFF  # the bits of a packet's mark that are the pair's
+MARK_MASK = 0xFF  # the bits of the packet mark that evernat uses
 # tunnel id, suppressors, outgoing link, user, protocol, ports
 FRA_OTHER_SELECTORS = frozenset({12, 13, 14, 17, 20, 22, 23, 24})
 RTN_UNICAST, RTN_BLACKHOLE = 1, 6
 RT_SCOPE_UNIVERSE, RT_SCOPE_LINK = 0, 253
-# Who made a rule or route. systemd-networkd removes those of all others whenever it configures a link, whatever link.
+# The origin given to rules and routes. systemd-networkd deletes those of other origins when it configures any link.
 RTPROT_KERNEL = 2
 RTNH_F_ONLINK = 4
 FR_ACT_TO_TBL = 1
 FIB_RULE_INVERT = 2
 MAIN_TABLE = 254
-INGRESS, EGRESS = 0xFFFFFFF2, 0xFFFFFFF3  # where a link's filters are
+INGRESS, EGRESS = 0xFFFFFFF2, 0xFFFFFFF3  # the tc parent handles of a link's filters
 TCA_OPTIONS, TCA_U32_PCNT = 2, 9
 
 NFT_RULES = 10 << 8  # subsystem nftables
@@ -82,14 +83,16 @@ NFT_NAT_SNAT = 0
 
 MAX_ERRNO = 4095  # the kernel's own limit
 ANSWER_TIMEOUT = 2.0
-ATTEMPTS = 5  # a dump that the kernel marks as interrupted by a change is asked for again
+ATTEMPTS = 5  # how often to request a dump that the kernel marks as interrupted by a change
 
 
 class Link:
-    """A network link: `carrier` is True when its lower layer is up. mtu: bytes. switches: the values of SWITCHES.
-    group: a number that the rules of nftables can read, 0 by default.
+    """A network link. Its index is stable, but udev renames a hot-plugged link a few ms after it appears.
 
-    The index is the link's for good; udev gives one that was plugged in another name some ms after it came.
+    carrier: the lower layer is up.
+    mtu: in bytes.
+    switches: the values of the sysctl settings in LINK_SYSCTLS.
+    group: the device group, which nftables rules can match; 0 by default.
     """
 
     def __init__(
@@ -114,6 +117,8 @@ class Link:
 
 
 class Address:
+    """An IPv4 address and its prefix length, on the link with this index."""
+
     def __init__(self, index: int, ip: str, prefix: int) -> None:
         self.index = index
         self.ip = ip
@@ -121,9 +126,9 @@ class Address:
 
 
 class Route:
-    """A route: kind is an RTN_ number, `destination` "0.0.0.0" with `prefix` 0 is the default.
+    """An IPv4 route. `kind` is an RTN_ constant. The default route has `destination` "0.0.0.0" and `prefix` 0.
 
-    mtu: bytes that fit this way, where it takes less than the link; is only written.
+    mtu: the route's MTU in bytes, if lower than the link's. It is written to the kernel but never read back.
     """
 
     def __init__(
@@ -150,7 +155,7 @@ class Route:
 
 
 class Rule:
-    """A routing rule that leads to a table; `plain` is False when it has selectors that are not listed here."""
+    """A routing rule that selects a table. `plain` is False if it has selectors that this class does not model."""
 
     def __init__(
         self,
@@ -170,7 +175,7 @@ class Rule:
 
 
 class Netlink:
-    """A netlink socket. All calls raise OSError (with the kernel's errno), TimeoutError if the kernel is silent."""
+    """A netlink socket. All calls raise OSError with the kernel's errno, or TimeoutError if there is no reply."""
 
     def __init__(self, protocol: int = NETLINK_ROUTE, groups: int = 0) -> None:
         self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, protocol)
@@ -192,11 +197,11 @@ class Netlink:
         return _each(_link, self._dump(RTM_GETLINK, struct.pack("=BxHiII", 0, 0, 0, 0, 0)))
 
     def addresses(self) -> list[Address]:
-        """All IPv4 addresses."""
+        """Return all IPv4 addresses."""
         return _each(_address, self._dump(RTM_GETADDR, struct.pack("=BBBBI", socket.AF_INET, 0, 0, 0, 0)))
 
     def routes(self, table: int) -> list[Route]:
-        """The IPv4 routes of a table; none if there is no such table."""
+        """Return the IPv4 routes of a table, or an empty list if the table does not exist."""
         head = struct.pack("=BBBBBBBBI", socket.AF_INET, 0, 0, 0, 0, 0, 0, 0, 0)
         try:
             bodies = self._dump(RTM_GETROUTE, head + _attribute(RTA_TABLE, struct.pack("=I", table)))
@@ -207,11 +212,11 @@ class Netlink:
         return [route for route in _each(_route, bodies) if route.table == table]
 
     def rules(self) -> list[Rule]:
-        """The IPv4 rules that lead to a table."""
+        """Return the IPv4 routing rules that select a table."""
         return _each(_rule, self._dump(RTM_GETRULE, struct.pack("=BBBBBBBBI", socket.AF_INET, 0, 0, 0, 0, 0, 0, 0, 0)))
 
     def wait_for_event(self, seconds: float) -> None:
-        """Return on the next message of the groups that this socket listens to, or after a time."""
+        """Wait at most `seconds` for a message from the subscribed multicast groups."""
         self._socket.settimeout(max(seconds, 0.001))
         try:
             self._socket.recv(65536)
@@ -232,9 +237,9 @@ class Netlink:
     def set_group(self, index: int, group: int) -> None:
         self._change_link(index, _attribute(IFLA_GROUP, struct.pack("=I", group)))
 
-    def set_switches(self, index: int, values: Mapping[str, int]) -> None:
-        """Set some of a link's SWITCHES. Not by /proc/sys: a file there goes when the link is renamed."""
-        conf = b"".join(_attribute(SWITCHES[name], struct.pack("=I", value)) for name, value in values.items())
+    def set_sysctls(self, index: int, values: Mapping[str, int]) -> None:
+        """Set some of a link's LINK_SYSCTLS. This avoids /proc/sys, whose paths change when the link is renamed."""
+        conf = b"".join(_attribute(LINK_SYSCTLS[name], struct.pack("=I", value)) for name, value in values.items())
         inet = _attribute(socket.AF_INET, _attribute(IFLA_INET_CONF, conf))
         self._change_link(index, _attribute(IFLA_AF_SPEC, inet))
 
@@ -263,13 +268,13 @@ class Netlink:
         self._request(RTM_NEWROUTE, body, NLM_F_CREATE | NLM_F_REPLACE)
 
     def add_rule(self, rule: Rule) -> None:
-        """Add a rule unless the same is there."""
+        """Add a rule unless an identical one exists."""
         with contextlib.suppress(FileExistsError):
             maker = _attribute(FRA_PROTOCOL, struct.pack("=B", RTPROT_KERNEL))
             self._request(RTM_NEWRULE, _rule_body(rule) + maker, NLM_F_CREATE | NLM_F_EXCL)
 
     def delete_rule(self, rule: Rule) -> None:
-        """Delete a rule, if it is there."""
+        """Delete a rule if it exists."""
         with contextlib.suppress(FileNotFoundError):
             self._request(RTM_DELRULE, _rule_body(rule))
 
@@ -317,11 +322,11 @@ class Netlink:
                 if number == sequence:
                     yield kind, flags, data[offset + 16 : offset + length]
                 offset += max(16, (length + 3) & ~3)
-        raise TimeoutError(f"no end of the kernel's netlink answer within {ANSWER_TIMEOUT} s")
+        raise TimeoutError(f"the kernel's netlink reply did not finish within {ANSWER_TIMEOUT} s")
 
 
 def has_snat_to(ip: str) -> bool:
-    """Whether an IPv4 rule of nftables (also one made by iptables-nft) does SNAT to this address."""
+    """Return True if an IPv4 rule in nftables, including one from iptables-nft, does SNAT to this address."""
     packed = socket.inet_aton(ip)
     with Netlink(NETLINK_NETFILTER) as netfilter:
         bodies = netfilter._dump(NFT_MSG_GETRULE, struct.pack("=BBH", socket.AF_INET, 0, 0))
@@ -329,7 +334,7 @@ def has_snat_to(ip: str) -> bool:
 
 
 def counters(table: str) -> dict[str, int]:
-    """How many packets the named counters of a table of nftables have seen; none where it is not there."""
+    """Return the packet count of each named counter in an nftables table; empty if the table does not exist."""
     with Netlink(NETLINK_NETFILTER) as netfilter:
         bodies = netfilter._dump(NFT_MSG_GETOBJ, struct.pack("=BBH", socket.AF_INET, 0, 0))
     found = [attributes(body, 4) for body in bodies]
@@ -341,29 +346,32 @@ def _packets(counter: Mapping[int, bytes]) -> int:
 
 
 def seen_by_filters(link: str, place: int) -> int | None:
-    """How many packets the filters of a link have looked at (place: INGRESS or EGRESS). None if there is no u32."""
+    """Return the number of packets that reached a link's INGRESS or EGRESS tc filters, or None without a u32 filter."""
     head = struct.pack("=BxHiIII", 0, 0, socket.if_nametoindex(link), 0, place, 0)
     with Netlink() as kernel:
         for body in kernel._dump(RTM_GETTFILTER, head):
             counts = attributes(attributes(body, 20).get(TCA_OPTIONS, b""), 0).get(TCA_U32_PCNT)
-            if counts:  # the first one sees all
+            if counts:  # every packet reaches the first filter
                 return int(struct.unpack_from("=Q", counts)[0])
     return None
 
 
 def ruleset_generation() -> int:
-    """Number of the ruleset of nftables (iptables-nft's too) in this network namespace: each change of it raises it."""
+    """Return the nftables generation of this network namespace. Every change increments it, also by iptables-nft."""
     with Netlink(NETLINK_NETFILTER) as netfilter:
         sequence = netfilter._send(NFT_MSG_GETGEN, struct.pack("=BBH", 0, 0, 0), NLM_F_REQUEST)
         for kind, _unused, answer in netfilter._answers(sequence):
             if kind == NLMSG_ERROR:
                 _raise_if_error(answer)
             return _each(_generation, [answer])[0]
-    raise TimeoutError("the kernel did not tell its ruleset's generation")
+    raise TimeoutError("the kernel did not report the nftables generation")
 
 
 def _is_snat(expressions: bytes, address: bytes) -> bool:
-    """nft loads the address as an immediate, then comes `nat`; iptables-nft has a target SNAT that holds the range."""
+    """Return True if a rule's expressions do SNAT to the address.
+
+    nft loads the address as an immediate, followed by `nat`. iptables-nft uses an SNAT target that contains the range.
+    """
     if address not in expressions:
         return False
     loaded = False
@@ -393,7 +401,7 @@ def attribute_list(data: bytes, offset: int) -> Iterator[tuple[int, bytes]]:
 
 
 def _each(parse: Callable[[bytes], Parsed | None], bodies: Iterable[bytes]) -> list[Parsed]:
-    """What the messages tell, but for those of which nothing is wanted. One that is cut short is an OSError."""
+    """Parse the messages, skipping those for which `parse` returns None. Raises OSError for a truncated message."""
     try:
         return [found for found in map(parse, bodies) if found is not None]
     except (struct.error, KeyError) as error:
@@ -404,16 +412,18 @@ def _link(body: bytes) -> Link:
     _unused, index, flags = struct.unpack_from("=B3xiI", body)
     values = attributes(body, 16)
     mac = ":".join(f"{byte:02x}" for byte in values.get(IFLA_ADDRESS, b""))
-    mtu, switches = _number(values.get(IFLA_MTU), 1500), _switches(values.get(IFLA_AF_SPEC, b""))
+    mtu, switches = _number(values.get(IFLA_MTU), 1500), _sysctls(values.get(IFLA_AF_SPEC, b""))
     up, carrier, group = bool(flags & IFF_UP), bool(flags & IFF_LOWER_UP), _number(values.get(IFLA_GROUP), 0)
     return Link(index, _text(values[IFLA_IFNAME]), mac, up, carrier, mtu, switches, group)
 
 
-def _switches(families: bytes) -> dict[str, int]:
-    """SWITCHES out of what a link has for each address family; empty if IPv4 is not among them."""
+def _sysctls(families: bytes) -> dict[str, int]:
+    """Extract the LINK_SYSCTLS values from a link's IFLA_AF_SPEC attribute; empty if it has no IPv4 section."""
     conf = attributes(attributes(families, 0).get(socket.AF_INET, b""), 0).get(IFLA_INET_CONF)
     return (
-        {} if conf is None else {name: _number(conf[4 * place - 4 : 4 * place], 0) for name, place in SWITCHES.items()}
+        {}
+        if conf is None
+        else {name: _number(conf[4 * place - 4 : 4 * place], 0) for name, place in LINK_SYSCTLS.items()}
     )
 
 
@@ -489,7 +499,7 @@ def _number(value: bytes | None, default: int) -> int:
 
 
 def _selects(kind: int, value: bytes) -> bool:
-    """Whether an attribute narrows a rule; the kernel reports "suppress nothing" as -1 in each rule."""
+    """Return True if an attribute narrows a rule. The kernel reports "suppress nothing" as -1 in every rule."""
     return kind in FRA_OTHER_SELECTORS and value != b"\xff" * 4
 
 
@@ -500,6 +510,6 @@ def _text(value: bytes) -> str:
 def _raise_if_error(body: bytes) -> None:
     code = -struct.unpack_from("=i", body)[0] if len(body) >= 4 else 0
     if not 0 <= code <= MAX_ERRNO:  # strerror takes no more than a C int
-        raise OSError(errno.EBADMSG, f"a netlink answer of the kernel has the error {code}, which there is not")
+        raise OSError(errno.EBADMSG, f"the kernel's netlink reply has the invalid error code {code}")
     if code:
         raise OSError(code, os.strerror(code))

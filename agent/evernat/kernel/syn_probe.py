@@ -1,11 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A connection that is begun the way a client's is: its packets arrive by the interface's link, and are forwarded.
+"""Test forwarding for `evernat trace` by injecting a TCP SYN as if a client had sent it.
 
-What this host asks itself takes another way through the kernel, and rules for forwarded packets do not meet it. So a
-TUN device hands a SYN to the interface's link, as if it had arrived there. What leaves and what comes back is read from
-the link. The device goes with the file that holds it, whatever happens to this process. It is no TAP device, because
-udev gives these another MAC at any moment, and the kernel drops what is for the one before.
+Locally generated packets bypass the forwarding rules, so a TUN device redirects the SYN to the ingress of the NAT link.
+A packet socket on that link captures what leaves and what returns. The device disappears with its file descriptor, even
+if the process is killed. A TAP device would not work: udev may change its MAC address at any moment, and the kernel
+then drops frames sent to the old one.
 """
 
 from __future__ import annotations
@@ -30,16 +30,16 @@ if TYPE_CHECKING:
     from evernat.kernel.netlink import Link
 
 
-# How far it came: not off this host, off it with the client's own address, to no answer, to one that did not leave
-# this host, or there and back.
-STAYED, UNTRANSLATED, UNANSWERED, KEPT_BACK, PASSED = "stayed", "untranslated", "unanswered", "kept back", "passed"
+# The possible results, in order: the SYN did not leave this node; it left without SNAT; it got no reply; the reply was
+# not forwarded to the client; the round trip succeeded.
+STAYED, UNTRANSLATED, UNANSWERED, KEPT_BACK, PASSED = "stayed", "untranslated", "unanswered", "reply dropped", "passed"
 
-SENT_AT = 0.0, 1.0, 2.0  # seconds, as TCP sends a SYN again
-SECONDS = 3.5
+SENT_AT = 0.0, 1.0, 2.0  # seconds after the start at which the SYN is sent, like TCP retransmissions
+SECONDS = 3.5  # timeout of the whole probe
 TC_SECONDS = 5.0
-PORTS = 32768, 60999
+PORTS = 32768, 60999  # range of source ports
 DEVICE = "/dev/net/tun"
-# Not `e...`: Debian has systemd-networkd configure such links, and with that it removes others' routing rules.
+# Must not start with "e": on Debian, systemd-networkd configures such links and then removes foreign routing rules.
 NAME = b"nat-try%d"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
 SO_ATTACH_FILTER, ETH_P_ALL = 26, 3
@@ -47,11 +47,11 @@ SYN, RST, ACK = 0x02, 0x04, 0x10
 
 
 class ProbeUnavailable(Exception):
-    """This host lacks what it takes, which says nothing about its clients."""
+    """The probe cannot run on this node. This does not imply that client traffic is affected."""
 
 
 class Segment:
-    """A TCP segment without data. leaves: this host has sent it by the link."""
+    """A captured TCP segment without data. `leaves` is True if it was outgoing."""
 
     def __init__(self, source: str, destination: str, flags: int, leaves: bool) -> None:
         self.source = source
@@ -61,7 +61,7 @@ class Segment:
 
 
 def classify(seen: Iterable[Segment], client: str) -> str:
-    """How far a client's SYN and its answer came, by what the link showed of them. A refusal is an answer too."""
+    """Return how far the SYN and its reply got, based on the captured segments. A reset counts as a reply."""
     stage = STAYED
     for each in seen:
         if each.flags & ACK:
@@ -74,7 +74,7 @@ def classify(seen: Iterable[Segment], client: str) -> str:
 
 
 def connect(mac: str, client: str, server: tuple[str, int]) -> str:
-    """How far a connection of `client` to the server comes. Ends it again. Raises CannotTry."""
+    """Send a SYN from `client` to the server, then a reset, and return how far it got. Raises ProbeUnavailable."""
     sequence, port = random.getrandbits(32), random.randint(*PORTS)
     seen: list[Segment] = []
     try:
@@ -85,7 +85,7 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
             wire.bind((link.name, ETH_P_ALL))
             file = os.open(DEVICE, os.O_RDWR | os.O_CLOEXEC)
             try:
-                _lead_to(kernel, link, file)
+                _redirect_to(kernel, link, file)
                 began = time.monotonic()
                 for at in SENT_AT:
                     os.write(file, packet(client, server, port, sequence, SYN))
@@ -101,8 +101,8 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
     return classify(seen, client)
 
 
-def _lead_to(kernel: Netlink, link: Link, file: int) -> None:
-    """Make a device whose packets arrive by the link. Raises OSError, CannotTry."""
+def _redirect_to(kernel: Netlink, link: Link, file: int) -> None:
+    """Create a TUN device that redirects its packets to the link's ingress. Raises OSError or ProbeUnavailable."""
     made = fcntl.ioctl(file, TUNSETIFF, struct.pack("16sH22x", NAME, IFF_TUN | IFF_NO_PI))
     name = made[:16].rstrip(b"\0").decode()
     kernel.set_link(next(each.index for each in kernel.links() if each.name == name), up=True)
@@ -116,24 +116,24 @@ def _lead_to(kernel: Netlink, link: Link, file: int) -> None:
 
 
 def _watch(sequence: int) -> socket.socket:
-    """A socket that shows the SYN with this number, and its answer: no address translation changes the numbers.
+    """Return a socket that captures the SYN with this sequence number, which NAT preserves, and its reply.
 
-    The kernel leaves out the rest, because the link may carry a million packets a second.
+    A BPF filter discards everything else in the kernel, because the link may carry a million packets per second.
     """
-    load, equal, take = 0x20, 0x15, 0x06  # of the kernel's packet filter: offsets behind an IP header of 20 bytes
+    load, equal, take = 0x20, 0x15, 0x06  # BPF opcodes; the offsets below assume a 20-byte IP header
     program = [
         (load, 0, 0, 24), (equal, 2, 0, sequence),
         (load, 0, 0, 28), (equal, 0, 1, (sequence + 1) % 2**32),
         (take, 0, 0, 128), (take, 0, 0, 0),
     ]  # fmt: skip
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in program))
-    wire = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC, 0)  # deaf until it is bound
+    wire = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC, 0)  # idle until it is bound
     wire.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HL", len(program), ctypes.addressof(code)))
     return wire
 
 
 def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
-    """What the link shows until then, or until the client has its answer."""
+    """Capture segments until the monotonic time `until`, or until the reply leaves for the client."""
     found: list[Segment] = []
     while not found or classify(found[-1:], client) != PASSED:
         wire.settimeout(max(0.001, until - time.monotonic()))
@@ -148,7 +148,7 @@ def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
 
 
 def packet(client: str, server: tuple[str, int], port: int, sequence: int, flags: int) -> bytes:
-    """An IPv4 packet with a TCP segment."""
+    """Build an IPv4 packet with an empty TCP segment."""
     ends = socket.inet_aton(client) + socket.inet_aton(server[0])
     tcp = struct.pack("!HHIIBBHHH", port, server[1], sequence % 2**32, 0, 5 << 4, flags, 64240, 0, 0)
     total = checksum(ends + struct.pack("!HH", socket.IPPROTO_TCP, len(tcp)) + tcp)

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether udev has named a network link. Until then it may rename it: `eth0` becomes `ens6`.
+"""Wait until udev has given a hot-plugged link its final name, such as `ens6` instead of `eth0`.
 
-A link that is up can be renamed only since Linux 6.2. On an older kernel, whoever sets it up too early keeps `eth0`.
+`kernel.netconfig` waits before it brings a link up. Before Linux 6.2, a link that is up cannot be renamed and would
+stay `eth0`.
 """
 
 from __future__ import annotations
@@ -23,8 +24,8 @@ INTERVAL = 0.001  # seconds
 
 
 def wait_until_named(link: Link, deadline: Deadline) -> bool:
-    """Whether udev has named a link that just came, at the deadline at the latest. True where no udev runs."""
-    if not _serves_this_network():
+    """Wait until udev has named a new link. Return False on timeout, and True at once if udev is not running."""
+    if not _manages_this_namespace():
         return True
     while not _is_named(link):
         if deadline.left() <= 0:
@@ -34,19 +35,19 @@ def wait_until_named(link: Link, deadline: Deadline) -> bool:
 
 
 def _is_named(link: Link) -> bool:
-    """It has another name by now, or udev's record of it says that it is initialized, and not being renamed."""
+    """Return True if the link was renamed, or udev's database shows it as initialized and not being renamed."""
     try:
         if socket.if_indextoname(link.index) != link.name:
             return True
         with open(f"{RUN}/data/n{link.index}", "rb") as file:
             record = file.read().splitlines()
-    except OSError:  # no record yet; or the link has gone, which the caller will see
+    except OSError:  # no record yet, or the link has disappeared, which the caller detects
         return False
     return any(line.startswith(b"I:") for line in record) and b"E:ID_RENAMING=1" not in record
 
 
-def _serves_this_network() -> bool:
-    """udev hears of the links of the first process' network namespace alone."""
+def _manages_this_namespace() -> bool:
+    """Return True if udev runs for this network namespace. It receives link events only for that of PID 1."""
     try:
         own, first = os.stat("/proc/self/ns/net"), os.stat(f"{FIRST_PROCESS}/ns/net")
         return os.path.exists(f"{RUN}/control") and os.path.samestat(own, first)

@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pacemaker: its commands, its state, and a fence agent of ours."""
+"""The interface to Pacemaker: the OCF protocol, command wrappers, cluster state parsers and a fence agent."""

@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Pacemaker knows of the pair, out of the XML of `crm_mon`, of the CIB and of `crm_simulate`. No I/O."""
+"""Parse the cluster state from the XML of `crm_mon`, the CIB and `crm_simulate`. This module does no I/O.
+
+`health.snapshot` uses it to build one Cluster per service. A service is the floating ENI, or one Elastic IP with its
+routes. Its holder is the node that is active for it.
+"""
 
 from __future__ import annotations
 
@@ -17,30 +21,33 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 
-DETOUR = "(169.254.70."  # how an address of such a link begins there (role router)
-BANNED, PREFERRED = "cli-ban-", "cli-prefer-"  # how crm_resource begins the ids of the constraints that it makes
-AT_HOME = "at-home"  # the end of the id of the one that says which host is a service's home
-OUR_RULES = ("not-where-", "planned-move")  # how the ids of our own constraints go on after the resource's
-SERVING = ("Started", "Migrating")  # roles of a resource; in a planned move both hosts serve
-TAKING = ("start", "migrate_from")  # operations after which a host serves
-PENDING = "-1"  # the status of an operation that has not ended, in the CIB
-UNDER_WAY = "-1"  # the call of one, as crm_mon has it
-BY_HOST = "rule/expression[@attribute='#uname']"  # in a block of parameters: for which host they are
+DETOUR = "(169.254.70."  # marks a link through a third node (role router) in corosync-cfgtool's output
+BANNED, PREFERRED = "cli-ban-", "cli-prefer-"  # ID prefixes of the constraints that crm_resource creates
+AT_HOME = "at-home"  # ID suffix of the constraint that names a service's preferred (home) node
+OUR_RULES = ("not-where-", "planned-move")  # evernat's own constraint IDs have these after the resource ID
+SERVING = ("Started", "Migrating")  # resource roles that forward traffic; in a switchover both nodes do
+TAKING = ("start", "migrate_from")  # operations that make a node active
+PENDING = "-1"  # `op-status` of an unfinished operation in the CIB
+PENDING_CALL = "-1"  # `call` of an unfinished operation in crm_mon's output
+BY_HOST = "rule/expression[@attribute='#uname']"  # XPath of the rule that limits a parameter set to one node
 
 
 class Host:
-    """A host as Pacemaker sees it. attributes: the watcher's (barred, replica, path), as text.
+    """The state of one node in Pacemaker. Times are seconds since the epoch.
 
-    online: it is a member of the cluster. leaves: it is shutting down. joins: it is not a member yet. joined: when it
-    became one (seconds since the epoch), None where Pacemaker has not said. complaint: what the last monitor of the
-    interface or of the watcher said there, empty if nothing. failed: an operation that failed there and is not
-    forgotten yet, with its reason. failed_starts: the reasons of those of the interface, each by what tells it from
-    others. is_given_up: Pacemaker tries the interface there no more. taken_back: when AWS ends it (seconds since the
-    epoch), None unless it has said so.
+    attributes: the watcher's node attributes (barred, replica, path; see `names`), as strings.
+    online, joins, leaves: the node is a cluster member, is not a member yet, or is shutting down.
+    joined: when the node became a member, or None if unknown.
+    watches: the service's watcher runs on the node.
+    monitor_message: the warning from the last monitor of the service or its watcher, or empty.
+    failed: a failed operation that has not been cleared, with its reason.
+    failed_starts: the reasons of the service's failed starts, keyed by (call ID, time).
+    is_given_up: the fail count has reached its limit, so Pacemaker does not start the service on the node.
+    taken_back: when AWS will reclaim the Spot Instance, or None without an interruption notice.
     """
 
     def __init__(self, name: str, number: str = "") -> None:
-        """number: by which Corosync knows it."""
+        """Create an offline node. `number` is its Corosync node ID."""
         self.name = name
         self.number = number
         self.online = self.standby = self.leaves = self.joins = False
@@ -55,12 +62,12 @@ class Host:
 
     @property
     def lacks_connections(self) -> bool:
-        """Whether some of the other host's are not replicated there."""
+        """True if some of the peer's connections are not replicated to this node."""
         return self.attributes.get(REPLICA) == "0"
 
 
 class Step:
-    """A start or stop of the interface that is under way, and since when (seconds since the epoch, or None)."""
+    """A start or stop of the service that is in progress. `since` is in seconds since the epoch, or None."""
 
     def __init__(self, task: str, host: str, since: float | None) -> None:
         self.task = task
@@ -69,16 +76,19 @@ class Step:
 
 
 class Cluster:
-    """The pair as Pacemaker sees it.
+    """The state of the cluster in Pacemaker, for one service.
 
-    home: the host that serves a service where both could, empty for an interface. holder: the name of the host that
-    serves the interface, empty if none does. is_shared: the other host has it too, as
-    until the end of a planned move. since: when the holder's start ended (seconds since the epoch), None where
-    Pacemaker has forgotten. parameters: of the resource eni. banned: hosts that a constraint keeps the interface from,
-    each with its id; preferred: hosts that somebody has by crm_resource. fencing: hosts that are to be fenced, and are
-    not yet. step: what is under way. accepts_move_requests: a rule moves it to the host that is wanted. takers: whether
-    Pacemaker would start the interface on a host, had the other one lost it; a host that is not there was not asked
-    about.
+    home: the node that is active when both are able to be; empty for a floating ENI.
+    holder: the active node, or empty if there is none.
+    is_shared: the other node runs the resource too, as it does until a switchover ends.
+    since: when the holder's start finished (seconds since the epoch), or None if Pacemaker has no record.
+    parameters: the OCF parameters of the service's resource.
+    banned: the nodes that a constraint excludes, each with the constraint's ID.
+    preferred: the nodes that a user has preferred with crm_resource.
+    fencing: the nodes with a pending fencing action.
+    step: the start or stop in progress.
+    accepts_move_requests: a constraint moves the service to the node that has the attribute `wanted`.
+    takers: by node, whether Pacemaker would fail over to it. Nodes that were not simulated are absent.
     """
 
     def __init__(self, name: str, service: Service = INTERFACE) -> None:
@@ -103,42 +113,42 @@ class Cluster:
 
 
 def services(cib: str) -> list[Service]:
-    """Those that the CIB has; by default the interface alone. Raises ValueError."""
+    """Return the Elastic IP services in the CIB or, if there are none, the floating ENI. Raises ValueError."""
     try:
         found = ElementTree.fromstring(cib).iterfind(".//primitive[@type='eip']") if cib else iter(())
     except ElementTree.ParseError as error:
-        raise ValueError(f"Pacemaker answered with no XML: {error}") from None
+        raise ValueError(f"Pacemaker returned invalid XML: {error}") from None
     return [Service(each.get("id", "").partition("-")[2]) for each in found] or [INTERFACE]
 
 
 def parse(monitor: str, cib: str, service: Service = INTERFACE, own_name: str = "") -> Cluster:
-    """From `crm_mon --output-as=xml` and `cibadmin --query`. Raises ValueError for what is no such text.
+    """Parse the output of `crm_mon --output-as=xml` and `cibadmin --query`. Raises ValueError for invalid XML.
 
-    own_name: of this host, for parameters that differ by host.
+    own_name: this node's name, which selects the node-specific parameters.
     """
     try:
-        seen, wanted = ElementTree.fromstring(monitor), ElementTree.fromstring(cib)
+        status, config = ElementTree.fromstring(monitor), ElementTree.fromstring(cib)
     except ElementTree.ParseError as error:
-        raise ValueError(f"Pacemaker answered with no XML: {error}") from None
-    cluster = Cluster(_property(wanted, "cluster-name"), service)
-    cluster.parameters = _parameters(wanted, service, own_name)
-    own = _own_hosts(wanted, service)
-    for node in seen.iterfind("./nodes/node"):
+        raise ValueError(f"Pacemaker returned invalid XML: {error}") from None
+    cluster = Cluster(_property(config, "cluster-name"), service)
+    cluster.parameters = _parameters(config, service, own_name)
+    own = _own_hosts(config, service)
+    for node in status.iterfind("./nodes/node"):
         if not own or node.get("name") in own:
             cluster.hosts[node.get("name", "")] = _host(node)
-    _read_options(cluster, seen)
-    _read_resources(cluster, seen)
-    _read_failures(cluster, seen)
-    for state in wanted.iterfind("./status/node_state"):
+    _read_options(cluster, status)
+    _read_resources(cluster, status)
+    _read_failures(cluster, status)
+    for state in config.iterfind("./status/node_state"):
         if state.get("uname") in cluster.hosts:
             cluster.hosts[state.get("uname", "")].joined = _joined(state)
-    _read_operations(cluster, wanted)
-    # Those that hold now: the CIB has those that are over, too.
+    _read_operations(cluster, config)
+    # Read the bans from crm_mon, because the CIB also contains expired ones.
     ours = tuple(f"{service.resource}-{rule}" for rule in OUR_RULES)
-    for ban in seen.iterfind(f"./bans/ban[@resource='{service.resource}']"):
+    for ban in status.iterfind(f"./bans/ban[@resource='{service.resource}']"):
         if not ban.get("id", "").startswith(ours):
             cluster.banned.setdefault(ban.get("node", ""), ban.get("id", ""))
-    rules = {rule.get("id", ""): rule for rule in wanted.iterfind(f".//rsc_location[@rsc='{service.resource}']")}
+    rules = {rule.get("id", ""): rule for rule in config.iterfind(f".//rsc_location[@rsc='{service.resource}']")}
     cluster.preferred = [rule.get("node", "") for name, rule in rules.items() if name.startswith(PREFERRED)]
     cluster.accepts_move_requests = f"{service.resource}-where-{WANTED}" in rules
     if f"{service.resource}-{AT_HOME}" in rules:
@@ -146,12 +156,12 @@ def parse(monitor: str, cib: str, service: Service = INTERFACE, own_name: str = 
     return cluster
 
 
-def lost_links(told: str) -> list[str]:
-    """The numbers of members that some link of Corosync's does not reach, out of `corosync-cfgtool -n`.
+def lost_links(output: str) -> list[str]:
+    """Return the IDs of the nodes that have a disconnected link in the output of `corosync-cfgtool -n`.
 
-    The detour over a third host says nothing: it is lost with that host.
+    A link through a third node is ignored, because it also fails when that node does.
     """
-    members = [each.splitlines() for each in told.split("nodeid: ")[1:]]
+    members = [each.splitlines() for each in output.split("nodeid: ")[1:]]
     links = {
         lines[0].split()[0]: [line for line in lines if "LINK:" in line and DETOUR not in line] for lines in members
     }
@@ -159,9 +169,9 @@ def lost_links(told: str) -> list[str]:
 
 
 def as_if_lost(cib: str, name: str, service: Service = INTERFACE) -> str:
-    """The CIB as it would be if the other host had lost the interface: that one is out, and `name` is not barred.
+    """Return a CIB that simulates a failover to node `name`: the other nodes are banned and `name` is not barred.
 
-    `crm_simulate` tells what Pacemaker would do then. It heeds all that may hinder it: rules, standby, failures.
+    `crm_simulate` then shows what Pacemaker would do, taking constraints, standby mode and failures into account.
     """
     root = ElementTree.fromstring(cib)
     constraints = root.find("./configuration/constraints")
@@ -176,11 +186,11 @@ def as_if_lost(cib: str, name: str, service: Service = INTERFACE) -> str:
 
 
 def takes(answer: str, name: str, service: Service = INTERFACE) -> bool:
-    """Whether the interface is started on `name`, in the XML of `crm_simulate --run`. Raises ValueError."""
+    """Return True if the XML of `crm_simulate --run` starts the service on node `name`. Raises ValueError."""
     try:
         root = ElementTree.fromstring(answer)
     except ElementTree.ParseError as error:
-        raise ValueError(f"Pacemaker answered with no XML: {error}") from None
+        raise ValueError(f"Pacemaker returned invalid XML: {error}") from None
     return any(
         action.get("resource") == service.resource and name in (action.get("dest"), action.get("node"))
         for action in root.iterfind("./actions/rsc_action")
@@ -189,7 +199,7 @@ def takes(answer: str, name: str, service: Service = INTERFACE) -> bool:
 
 
 def _parameters(cib: Element, service: Service, own_name: str) -> dict[str, str]:
-    """Those of all hosts, and those that a rule gives to this one."""
+    """Return the resource's common parameters, merged with those that a rule assigns to this node."""
     found = {}
     for attributes in cib.iterfind(f".//primitive[@id='{service.resource}']/instance_attributes"):
         host = attributes.find(BY_HOST)
@@ -199,7 +209,7 @@ def _parameters(cib: Element, service: Service, own_name: str) -> dict[str, str]
 
 
 def _own_hosts(cib: Element, service: Service) -> list[str]:
-    """Those that may serve it, by their parameters; none where it has the same ones on all hosts."""
+    """Return the nodes that may run the service, from its node-specific parameters; empty if it has none."""
     found = cib.iterfind(f".//primitive[@id='{service.resource}']/instance_attributes/{BY_HOST}")
     return [each.get("value", "") for each in found]
 
@@ -222,17 +232,17 @@ def _host(node: Element) -> Host:
     return host
 
 
-def _read_options(cluster: Cluster, seen: Element) -> None:
-    options = seen.find("./summary/cluster_options")
-    needs_none = options is not None and options.get("no-quorum-policy") == "ignore"
-    cluster.is_quorate = needs_none or _is(seen.find("./summary/current_dc"), "with_quorum")
+def _read_options(cluster: Cluster, status: Element) -> None:
+    options = status.find("./summary/cluster_options")
+    ignores_quorum = options is not None and options.get("no-quorum-policy") == "ignore"
+    cluster.is_quorate = ignores_quorum or _is(status.find("./summary/current_dc"), "with_quorum")
     cluster.is_maintained = _is(options, "maintenance-mode")
     cluster.fencing = [
         event.get("target", "")
-        for event in seen.iterfind("./fence_history/fence_event")
+        for event in status.iterfind("./fence_history/fence_event")
         if event.get("status") == "pending"
     ]
-    for node in seen.iterfind("./node_attributes/node"):
+    for node in status.iterfind("./node_attributes/node"):
         host = cluster.hosts.get(node.get("name", ""))
         if host is not None:
             found = {each.get("name", ""): each.get("value", "") for each in node.iterfind("attribute")}
@@ -241,12 +251,12 @@ def _read_options(cluster: Cluster, seen: Element) -> None:
             host.attributes = {name[: len(name) - len(end)]: found[name] for name in found if name.endswith(end)}
 
 
-def _read_resources(cluster: Cluster, seen: Element) -> None:
-    for resource in seen.iterfind("./resources//resource"):
+def _read_resources(cluster: Cluster, status: Element) -> None:
+    for resource in status.iterfind("./resources//resource"):
         name = resource.get("id", "")
-        hosts = [cluster.hosts[host] for host in _serving(seen, resource) if host in cluster.hosts]
+        hosts = [cluster.hosts[host] for host in _serving(status, resource) if host in cluster.hosts]
         if _is(resource, "failed"):
-            hosts = [host for host in hosts if _is_well(seen, host.name, name)]
+            hosts = [host for host in hosts if _is_healthy(status, host.name, name)]
         serving = [host for host in hosts if host.online]
         if name == cluster.service.resource:
             cluster.is_disabled = resource.get("target_role") == "Stopped"
@@ -261,50 +271,53 @@ def _read_resources(cluster: Cluster, seen: Element) -> None:
             cluster.idle_fences.append(name)
 
 
-def _serving(seen: Element, resource: Element) -> list[str]:
-    """The hosts that have a resource. In the end of a planned move both have it, until the old one has stopped."""
+def _serving(status: Element, resource: Element) -> list[str]:
+    """Return the nodes that run a resource. Late in a switchover both do, until the old node stops it."""
     name = resource.get("id", "")
     hosts = [node.get("name", "") for node in resource.iterfind("node")]
     if resource.get("role") == "Stopping" and len(hosts) > 1:
-        return [host for host in hosts if not _stops(seen, host, name)]
+        return [host for host in hosts if not _stops(status, host, name)]
     if resource.get("role") not in SERVING:
         return []
-    return [host for host in hosts if _has_begun(seen, host, name)] or _give_up(seen, name)
+    return [host for host in hosts if _has_begun(status, host, name)] or _migration_sources(status, name)
 
 
-def _stops(seen: Element, host: str, resource: str) -> bool:
+def _stops(status: Element, host: str, resource: str) -> bool:
     path = f"./node_history/node[@name='{host}']/resource_history[@id='{resource}']/operation_history[@task='stop']"
-    return any(stop.get("call") == UNDER_WAY for stop in seen.iterfind(path))
+    return any(stop.get("call") == PENDING_CALL for stop in status.iterfind(path))
 
 
-def _has_begun(seen: Element, host: str, resource: str) -> bool:
-    """False for a host that Pacemaker names too early: the old host was told of a move, and this one was not yet."""
-    last = _last_done(seen, host, resource)
+def _has_begun(status: Element, host: str, resource: str) -> bool:
+    """Return False for a switchover target that Pacemaker lists early, when only the source has begun to migrate."""
+    last = _last_done(status, host, resource)
     return last is None or not (last.get("task") == "stop" or last.get("rc") == str(OCF_NOT_RUNNING))
 
 
-def _give_up(seen: Element, resource: str) -> list[str]:
-    """The host that was told of a move, and serves until the other one does."""
-    hosts = [node.get("name", "") for node in seen.iterfind("./node_history/node")]
-    last = {host: _last_done(seen, host, resource) for host in hosts}
+def _migration_sources(status: Element, resource: str) -> list[str]:
+    """Return the nodes whose last operation is migrate_to. Such a node stays active until the target takes over."""
+    hosts = [node.get("name", "") for node in status.iterfind("./node_history/node")]
+    last = {host: _last_done(status, host, resource) for host in hosts}
     return [host for host, done in last.items() if done is not None and done.get("task") == "migrate_to"]
 
 
-def _is_well(seen: Element, host: str, resource: str) -> bool:
-    """By its last monitor. After a planned move that failed, the old host serves on with a resource that "failed"."""
-    last = _last_done(seen, host, resource)
+def _is_healthy(status: Element, host: str, resource: str) -> bool:
+    """Return True if the last operation was a successful monitor.
+
+    After a failed switchover the old node stays active, although Pacemaker marks the resource as failed.
+    """
+    last = _last_done(status, host, resource)
     return last is not None and last.get("task") == "monitor" and last.get("rc") == "0"
 
 
-def _last_done(seen: Element, host: str, resource: str) -> Element | None:
+def _last_done(status: Element, host: str, resource: str) -> Element | None:
     path = f"./node_history/node[@name='{host}']/resource_history[@id='{resource}']/operation_history"
-    return max(seen.iterfind(path), key=lambda done: number(done.get("call", "")) or 0, default=None)
+    return max(status.iterfind(path), key=lambda done: number(done.get("call", "")) or 0, default=None)
 
 
-def _read_failures(cluster: Cluster, seen: Element) -> None:
-    """What failed and is not forgotten yet, and where Pacemaker has given up."""
+def _read_failures(cluster: Cluster, status: Element) -> None:
+    """Record each node's uncleared failures and whether it has reached the migration threshold."""
     service, others = cluster.service, ("eip-", "watch-")
-    for failure in seen.iterfind("./failures/failure"):
+    for failure in status.iterfind("./failures/failure"):
         host = cluster.hosts.get(failure.get("node", ""))
         failed = failure.get("op_key", "")
         if failed.startswith(others) and not failed.startswith((f"{service.resource}_", f"{service.watcher}_")):
@@ -314,16 +327,16 @@ def _read_failures(cluster: Cluster, seen: Element) -> None:
             host.failed = f"{failed.rsplit('_', 1)[0].replace('_', ' ')}: {reason}"
             if failed.startswith((f"{service.resource}_start_", f"{service.resource}_migrate_")):
                 host.failed_starts[failure.get("call", ""), failure.get("last-rc-change", "")] = reason
-    for node in seen.iterfind("./node_history/node"):
+    for node in status.iterfind("./node_history/node"):
         history = node.find(f"./resource_history[@id='{service.resource}']")
         host = cluster.hosts.get(node.get("name", ""))
         if history is not None and host is not None:
-            failures, most = history.get("fail-count", "0"), history.get("migration-threshold", "")
-            host.is_given_up = failures == "INFINITY" or (number(failures) or 0) >= (number(most) or 1)
+            failures, threshold = history.get("fail-count", "0"), history.get("migration-threshold", "")
+            host.is_given_up = failures == "INFINITY" or (number(failures) or 0) >= (number(threshold) or 1)
 
 
 def _read_operations(cluster: Cluster, cib: Element) -> None:
-    """What is under way, what the monitors say, and since when the holder serves."""
+    """Record the operation in progress, the monitors' warnings and the time at which the holder became active."""
     for host, name, operation in _last_operations(cluster, cib):
         task, is_of_service = operation.get("operation"), name == cluster.service.resource
         if operation.get("op-status") == PENDING:
@@ -337,10 +350,10 @@ def _read_operations(cluster: Cluster, cib: Element) -> None:
 
 
 def _last_operations(cluster: Cluster, cib: Element) -> Iterator[tuple[Host, str, Element]]:
-    """The last of each kind, of the watchers and the interface.
+    """Yield the latest operation of each kind for the service and its watcher, on every node.
 
-    Pacemaker keeps a failure beside them, also long after it. To it, a monitor that complains has failed too. So the
-    failure is what the host says now if nothing came after it.
+    Pacemaker also keeps the last failure, however old, and counts a degraded monitor as a failure. That entry therefore
+    describes the current state only if it is newer than all the others.
     """
     for state in cib.iterfind("./status/node_state"):
         host = cluster.hosts.get(state.get("uname", ""))
@@ -358,7 +371,10 @@ def _changed(operation: Element) -> float:
 
 
 def _joined(state: Element) -> float | None:
-    """Pacemaker before 2.1.7 does not say when. But it forgets a lost host's operations, and begins with new ones."""
+    """Return when a node joined the cluster, or None if unknown.
+
+    Pacemaker before 2.1.7 does not record this. It does clear a lost node's history, so the oldest operation is used.
+    """
     at = number(state.get("crmd", ""))
     if at is not None and at > 1:
         return at

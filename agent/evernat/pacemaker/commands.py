@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pacemaker, asked by its commands."""
+"""Run Pacemaker's command-line tools with timeouts, for the agents, the watcher and the `evernat` command."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ if TYPE_CHECKING:
 
     from evernat.util.deadline import Deadline
 
-ATTRD_SECONDS = 5.0
-HINT_SECONDS = 0.5  # the answer takes some 20 ms
+ATTRD_SECONDS = 5.0  # timeout for attrd_updater and other short queries
+HINT_SECONDS = 0.5  # timeout for an optional membership query, which takes about 20 ms
 MONITOR = ["crm_mon", "-1", "--output-as=xml"]
 CIB = ["cibadmin", "--query"]
 OWN_NAME = ["crm_node", "--name"]
 SIMULATE = ["crm_simulate", "--run", "--output-as=xml", "--xml-pipe"]
-XML_ALONE = ("cibadmin", "crm_simulate")  # what they say beside it is of no use
-PATH = "/usr/sbin:/usr/bin:/sbin:/bin"  # who is not root has no sbin in his own
-SHADOWS = "/run"  # where crm_simulate has a file while it works; its own folder is on the disk
-NONE_THERE = 105  # of cibadmin: nothing has such a path
+STDOUT_ONLY = ("cibadmin", "crm_simulate")  # the stderr of these commands is of no use and is discarded
+PATH = "/usr/sbin:/usr/bin:/sbin:/bin"  # a non-root user's PATH lacks the sbin directories
+SHADOW_DIR = "/run"  # for crm_simulate's temporary CIB; the default directory is on disk
+NONE_THERE = 105  # cibadmin's exit code if an XPath matches nothing
 
 
 def begin(argv: list[str], takes_input: bool = False) -> subprocess.Popen[str] | None:
-    """Start a command that may be killed at any time; None if it is not installed. Several can run side by side."""
+    """Start a command that is safe to kill, without waiting for it. Return None if it is not installed."""
     import subprocess
 
     try:
@@ -37,7 +37,7 @@ def begin(argv: list[str], takes_input: bool = False) -> subprocess.Popen[str] |
             argv,
             stdin=subprocess.PIPE if takes_input else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
-            stderr=subprocess.DEVNULL if argv[0] in XML_ALONE else subprocess.STDOUT,
+            stderr=subprocess.DEVNULL if argv[0] in STDOUT_ONLY else subprocess.STDOUT,
             encoding="utf-8",
             errors="replace",
             env=_environment(),
@@ -47,7 +47,7 @@ def begin(argv: list[str], takes_input: bool = False) -> subprocess.Popen[str] |
 
 
 def end(child: subprocess.Popen[str] | None, deadline: Deadline, given: str | None = None) -> tuple[int, str]:
-    """Exit code and output of a command that was begun. given: its input."""
+    """Send `given` to the stdin of a command started by `begin`, and return its exit code and output."""
     import subprocess
 
     if child is None:
@@ -63,17 +63,17 @@ def end(child: subprocess.Popen[str] | None, deadline: Deadline, given: str | No
 
 def _environment() -> dict[str, str]:
     own = {"LC_ALL": "C", "PATH": f"{os.environ.get('PATH', '')}:{PATH}"}
-    return {**os.environ, **own, **({"CIB_shadow_dir": SHADOWS} if os.access(SHADOWS, os.W_OK) else {})}
+    return {**os.environ, **own, **({"CIB_shadow_dir": SHADOW_DIR} if os.access(SHADOW_DIR, os.W_OK) else {})}
 
 
 def attrd(arguments: Sequence[str], deadline: Deadline) -> tuple[bool, str]:
-    """Run `attrd_updater`, for ATTRD_SECONDS at most. Returns whether it ended well, and what it printed."""
+    """Run `attrd_updater` for at most ATTRD_SECONDS. Return whether it succeeded, and its output."""
     done = process.run(["attrd_updater", *arguments], min(ATTRD_SECONDS, deadline.left()))
     return done.returncode == 0, done.stdout
 
 
 def attributes_in_cib(host: str, deadline: Deadline) -> dict[str, str] | None:
-    """A host's transient attributes, as Pacemaker's scheduler sees them; None if that cannot be told."""
+    """Return a node's transient attributes from the CIB, which the scheduler uses, or None if the query fails."""
     path = f"//node_state[@uname='{host}']/transient_attributes"
     code, output = end(begin([*CIB, "--xpath", path]), deadline.part(ATTRD_SECONDS))
     if code not in (0, NONE_THERE):
@@ -83,33 +83,33 @@ def attributes_in_cib(host: str, deadline: Deadline) -> dict[str, str] | None:
 
 
 def _read(tag: str, attribute: str) -> str:
-    """A monitor has no time to load an XML parser."""
+    """Extract an attribute from an XML tag. Importing an XML parser would be too slow for a monitor action."""
     return tag.partition(f' {attribute}="')[2].partition('"')[0]
 
 
 def is_idle() -> bool:
-    """Whether Pacemaker has nothing to do at the moment: so says the host that decides."""
+    """Return True if the designated controller (DC) reports that Pacemaker is idle."""
     who = process.run(["crmadmin", "-D"], ATTRD_SECONDS).stdout.split()
     return bool(who) and "S_IDLE" in process.run(["crmadmin", "-S", who[-1]], ATTRD_SECONDS).stdout
 
 
 def is_alone(timeout: float) -> bool:
-    """Whether this host is the only member of its cluster partition; False if that cannot be told."""
+    """Return True if this node is the only member of its partition; False if the query fails."""
     return _members(min(timeout, ATTRD_SECONDS)) == 1
 
 
 def has_lost_a_host(timeout: float) -> bool:
-    """Whether a host of the cluster is not in this one's partition; False if that cannot be told."""
+    """Return True if any cluster node is outside this node's partition; False if the query fails."""
     done = process.run(["crm_node", "-l"], min(timeout, ATTRD_SECONDS))
     return any(line.endswith(" lost") for line in done.stdout.splitlines())
 
 
 def sees_others() -> bool:
-    """Whether another host is in this one's partition; False if that cannot be told at once."""
+    """Return True if another node is in this node's partition; False if the query fails or is slow."""
     return _members(HINT_SECONDS) > 1
 
 
 def _members(timeout: float) -> int:
-    """How many hosts are in this one's partition; 0 if that cannot be told."""
+    """Return the number of nodes in this node's partition, or 0 if the query fails."""
     done = process.run(["crm_node", "-p"], timeout)
     return len(done.stdout.split()) if done.returncode == 0 else 0

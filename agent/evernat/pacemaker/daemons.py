@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pacemaker's daemons on this host.
+"""Detect Pacemaker daemons that are not running on this node, for `health.snapshot`.
 
-pacemakerd starts one again that has ended. It never does for one that ended while Corosync did not answer for a moment,
-or for the hundredth time. Without the fencer, the controller does nothing but try to reach it, and is killed for that
-each 47 s (Pacemaker 3.0.0).
+pacemakerd respawns a daemon that exits, unless it exited while Corosync was briefly unresponsive or has exited 100
+times. Without pacemaker-fenced, pacemaker-controld only retries connecting to it and is killed for that every 47 s
+(Pacemaker 3.0.0).
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ DAEMONS = (
     "pacemaker-fenced",
     "pacemaker-schedulerd",
 )
-NAME_LENGTH = 15  # of a process, in the kernel
+NAME_LENGTH = 15  # the kernel truncates process names to this length
 
 
 def missing() -> list[str]:
-    """Those that do not run while pacemakerd does."""
+    """Return the daemons that are not running. The list is empty if pacemakerd itself is not running."""
     running = {_name_of(entry) for entry in os.listdir(PROC) if entry.isdigit()}
     return [name for name in DAEMONS if name[:NAME_LENGTH] not in running] if PARENT in running else []
 
@@ -35,4 +35,4 @@ def _name_of(process: str) -> str:
         with open(f"{PROC}/{process}/comm") as file:
             return file.read().rstrip("\n")
     except (OSError, ValueError):
-        return ""  # it has ended, or has a name that is no text
+        return ""  # the process has exited, or its name cannot be decoded

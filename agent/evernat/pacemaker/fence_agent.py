@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fence agent fence_evernat_gone: a host is fenced once EC2 says that it has no power. It takes nobody's power.
+"""The fence agent fence_evernat_gone, which confirms that an instance is stopped or terminated. It stops nothing.
 
-Debian's fence_aws, which does, fails for a host that is on its way down or terminated: it could never be fenced.
-Options come as lines NAME=VALUE by stdin, as Pacemaker hands them over: action, plug (the instance to be fenced),
-region, hosts (both instances, separated by commas), power_timeout (seconds).
+Debian's fence_aws stops instances, but fails for one that is already shutting down or terminated, so such a node could
+never be fenced. Pacemaker runs this agent as the next fencing level.
+
+Pacemaker passes the options as NAME=VALUE lines on stdin: action, plug (the instance to fence), region, hosts (both
+instance IDs, comma-separated) and power_timeout (seconds).
 """
 
 from __future__ import annotations
@@ -30,20 +32,20 @@ if TYPE_CHECKING:
 Value = TypeVar("Value")
 
 NAME = "fence_evernat_gone"
-OFF = ("stopped", "terminated")
-GOING = ("stopping", "shutting-down")
+OFF_STATES = ("stopped", "terminated")
+STOPPING_STATES = ("stopping", "shutting-down")
 CALL_SECONDS = 10.0
 POLL_SECONDS = 1.0
 DEFAULT_SECONDS = 60
 PROTECTED = (
-    "{0} is protected from being stopped (disableApiStop), so it can't be fenced, and nobody would take over from it:"
+    "{0} is protected from being stopped (disableApiStop), so it can't be fenced, which would block a failover:"
     " run aws ec2 modify-instance-attribute --instance-id {0} --no-disable-api-stop"
 )
 
 METADATA = f"""<?xml version="1.0"?>
-<resource-agent name="{NAME}" shortdesc="A host is fenced once EC2 says that it has no power">
-<longdesc>Asks EC2 for the state of an instance. Stopped, terminated or gone counts as fenced, stopping and
-shutting-down are waited for, anything else is a failure. It stops nothing: it is the level after fence_aws.</longdesc>
+<resource-agent name="{NAME}" shortdesc="Confirms that an EC2 instance is stopped or terminated">
+<longdesc>Succeeds if an instance is stopped, terminated or no longer exists, waits while it is stopping or
+shutting-down, and fails otherwise. It stops nothing: use it as the fencing level after fence_aws.</longdesc>
 <vendor-url/>
 <parameters>
 <parameter name="action" unique="0" required="1">
@@ -52,18 +54,18 @@ shutting-down are waited for, anything else is a failure. It stops nothing: it i
 </parameter>
 <parameter name="plug" unique="0" required="0">
 <getopt mixed="-n, --plug=[id]"/><content type="string"/>
-<shortdesc lang="en">Id of the instance to be fenced</shortdesc>
+<shortdesc lang="en">ID of the instance to fence</shortdesc>
 </parameter>
 <parameter name="region" unique="0" required="1">
 <getopt mixed="-r, --region=[region]"/><content type="string"/><shortdesc lang="en">AWS region</shortdesc>
 </parameter>
 <parameter name="hosts" unique="0" required="0">
 <getopt mixed="--hosts=[ids]"/><content type="string"/>
-<shortdesc lang="en">Ids of both instances, which a monitor asks for the right to stop (DryRun)</shortdesc>
+<shortdesc lang="en">IDs of both instances; the monitor checks the IAM permission to stop them (DryRun)</shortdesc>
 </parameter>
 <parameter name="power_timeout" unique="0" required="0">
 <getopt mixed="--power-timeout=[seconds]"/><content type="second" default="{DEFAULT_SECONDS}"/>
-<shortdesc lang="en">Seconds to wait for a host that is on its way down</shortdesc>
+<shortdesc lang="en">Seconds to wait for an instance that is shutting down</shortdesc>
 </parameter>
 </parameters>
 <actions>
@@ -75,34 +77,34 @@ shutting-down are waited for, anything else is a failure. It stops nothing: it i
 
 
 def classify(states: Mapping[str, str], own: str, target: str) -> tuple[str, str]:
-    """Pure: whether the target is "gone", "going" or "alive", or that it is "unknown", and why.
+    """Classify the target instance as "gone", "going", "alive" or "unknown", and return that with the reason.
 
-    This host must be among what EC2 tells: only then is what is missing gone, and not in another region or account.
+    `states` must include this instance. Otherwise a missing target could simply be in another region or account.
     """
     if own not in states:
-        return "unknown", f"EC2 does not know this host ({own}): check the region and the account"
+        return "unknown", f"EC2 does not list this instance ({own}): check the region and the account"
     state = states.get(target)
     if state is None:
-        return "gone", f"EC2 no longer knows {target}"
-    verdict = "gone" if state in OFF else "going" if state in GOING else "alive"
-    return verdict, f"EC2 says that {target} is {state}"
+        return "gone", f"EC2 no longer lists {target}"
+    verdict = "gone" if state in OFF_STATES else "going" if state in STOPPING_STATES else "alive"
+    return verdict, f"EC2 reports that {target} is {state}"
 
 
-def wait_gone(look: Callable[[], tuple[str, str]], deadline: Deadline, sleep: Callable[[float], None]) -> str:
-    """Look until the target is gone; returns why it is thought to be. Raises Failure if it is not, or not in time."""
+def wait_gone(poll: Callable[[], tuple[str, str]], deadline: Deadline, sleep: Callable[[float], None]) -> str:
+    """Poll until the target is gone and return the reason. Raises Failure if it is not going down, or on timeout."""
     while True:
-        verdict, told = look()
+        verdict, message = poll()
         if verdict == "gone":
-            return told
+            return message
         if verdict != "going":
-            raise ocf.Failure(f"not fenced: {told}")
+            raise ocf.Failure(f"not fenced: {message}")
         if deadline.left() <= POLL_SECONDS:
-            raise ocf.Failure(f"not fenced: {told}, still after {deadline.spent():.0f} s")
+            raise ocf.Failure(f"not fenced: {message}, still after {deadline.spent():.0f} s")
         sleep(POLL_SECONDS)
 
 
 def states_of(root: Element) -> dict[str, str]:
-    """The instances' states in an answer to DescribeInstances."""
+    """Return the state of each instance in a DescribeInstances response."""
     found = {}
     for item in root.iterfind("./{*}reservationSet/{*}item/{*}instancesSet/{*}item"):
         found[item.findtext("{*}instanceId") or ""] = item.findtext("{*}instanceState/{*}name") or ""
@@ -110,7 +112,7 @@ def states_of(root: Element) -> dict[str, str]:
 
 
 class Account:
-    """EC2, as this host sees it. Its calls raise ApiError."""
+    """The fence agent's EC2 calls, made with this instance's IAM role. All methods raise ApiError."""
 
     def __init__(self, region: str) -> None:
         metadata = Metadata()
@@ -118,9 +120,10 @@ class Account:
         self._client = session.ec2_client(region, metadata=metadata)
 
     def states(self, *instances: str) -> dict[str, str]:
-        """By their ids: a call that names none fails while any zone of the region is disrupted (API reference).
+        """Return the state of each of the given instances that exists.
 
-        Where EC2 does not know one of them, that is an error; a filter shows the other one.
+        Query by ID first: a call without IDs fails while any AZ in the region is disrupted (API reference). An unknown
+        ID fails the whole call, so fall back to a filter, which returns the remaining instance.
         """
         numbered = list(enumerate(instances, 1))
         call = {"Action": "DescribeInstances"}
@@ -134,7 +137,7 @@ class Account:
         return states_of(self._client.ask({**call, "Filter.1.Name": "instance-id", **filtered}, CALL_SECONDS))
 
     def may_stop(self, instances: Iterable[str]) -> None:
-        """DryRun of what fence_aws does: returns if EC2 would do it. A host that is gone needs no fencing."""
+        """Dry-run the call that fence_aws makes, and raise if it would fail. Skip instances that no longer exist."""
         for instance in instances:
             try:
                 stop = {"Action": "StopInstances", "Force": "true", "InstanceId.1": instance}
@@ -148,7 +151,10 @@ class Account:
                 raise ocf.Failure(PROTECTED.format(instance))
 
     def _is_protected(self, instance: str) -> bool:
-        """Whether EC2 refuses to stop it: no DryRun is known to tell. A role of an earlier release may not ask."""
+        """Return True if stop protection is enabled, which a dry run is not known to detect.
+
+        The IAM role of an earlier release lacks the permission for this query, so a denial returns False.
+        """
         wanted = {"Action": "DescribeInstanceAttribute", "Attribute": "disableApiStop", "InstanceId": instance}
         try:
             answer = self._client.ask(wanted, CALL_SECONDS)
@@ -160,14 +166,14 @@ class Account:
 
 
 def options_of(lines: Iterable[str]) -> dict[str, str]:
-    """NAME=VALUE, one a line; blank lines and comments are left out."""
+    """Parse NAME=VALUE lines, skipping blank lines and comments."""
     stripped = (line.strip() for line in lines)
     parts = (line.partition("=") for line in stripped if line and not line.startswith("#"))
     return {name.strip(): value.strip() for name, _unused, value in parts}
 
 
 def act(options: Mapping[str, str]) -> str:
-    """Do what the options say; returns what came of it. Raises Failure or ApiError."""
+    """Run the requested action and return a message with the outcome. Raises Failure or ApiError."""
     action = options.get("action", "off")
     if action not in ("off", "monitor"):
         raise ocf.Failure(f"the action is {action!r}, not off, monitor or metadata")
@@ -181,10 +187,10 @@ def act(options: Mapping[str, str]) -> str:
 
 
 def _monitor(account: Account, options: Mapping[str, str]) -> str:
-    """Whether this host could fence the other one: it knows who it is, and may stop both."""
-    verdict, told = classify(account.states(account.own), account.own, account.own)
+    """Check that this node could fence its peer: EC2 lists this instance and permits it to stop both."""
+    verdict, message = classify(account.states(account.own), account.own, account.own)
     if verdict == "unknown":
-        raise ocf.Failure(told)
+        raise ocf.Failure(message)
     hosts = [host for host in options.get("hosts", "").split(",") if host]
     if hosts:
         account.may_stop(hosts)
@@ -200,19 +206,19 @@ def _checked(options: Mapping[str, str], name: str, parse: Callable[[str], Value
 
 
 def main(arguments: Sequence[str], lines: Iterable[str]) -> int:
-    """Returns 0, or 1 with the reason on stderr, where Pacemaker looks for it."""
+    """Run the agent. Return 0, or 1 with the reason on stderr, where Pacemaker reads it."""
     options = {"action": arguments[1]} if list(arguments[:1]) == ["-o"] and len(arguments) > 1 else options_of(lines)
     if options.get("action") == "metadata":
         print(METADATA)
         return 0
     log = Log(NAME, os.environ)
     try:
-        told = act(options)
+        message = act(options)
     except (ocf.Failure, ApiError) as error:
         reason = one_line(error.reason if isinstance(error, ocf.Failure) else str(error))
         log("error", action=options.get("action"), plug=options.get("plug"), reason=reason)
         sys.stderr.write(f"{reason}\n")
         return 1
     if options.get("action") != "monitor":
-        log("notice", action=options.get("action"), plug=options.get("plug"), reason=told)
+        log("notice", action=options.get("action"), plug=options.get("plug"), reason=message)
     return 0

@@ -1,30 +1,34 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hosts serve, and how it is called in Pacemaker: resources, and the watchers' node attributes."""
+"""The names of evernat's Pacemaker resources and node attributes, shared by the watcher and the `evernat` command."""
 
 from __future__ import annotations
 
-BARRED = "barred"  # 1: a constraint of ours keeps the host off
-REPLICA = "replica"  # 1: it has the other host's connections
-PATH = "path"  # 1: the internet answers it
-WANTED = "wanted"  # 1: it is to have the service, by a planned move
-TAKEN_BACK = "taken-back"  # when AWS ends the host, a spot instance (seconds of the epoch)
-HOLDER = "holder"  # no node's, but a default of Pacemaker's resources: who took the service last
+BARRED = "barred"  # 1: a location constraint keeps the service off this node
+REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
+PATH = "path"  # 1: the node can reach the internet
+WANTED = "wanted"  # 1: a switchover to this node has been requested
+TAKEN_BACK = "taken-back"  # when AWS will reclaim this Spot Instance (seconds since the epoch)
+HOLDER = "holder"  # a resource default, not a node attribute: the node that last became active
 
 
 class Service:
-    """One host at a time serves it: an interface that the hosts share, or an Elastic IP with its clients' routes.
+    """The unit of failover, active on one node at a time: the floating ENI, or an Elastic IP with its client routes.
 
-    name: of the host in whose zone its clients are; empty for an interface. what: moves; whom: the hosts serve with it.
-    overlaps: in a planned move both hosts serve. agent: its OCF agent. resource, watcher: their ids in the CIB. suffix:
-    how the names of its node attributes end. forget: crm_resource's option to forget a failure, and restart nothing.
+    name: the node in the clients' Availability Zone; empty for the floating ENI.
+    what, whom: phrases for messages, naming what moves and what the active node serves.
+    overlaps: both nodes forward traffic during a switchover.
+    agent: the name of the OCF agent.
+    resource, watcher: the resource IDs in the CIB.
+    suffix: appended to the names of the service's node attributes.
+    forget: the crm_resource option that clears a failure without restarting the resource.
     """
 
     def __init__(self, name: str = "") -> None:
         self.name = name
         self.agent, self.suffix, self.forget, self.overlaps = "eni", "", "--cleanup", False
         self.what = self.whom = "the interface"
-        if name:  # after a planned move, Pacemaker restarts a service for a cleanup
+        if name:  # after a switchover, --cleanup would make Pacemaker restart the resource
             self.agent, self.suffix, self.forget, self.overlaps = "eip", f"-{name}", "--refresh", True
             self.what, self.whom = f"the Elastic IP of {name}", f"the clients of {name}"
         self.resource = self.agent + self.suffix

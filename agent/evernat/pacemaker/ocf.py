@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF layer (resource agent API 1.1): parameters, meta-data, exit codes and reasons, one deadline for each action.
+"""The OCF resource agent API 1.1 for the agents eni, eip and watch: parameters, meta-data, exit codes and deadlines.
 
-Kept free of heavy imports (typing, logging, re, dataclasses): each monitor is a fresh process and pays for them.
+This module avoids slow imports (typing, logging, re, dataclasses), because every monitor action is a new process.
 """
 
 from __future__ import annotations
@@ -29,14 +29,14 @@ OCF_ERR_UNIMPLEMENTED = 3
 OCF_ERR_CONFIGURED = 6
 OCF_NOT_RUNNING = 7
 OCF_DEGRADED = 190
-MARGIN_SHARE = 0.1
-MARGIN_MAX = 3.0
-KINDS = {"int": "integer", "bool": "boolean"}  # of parameters, by the types of their values; all others are texts
-TIMEOUT_MAX = 86400.0  # a longer one is taken for a day: the system's own waits do not take any number of seconds
+MARGIN_SHARE = 0.1  # the share of an action's timeout that is reserved for exiting cleanly
+MARGIN_MAX = 3.0  # seconds; the upper limit of that margin
+KINDS = {"int": "integer", "bool": "boolean"}  # Python annotation: OCF content type; all others are strings
+TIMEOUT_MAX = 86400.0  # seconds; timeouts are capped at a day because system calls reject very large ones
 
 
 class Failure(Exception):
-    """An action's end other than success: its exit code, and the reason that Pacemaker shows."""
+    """An unsuccessful action, with its OCF exit code and the exit reason that Pacemaker shows."""
 
     def __init__(self, reason: str, code: int = OCF_ERR_GENERIC) -> None:
         super().__init__(reason)
@@ -45,13 +45,13 @@ class Failure(Exception):
 
 
 class Terminated(BaseException):
-    """SIGTERM came: Pacemaker's patience is over. Not an Exception, so that no handler of errors keeps it."""
+    """Raised on SIGTERM, which Pacemaker sends on timeout. A BaseException, so error handlers do not swallow it."""
 
 
 class Parameter:
-    """A parameter of an agent. `parse` turns its text into a value, or raises ValueError with what is wrong.
+    """An OCF parameter. `parse` converts its text to a value or raises ValueError.
 
-    reloadable: a change takes effect by reload-agent, without a stop; by default what is not required.
+    reloadable: reload-agent applies a change without a stop. By default, optional parameters are reloadable.
     """
 
     def __init__(
@@ -76,7 +76,7 @@ class Parameter:
         self.kind = KINDS.get(owner.__annotations__[name].partition(" ")[0], self.kind)
 
     def value(self, environ: Mapping[str, str]) -> Any:
-        """The value given, or the default. Raises Failure(OCF_ERR_CONFIGURED)."""
+        """Return the configured value or the default. Raises Failure(OCF_ERR_CONFIGURED)."""
         text = environ.get(f"OCF_RESKEY_{self.name}", "").strip() or self.default
         if not text:
             if self.required:
@@ -89,12 +89,12 @@ class Parameter:
 
 
 def parameter(*arguments: Any, **options: Any) -> Any:
-    """A Parameter, for a field of Settings: to who reads a setting, the field is of its value's type."""
+    """Declare a field of Settings. The return type is Any, so the field can be annotated with its value's type."""
     return Parameter(*arguments, **options)
 
 
 class Action:
-    """An action as it is advertised: times in seconds."""
+    """An OCF action, with its handler and the timeout and interval in seconds that the meta-data advertises."""
 
     def __init__(self, name: str, timeout: int, handler: Callable[[Call], int], interval: int | None = None) -> None:
         self.name = name
@@ -104,7 +104,7 @@ class Action:
 
 
 class Settings:
-    """An agent's parameters as values. Each agent has a subclass that describes them, with their types."""
+    """An agent's parsed parameters. Each agent declares its parameters and their types in a subclass."""
 
     def __init__(self, values: Mapping[str, Any]) -> None:
         for name, value in values.items():
@@ -117,18 +117,18 @@ class Settings:
 
 
 class Call:
-    """One run of an action: what it was given, and what it may take."""
+    """One invocation of an action, with its environment, settings, deadline and logger."""
 
     def __init__(self, action: str, environ: Mapping[str, str], settings: Any, deadline: Deadline, log: Log) -> None:
         self.action = action
         self.environ = environ
-        self.settings = settings  # of the agent's own class
+        self.settings = settings  # an instance of the agent's Settings subclass
         self.deadline = deadline
         self.log = log
 
     @property
     def is_probe(self) -> bool:
-        interval = self.environ.get("OCF_RESKEY_CRM_meta_interval", "0")  # Pacemaker 3.0 gives a probe none
+        interval = self.environ.get("OCF_RESKEY_CRM_meta_interval", "0")  # Pacemaker 3.0 omits it for a probe
         return self.action == "monitor" and interval == "0"
 
     @property
@@ -137,7 +137,7 @@ class Call:
 
 
 def exit_reason(reason: str) -> None:
-    """Tell Pacemaker why: one line on stderr, which it shows with the failed action."""
+    """Write the one-line exit reason to stderr. Pacemaker shows it with the failed action."""
     line = one_line(reason)
     if len(line) > REASON_MAX:
         line = line[: REASON_MAX - 3] + "..."
@@ -146,7 +146,7 @@ def exit_reason(reason: str) -> None:
 
 
 def degraded(reasons: Iterable[str]) -> int:
-    """190 with the reasons, if there are any: Pacemaker shows them, and does nothing about them. Else 0."""
+    """Report the reasons and return OCF_DEGRADED, which Pacemaker shows but does not act on. Return 0 if none."""
     text = "; ".join(reason for reason in map(one_line, reasons) if reason)
     if not text:
         return OCF_SUCCESS
@@ -155,7 +155,7 @@ def degraded(reasons: Iterable[str]) -> int:
 
 
 class Agent:
-    """An agent: its description, its settings and actions, and the way from an action's name to an exit code."""
+    """An OCF resource agent, which dispatches an action to its handler and turns the outcome into an exit code."""
 
     def __init__(
         self,
@@ -173,7 +173,7 @@ class Agent:
         self.actions = {action.name: action for action in actions}
 
     def main(self, argv: Sequence[str], environ: Mapping[str, str] | None = None) -> int:
-        """Run the action that is named by the only argument. Returns an OCF exit code."""
+        """Run the action named by the only argument and return an OCF exit code."""
         environ = os.environ if environ is None else environ
         name = argv[0] if len(argv) == 1 else ""
         if name == "meta-data":
@@ -203,7 +203,7 @@ class Agent:
             code, reason = failure.code, failure.reason
         except Terminated:
             code, reason = OCF_ERR_GENERIC, f"{action.name} was ended by SIGTERM after {deadline.spent():.1f} s"
-        except Exception as error:  # a fault of ours must still end in a reason, on one line
+        except Exception as error:  # even a bug must produce a one-line exit reason
             code, reason = OCF_ERR_GENERIC, f"{action.name} failed: {type(error).__name__}: {error}"
         _ignore_sigterm()
         if code != OCF_NOT_RUNNING:
@@ -212,11 +212,11 @@ class Agent:
         return code
 
     def settings_of(self, environ: Mapping[str, str]) -> Any:
-        """The parameters' values, in the agent's own class. Raises Failure."""
+        """Parse the parameters into the agent's Settings subclass. Raises Failure."""
         return self.settings_type({parameter.name: parameter.value(environ) for parameter in self.parameters})
 
     def _read_settings(self, action: str, environ: Mapping[str, str], log: Log) -> Settings:
-        """All parameters' values. A stop takes what it can get: a bad value must not keep a resource running."""
+        """Parse the parameters. A stop falls back to defaults: an invalid value must not keep a resource running."""
         values = {}
         for parameter in self.parameters:
             try:
@@ -229,10 +229,10 @@ class Agent:
         return self.settings_type(values)
 
     def meta_data(self) -> str:
-        """The agent's description in XML, valid by OCF 1.1's schema.
+        """Return the agent's meta-data XML, which is valid under the OCF 1.1 schema.
 
-        resource-agents' own schema and DTD are of OCF 1.0, and do not know the attribute reloadable and the action
-        reload-agent. They are not declared here either: Pacemaker takes a DTD's inner declarations for an error.
+        The schema and DTD in resource-agents are OCF 1.0 and lack the attribute reloadable and the action reload-agent.
+        They are not declared inline either, because Pacemaker treats an internal DTD subset as an error.
         """
         parameters = "\n".join(_parameter_xml(parameter) for parameter in self.parameters)
         actions = "\n".join(
@@ -273,14 +273,14 @@ def _parameter_xml(parameter: Parameter) -> str:
 
 
 def escape(text: str) -> str:
-    """Text for XML, in an element or in a quoted attribute."""
+    """Escape text for an XML element or a quoted attribute."""
     for char, entity in (("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ('"', "&quot;")):
         text = text.replace(char, entity)
     return text
 
 
 def action_seconds(environ: Mapping[str, str], advertised: float) -> float:
-    """The seconds an action may take: Pacemaker's timeout for it (milliseconds) less a margin to end in order."""
+    """Return an action's time budget in seconds: Pacemaker's timeout (given in ms) minus a margin to exit cleanly."""
     milliseconds = parsers.number(environ.get("OCF_RESKEY_CRM_meta_timeout", ""))
     timeout = min(milliseconds / 1000, TIMEOUT_MAX) if milliseconds else float(advertised)
     return timeout - min(MARGIN_MAX, timeout * MARGIN_SHARE)
@@ -291,5 +291,5 @@ def _terminate(signum: int, frame: object) -> None:
 
 
 def _ignore_sigterm() -> None:
-    """The result is known: a signal now must not take its place. (At its end Python puts the default back.)"""
+    """Ignore SIGTERM so that it cannot replace the exit code. Python would reset a handler function on exit."""
     signal.signal(signal.SIGTERM, signal.SIG_IGN)

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What this host is to serve, while Pacemaker does not run: by the settings that it has on the disk."""
+"""Read this node's resource parameters from the CIB file on disk.
+
+The commands in `lifecycle` use this at boot and at other times when Pacemaker is not running.
+"""
 
 from __future__ import annotations
 
@@ -14,16 +17,17 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
 
-MACHINES = "/etc/evernat/hosts.json"  # the hosts as Ansible knows them
-STORED_CIB = "/var/lib/pacemaker/cib/cib.xml"  # what Pacemaker begins with when it starts
-NOTE = "instance"  # a node's attribute: which instance the host is
-NOTHING_SEEN = "<pacemaker-result/>"  # what crm_mon would say of no cluster
+MACHINES = "/etc/evernat/hosts.json"  # the nodes' names and addresses, written by Ansible
+STORED_CIB = "/var/lib/pacemaker/cib/cib.xml"  # the CIB that Pacemaker loads at startup
+NOTE = "instance"  # the node attribute that stores the node's EC2 instance ID
+NOTHING_SEEN = "<pacemaker-result/>"  # empty crm_mon output, for parsing a CIB on its own
 
 
 def parameters(cib: str, machines: str, addresses: Collection[str]) -> list[dict[str, str]]:
-    """Of each service that Pacemaker has, with what is this host's own. Pure.
+    """Return the parameters of each ENI or Elastic IP resource in the CIB for this node. Raises ValueError.
 
-    machines: the hosts with their names and primary addresses, as JSON. addresses: this host's. Raises ValueError.
+    machines: the JSON content of MACHINES.
+    addresses: the local IP addresses, which identify this node in `machines`.
     """
     name = next((host["name"] for host in json.loads(machines) if host["address"] in addresses), "")
     found = (cluster.parse(NOTHING_SEEN, cib, service, name).parameters for service in cluster.services(cib))
@@ -31,7 +35,7 @@ def parameters(cib: str, machines: str, addresses: Collection[str]) -> list[dict
 
 
 def read() -> list[dict[str, str]]:
-    """The same, as it is on this host. Nothing if there is no cluster yet."""
+    """Return `parameters` for the local files, or an empty list if the cluster is not configured yet."""
     try:
         with open(STORED_CIB, encoding="utf-8") as cib, open(MACHINES, encoding="utf-8") as machines:
             with Netlink() as kernel:

@@ -1,3 +1,3 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is written down between two runs of a program."""
+"""State files in /run and /var/lib/evernat, shared by the agents, the watcher and the `evernat` command."""

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How often EC2 answered this host with an error, by its code, since it booted."""
+"""Count EC2 API errors by error code since boot. The EC2 client writes the counts; the metrics export them."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ import os
 
 from evernat.util import parsers
 
-FILE = "/run/evernat-api-errors"  # lines of CODE NUMBER; begins anew at a boot
-CODES_KEPT = 50
+FILE = "/run/evernat-api-errors"  # lines of "CODE COUNT"; cleared by a reboot
+CODES_KEPT = 50  # further distinct codes are counted as OTHER_CODE
 OTHER_CODE = "other"
 
 
 def read() -> dict[str, int]:
-    """EC2's error codes, and how often each came since this host booted."""
+    """Return the count of each EC2 error code since boot."""
     with contextlib.suppress(OSError, ValueError), open(FILE) as file:
         return _counts(file.read())
     return {}
 
 
 def count(code: str) -> None:
-    """Count an error of EC2's. Never waits: one that comes while another process counts is lost."""
+    """Count one error without blocking. The error is not counted if another process holds the file lock."""
     with contextlib.suppress(OSError, ValueError):
         file = os.open(FILE, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
         try:
@@ -34,7 +34,7 @@ def count(code: str) -> None:
                 name = OTHER_CODE
             counts[name] = counts.get(name, 0) + 1
             text = "".join(f"{each} {count}\n" for each, count in counts.items())
-            os.pwrite(file, text.encode(), 0)  # never shorter than what was there
+            os.pwrite(file, text.encode(), 0)  # counts only grow, so the file needs no truncation
         finally:
             os.close(file)
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The folder of what a host remembers for longer than until it boots."""
+"""The directory for state that survives a reboot, such as the failover history and the DNS cache."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ PATH = "/var/lib/evernat"
 
 
 def make() -> None:
-    """Everybody may read what is in it, whatever the umask. Raises OSError."""
+    """Create the directory, world-readable regardless of the umask. Raises OSError."""
     if not os.path.isdir(PATH):
         os.makedirs(PATH, exist_ok=True)
         os.chmod(PATH, 0o755)

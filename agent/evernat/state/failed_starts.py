@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How many starts in a row have failed on this host, and what the next one makes of that.
+"""Count consecutive failed OCF start actions on this node, so that the resource agents can back off.
 
-A start counts as failed from its beginning until it serves: so one that is killed counts, too.
+A start is counted as failed when it begins, and the count is cleared on success. A killed start therefore counts too.
 """
 
 from __future__ import annotations
@@ -13,22 +13,22 @@ import time
 
 from evernat.util import parsers
 
-FILE = "/run/evernat-{}.starts"  # a line: how many, and when the last of them began or was undone (monotonic seconds)
+FILE = "/run/evernat-{}.starts"  # one line: the count, and the time of the last start or stop (monotonic seconds)
 START_SECONDS = 600.0  # longer than any start takes
-ROW_SECONDS = 30.0  # a start that comes later has nothing to do with those before
-AT_ONCE = 3  # so many starts that failed are followed by another one without a pause
-PAUSE_MAX = 10.0
+RESET_SECONDS = 30.0  # a start after a longer gap resets the count
+IMMEDIATE_RETRIES = 3  # up to this many failed starts are retried without a pause
+PAUSE_MAX = 10.0  # seconds
 
 
 def begin(service_id: str) -> int:
-    """Note a start; returns how many before it have failed."""
-    failed = _read(service_id, ROW_SECONDS)
+    """Record a start and return the number of consecutive failed starts before it."""
+    failed = _read(service_id, RESET_SECONDS)
     _write(service_id, failed + 1)
     return failed
 
 
 def undo(service_id: str | None) -> int:
-    """A stop: returns how many starts have failed since the interface was last served here."""
+    """Record a stop and return the number of failed starts since this node was last active."""
     failed = _read(service_id, START_SECONDS)
     if failed:
         _write(service_id, failed)
@@ -36,23 +36,23 @@ def undo(service_id: str | None) -> int:
 
 
 def forget(service_id: str) -> None:
-    """The interface is served here."""
+    """Clear the count after a successful start."""
     with contextlib.suppress(OSError):
         os.unlink(FILE.format(service_id))
 
 
 def pause(failed: int) -> float:
-    """Seconds before the next start turns to EC2: what fails for ever must not ask it without end."""
-    return 0.0 if failed <= AT_ONCE else min(PAUSE_MAX, 2.0 ** (failed - AT_ONCE - 1))
+    """Return the seconds to wait before a start calls EC2, so that a permanent failure does not flood the API."""
+    return 0.0 if failed <= IMMEDIATE_RETRIES else min(PAUSE_MAX, 2.0 ** (failed - IMMEDIATE_RETRIES - 1))
 
 
 def step_timeout(seconds: float, failed: int) -> float:
-    """Seconds for a step that has no sure limit: as many for the second start, then twice as many for each."""
+    """Return the timeout for a step of unknown duration: `seconds` for two starts, then doubled for each retry."""
     return seconds * 2.0 ** min(max(0, failed - 1), 10)
 
 
 def _read(service_id: str | None, age: float) -> int:
-    """The number, if it is no older than that; 0 where it is not known."""
+    """Return the stored count, or 0 if it is unreadable or older than `age` seconds."""
     try:
         with open(FILE.format(service_id)) as file:
             failed, at = (parsers.number(word) for word in file.read().split())
@@ -62,6 +62,6 @@ def _read(service_id: str | None, age: float) -> int:
 
 
 def _write(service_id: str | None, failed: int) -> None:
-    """Where /run is full, none is remembered."""
+    """Store the count. It is lost if /run is full."""
     with contextlib.suppress(OSError), open(FILE.format(service_id), "w") as file:
         file.write(f"{failed} {int(time.monotonic())}\n")

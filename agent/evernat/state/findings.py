@@ -1,11 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the slow check found, one reason a line: written by the watcher's daemon, shown by eni's monitor.
+"""Store the problems found by the watcher's checks, in one file per kind with one message per line.
 
-DRIFT: what EC2 showed and what should not be so. TROUBLE: why EC2 could not be asked, or would not let this host take
-the interface; that is no finding about the interface, and no monitor tells of it. CLOCK: how far this host's clock is
-off EC2's. RIGHTS: what this host may not ask, and so would not notice. NOT_FORWARDING: why the clients get no answers,
-and what to do, in two lines; the first begins with this word, as the monitor tells it. `evernat status` has all.
+The watcher writes the files. `evernat status` shows all kinds; the OCF monitor action shows DRIFT and NOT_FORWARDING.
+
+DRIFT: AWS resources differ from their expected configuration.
+TROUBLE: EC2 could not be queried, or would deny this node a failover. This is not a fault of the monitored resource.
+CLOCK: this node's clock differs from EC2's.
+RIGHTS: IAM permissions for a check are missing, so some drift would go unnoticed.
+NOT_FORWARDING: clients get no replies. Line 1 is the cause, prefixed with the kind for the monitor; line 2 is the fix.
 """
 
 from __future__ import annotations
@@ -18,13 +21,13 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 
-FILE = "/run/evernat-{}.{}"
+FILE = "/run/evernat-{}.{}"  # service ID (of the floating ENI or Elastic IP), kind
 DRIFT, TROUBLE, CLOCK, RIGHTS = "drift", "ec2", "clock", "rights"
 NOT_FORWARDING = "not-forwarding"
 
 
 def read(service_id: str, kind: str = DRIFT) -> list[str]:
-    """The reasons; none where nothing was found, or nobody looks."""
+    """Return the messages of one kind. The list is empty if the check found nothing or is not running."""
     try:
         with open(FILE.format(service_id, kind)) as file:
             return file.read().splitlines()
@@ -33,12 +36,12 @@ def read(service_id: str, kind: str = DRIFT) -> list[str]:
 
 
 def worst_first(service_id: str) -> list[str]:
-    """What a monitor tells, of which Pacemaker keeps the beginning."""
+    """Return the messages for the monitor action, most severe first because Pacemaker truncates exit reasons."""
     return [*read(service_id, NOT_FORWARDING)[:1], *read(service_id)]
 
 
 def write(service_id: str, reasons: Sequence[str], kind: str = DRIFT) -> None:
-    """All reasons at once, for root alone; no file where there are none. Raises OSError."""
+    """Replace the file atomically, readable only by root. Remove it if there are no messages. Raises OSError."""
     path = FILE.format(service_id, kind)
     if not reasons:
         with contextlib.suppress(FileNotFoundError):

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The moves of the interface to this host, for whoever looks later.
+"""Store the history of moves (failovers and switchovers) to this node.
 
-Nothing depends on them: where there is no room to write, the log still has them.
+The resource agents record each move; `evernat status` and `evernat move` report it. The history is informational only:
+if the disk is full, the move is still in the log.
 """
 
 from __future__ import annotations
@@ -20,11 +21,11 @@ if TYPE_CHECKING:
 
 
 FILE = f"{directory.PATH}/moves"  # JSON lines, the oldest first
-KEPT = 20
+KEPT = 20  # maximum number of entries
 
 
 def read() -> list[dict[str, Any]]:
-    """The last moves to this host, the oldest first. Each has `number`, which counts them all."""
+    """Return the recent moves to this node, oldest first. Each has a sequence number in `number`."""
     moves = []
     with contextlib.suppress(OSError), open(FILE, encoding="utf-8", errors="replace") as file:
         for line in file:
@@ -36,7 +37,7 @@ def read() -> list[dict[str, Any]]:
 
 
 def record(move: Mapping[str, Any]) -> None:
-    """Add a move, and forget the oldest. All can read it: there are ids in it, and no secrets."""
+    """Append a move and drop the oldest. The file is world-readable: it contains IDs but no secrets."""
     moves = read()
     moves.append({"number": moves[-1]["number"] + 1 if moves else 1, **move})
     with contextlib.suppress(OSError):

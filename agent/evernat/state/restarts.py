@@ -1,11 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The units that still run what was there before an upgrade of Debian's packages."""
+"""Track systemd units that still run their old version after a Debian package upgrade.
+
+`lifecycle.policy_rc` records each restart that it defers, and `evernat status` reports the pending ones.
+"""
 
 from __future__ import annotations
 
-FILE = "/run/evernat-restarts"  # a unit and its process, one a line
-DAEMONS = {  # unit: its process
+FILE = "/run/evernat-restarts"  # lines of "UNIT PID"
+DAEMONS = {  # unit: process name
     "corosync.service": "corosync",
     "pacemaker.service": "pacemakerd",
     "conntrackd.service": "conntrackd",
@@ -14,19 +17,19 @@ DAEMONS = {  # unit: its process
 
 
 def record(unit: str, process: str) -> None:
-    """process: its number."""
+    """Record that a unit needs a restart. `process` is the PID of its daemon."""
     with open(FILE, "a") as file:
         file.write(f"{unit} {process}\n")
 
 
 def waiting() -> list[str]:
-    """Those that were noted, and run on."""
+    """Return the recorded units whose old process is still running."""
     try:
         with open(FILE) as file:
-            noted = [line.split() for line in file if len(line.split()) == 2]
+            recorded = [line.split() for line in file if len(line.split()) == 2]
     except OSError:
         return []
-    return [unit for unit, process in noted if unit in DAEMONS and _name_of(process) == DAEMONS[unit]]
+    return [unit for unit, process in recorded if unit in DAEMONS and _name_of(process) == DAEMONS[unit]]
 
 
 def _name_of(process: str) -> str:

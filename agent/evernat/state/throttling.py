@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWS held back of this host's packets since it booted, and whether it does so lately: read once a minute.
+"""Track the packets that AWS has throttled since boot because the instance exceeded a network allowance.
 
-Some packets more than the instance type allows, in a burst, harm nobody. What is worth a warning is decided here alone.
+The watcher samples the ENA driver's counters once a minute; `evernat status` and the metrics read the result. A short
+burst above an allowance is harmless, and this module alone decides when throttling deserves a warning.
 """
 
 from __future__ import annotations
@@ -19,19 +20,22 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-FILE = "/run/evernat-throttled"  # JSON of a State; begins anew at a boot
+FILE = "/run/evernat-throttled"  # a State as JSON; cleared by a reboot
 INTERVAL = 60.0  # seconds between two readings
-# A limit is reached lately if AWS held back that many packets in so many of the last readings: 0.1 % of all of them,
-# from which on TCP gets slower, and one a second at least.
-SHARE, LEAST = 0.001, 60
-LASTING, READINGS = 3, 10
-OF_ALL_PACKETS = ("bw_in", "bw_out", "pps")  # the other limits are those of few packets, of which each counts
+# A reading reaches a limit if AWS throttled 0.1 % of all packets, where TCP begins to slow down, and at least one
+# packet per second.
+MIN_SHARE, MIN_PACKETS = 0.001, 60
+WARN_READINGS, WINDOW_READINGS = 3, 10  # warn if 3 of the last 10 readings reached the same limit
+BULK_LIMITS = ("bw_in", "bw_out", "pps")  # MIN_SHARE applies only here; other limits hit few, vital packets
 
 
 class State:
-    """links: the counters of each link as they were read last. at, reached: monotonic seconds.
+    """The throttling history of this node. All times are monotonic seconds.
 
-    totals: packets since the boot, by reason. reached: the recent readings in which a limit was reached.
+    at: time of the last reading.
+    links: each link's counters at that reading.
+    totals: throttled packets since boot, by limit.
+    reached: times of the recent readings that reached a limit, by limit.
     """
 
     def __init__(
@@ -47,16 +51,16 @@ class State:
         self.reached = reached
 
     def recent_limits(self, now: float) -> list[str]:
-        """The limits that are reached again and again."""
-        since = now - READINGS * INTERVAL
-        return [name for name in self.reached if sum(since < at <= now for at in self.reached[name]) >= LASTING]
+        """Return the limits that were reached often enough in the recent readings to warn about."""
+        since = now - WINDOW_READINGS * INTERVAL
+        return [name for name in self.reached if sum(since < at <= now for at in self.reached[name]) >= WARN_READINGS]
 
 
 def advance(before: State | None, read: Mapping[int, Mapping[str, int]], now: float) -> State | None:
-    """The next state; None where no link has such counters.
+    """Return the state after a new reading, or None if no link has had allowance counters.
 
-    A link that comes later counts from then on: the interface may bring its counters from the other host. One that
-    begins anew, as when its driver does, has fewer than before.
+    A new link counts from its first reading, because the floating ENI may bring its counters from the peer. A counter
+    that has decreased was reset, for example by a driver reset, and counts from zero.
     """
     links = {str(index): dict(counters) for index, counters in read.items()}
     if before is None:
@@ -68,20 +72,20 @@ def advance(before: State | None, read: Mapping[int, Mapping[str, int]], now: fl
         old = before.links.get(index, counters)
         for name, value in counters.items():
             grown[name] = grown.get(name, 0) + (value - old.get(name, 0) if value >= old.get(name, 0) else value)
-    per_reading = INTERVAL / max(INTERVAL, now - before.at)  # where the last reading is long ago
-    since = now - READINGS * INTERVAL
+    per_reading = INTERVAL / max(INTERVAL, now - before.at)  # scale a longer gap down to one interval
+    since = now - WINDOW_READINGS * INTERVAL
     reached = {name: [at for at in before.reached.get(name, []) if at > since] for name in REASONS}
     packets = grown.pop(PACKETS)
     for name, throttled_packets in grown.items():
-        enough = max(LEAST, SHARE * packets * per_reading) if name in OF_ALL_PACKETS else LEAST
-        if throttled_packets * per_reading >= enough:
+        threshold = max(MIN_PACKETS, MIN_SHARE * packets * per_reading) if name in BULK_LIMITS else MIN_PACKETS
+        if throttled_packets * per_reading >= threshold:
             reached[name].append(now)
     totals = {name: before.totals.get(name, 0) + throttled_packets for name, throttled_packets in grown.items()}
     return State(now, links, totals, {name: moments for name, moments in reached.items() if moments})
 
 
 def load() -> State | None:
-    """None where nothing was read yet, or no link has such counters."""
+    """Return the stored state, or None if there is no reading yet or no link has allowance counters."""
     try:
         with open(FILE, encoding="utf-8") as file:
             known: dict[str, Any] = json.load(file)
@@ -91,7 +95,7 @@ def load() -> State | None:
 
 
 def save(state: State) -> None:
-    """Where /run is full, the next reading tries it again."""
+    """Store the state atomically. If /run is full, the next reading tries again."""
     new = f"{FILE}.{os.getpid()}"
     with contextlib.suppress(OSError):
         with open(new, "w", encoding="utf-8") as file:

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A call that takes long, in a thread: the watcher's rounds go on, and one of them takes what it returned."""
+"""Run a slow call in a thread, so that it does not block the watcher's main loop.
+
+The watcher's checks start a call with `begin` and poll for its result with `take` on later iterations.
+"""
 
 from __future__ import annotations
 
@@ -14,15 +17,15 @@ Result = TypeVar("Result")
 
 
 class Background(Generic[Result]):
-    """One call at a time. Its result counts only while the service is where it was as the call began."""
+    """One background call at a time. Its result is discarded if this node became active or standby meanwhile."""
 
     def __init__(self) -> None:
-        self.thread: threading.Thread | None = None  # None: the next call may begin
+        self.thread: threading.Thread | None = None  # None while idle: the next call may begin
         self._here = False
         self._result: Result | None = None
 
     def begin(self, here: bool, call: Callable[[], Result]) -> None:
-        """here: the service is on this host. call: raises nothing."""
+        """Start `call`, which must not raise. `here` is True if this node is active."""
         self._here, self._result = here, None
         self.thread = threading.Thread(target=self._run, args=(call,), daemon=True)
         self.thread.start()
@@ -31,7 +34,7 @@ class Background(Generic[Result]):
         self._result = call()
 
     def take(self, here: bool) -> Result | None:
-        """The result, once; None if there is none yet, or none that counts."""
+        """Return the result once. Return None if the call is still running or `here` has changed since `begin`."""
         if self.thread is None or self.thread.is_alive():
             return None
         self.thread = None

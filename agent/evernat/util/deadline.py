@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The time that an action, or a part of it, may take."""
+"""A time budget that an OCF action or a command passes down to each of its blocking steps."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 class Deadline:
-    """The end of an action on the monotonic clock (seconds)."""
+    """The time by which an operation must finish, in seconds on the monotonic clock."""
 
     def __init__(self, seconds: float, now: Callable[[], float] = time.monotonic) -> None:
         self._now = now
@@ -26,5 +26,5 @@ class Deadline:
         return self._now() - self.began
 
     def part(self, seconds: float) -> Deadline:
-        """A deadline of its own within this one."""
+        """Return a deadline for one step: `seconds` from now, but no later than this deadline."""
         return Deadline(min(seconds, self.left()), self._now)

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One start, stop or repair of the interface at a time on a host."""
+"""A file lock that allows only one start, stop or repair of a floating ENI or Elastic IP at a time on a node.
+
+The resource agents take the lock. The watcher inspects it to find out whether an action is in progress.
+"""
 
 from __future__ import annotations
 
@@ -15,19 +18,19 @@ FILE = "/run/evernat-eni-{}.lock"
 
 
 class Lock:
-    """Held for as long as one of them works, a human's by hand included. The kernel frees it if its process dies.
+    """An exclusive flock, held during an action, also a manual one. The kernel releases it if the process dies.
 
-    deed: what it is held for, if that is to be known afterwards (last_action).
+    action: an optional name to store in the lock file, for `last_action` to read later.
     """
 
-    def __init__(self, service_id: str | None, deadline: Deadline, deed: str = "") -> None:
+    def __init__(self, service_id: str | None, deadline: Deadline, action: str = "") -> None:
         self._path = FILE.format(service_id)
         self._deadline = deadline
-        self._deed = deed
+        self._action = action
         self._file: int | None = None
 
     def __enter__(self) -> bool:
-        """True if the lock was got, False if somebody held it until the deadline, or no file could be made."""
+        """Acquire the lock. Return False if it is still held at the deadline or the file cannot be opened."""
         try:
             self._file = os.open(self._path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
         except OSError:
@@ -35,7 +38,7 @@ class Lock:
         while True:
             try:
                 fcntl.flock(self._file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                self._note()
+                self._record_action()
                 return True
             except OSError:
                 if self._deadline.left() <= 0:
@@ -46,15 +49,15 @@ class Lock:
         if self._file is not None:
             os.close(self._file)
 
-    def _note(self) -> None:
-        if self._deed and self._file is not None:
-            with contextlib.suppress(OSError):  # where /run is full
+    def _record_action(self) -> None:
+        if self._action and self._file is not None:
+            with contextlib.suppress(OSError):  # /run may be full
                 os.ftruncate(self._file, 0)
-                os.write(self._file, self._deed.encode())
+                os.write(self._file, self._action.encode())
 
 
 def is_locked(service_id: str) -> bool:
-    """Whether one of them is under way."""
+    """Return True if a start, stop or repair is in progress."""
     try:
         file = os.open(FILE.format(service_id), os.O_RDONLY | os.O_CLOEXEC)
     except OSError:
@@ -69,7 +72,7 @@ def is_locked(service_id: str) -> bool:
 
 
 def last_action(service_id: str) -> str:
-    """What the lock was held for last, or is held for; empty if that is not known."""
+    """Return the name of the action that holds or last held the lock, or an empty string if unknown."""
     try:
         with open(FILE.format(service_id)) as file:
             return file.read()

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Log lines of key=value, and texts that fit on one line."""
+"""Write structured key=value log lines to syslog. The agents use this because `logging` is slow to import."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ _FACILITIES = {"user": 1, "daemon": 3, **{f"local{n}": 16 + n for n in range(8)}
 
 
 class Log:
-    """Single lines of key=value to syslog, as other agents do (HA_LOGFACILITY, HA_debug); to stderr on a terminal.
+    """A logger that writes to syslog, or to stderr on a terminal.
 
-    A sender that never waits: a stuck journal must not hold up a stop.
+    It honors HA_LOGFACILITY and HA_debug like other OCF agents. It never blocks: a stuck journal must not delay a stop.
     """
 
     def __init__(self, tag: str, environ: Mapping[str, str], device: str = "/dev/log") -> None:
@@ -45,14 +45,14 @@ class Log:
             self._send(f"<{self.facility * 8 + _PRIORITIES[level]}>{self.tag}[{os.getpid()}]: {line}")
 
     def _send(self, message: str) -> None:
-        # Nobody may listen, or be too busy: the exit reason still tells.
+        # Syslog may be down or overloaded. The OCF exit reason still reports a failure.
         with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
             sender.setblocking(False)
             sender.sendto(message.encode(errors="replace"), self.device)
 
 
 def quote(value: object) -> str:
-    """A log value on one line, in quotes where it needs them."""
+    """Format a log value on one line, quoted if necessary."""
     text = f"{value:.3f}" if isinstance(value, float) else one_line(str(value))
     if text and not any(char in text for char in ' "='):
         return text

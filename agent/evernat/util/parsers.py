@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Texts turned into values. Each raises ValueError with what is wrong."""
+"""Parse and validate OCF parameters and command-line arguments.
+
+A parser raises ValueError with a phrase such as "not a MAC address", which the caller appends to "VALUE is".
+"""
 
 from __future__ import annotations
 
@@ -12,16 +15,16 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-DIGITS_MAX = 18  # more are no number of anything here, and Python's int() has a limit of its own
+DIGITS_MAX = 18  # no valid value is longer, and Python's int() has a length limit of its own
 
 
 def number(text: str) -> int | None:
-    """The number that ASCII digits make; None for any other text: isdigit() alone takes what int() does not."""
+    """Parse ASCII digits, or return None. isdigit() alone would accept characters that int() rejects."""
     return int(text) if text.isascii() and text.isdigit() and len(text) <= DIGITS_MAX else None
 
 
 def words(arguments: Sequence[str]) -> list[str]:
-    """Those of a command line, with an option apart from its value: --name=value is --name value."""
+    """Return command-line arguments with each `--name=value` split into `--name` and `value`."""
     return [part for each in arguments for part in (each.split("=", 1) if each.startswith("--") else [each])]
 
 
@@ -52,18 +55,18 @@ def ipv4(text: str) -> str:
 
 
 def ipv4_subnet(text: str) -> tuple[str, int]:
-    """A CIDR block as (network address, prefix length)."""
+    """Parse a CIDR block into (network address, prefix length)."""
     address, _unused, rest = text.partition("/")
     length = number(rest)
     if length is None or not 1 <= length <= 30:
         raise ValueError("not an IPv4 subnet such as 10.0.1.0/24")
     if int.from_bytes(socket.inet_aton(ipv4(address)), "big") % (1 << (32 - length)):
-        raise ValueError("not an IPv4 subnet: bits behind the prefix are set")
+        raise ValueError("not an IPv4 subnet: host bits are set")
     return address, length
 
 
 def mac(text: str) -> str:
-    """A MAC address in lower case with colons."""
+    """Normalize a MAC address to lower case with colons."""
     parts = text.lower().replace("-", ":").split(":")
     if len(parts) != 6 or not all(len(part) == 2 and is_hex(part) for part in parts):
         raise ValueError("not a MAC address")
@@ -91,7 +94,7 @@ def region(text: str) -> str:
 
 
 def command(text: str) -> str:
-    """The absolute path of a command."""
+    """Validate the absolute path of a command."""
     if not text.startswith("/") or any(char.isspace() for char in text):
         raise ValueError("not the absolute path of a command")
     return text
@@ -101,7 +104,7 @@ def host_name(text: str) -> str:
     labels = text.split(".")
     letters = "abcdefghijklmnopqrstuvwxyz0123456789-"
     if not all(0 < len(label) <= 63 and all(char in letters for char in label.lower()) for label in labels):
-        raise ValueError("not a host's name or IPv4 address")
+        raise ValueError("not a host name or IPv4 address")
     return text
 
 
@@ -119,17 +122,17 @@ def http_url(text: str) -> str:
     except ValueError:
         scheme = ""
     if scheme not in ("http", "https") or not all("!" <= char <= "~" and char not in '"@?#' for char in rest):
-        raise ValueError("not an http(s) URL of a host's name or IPv4 address, without user, password and query")
+        raise ValueError("not an http(s) URL of a host name or IPv4 address, without user, password and query")
     return text.rstrip("/")
 
 
 def list_of(parse: Callable[[str], Any]) -> Callable[[str], list[Any]]:
-    """Values separated by commas."""
+    """Return a parser for comma-separated values."""
     return lambda text: [parse(part.strip()) for part in text.split(",")]
 
 
 def server(text: str) -> tuple[str, int]:
-    """NAME:PORT"""
+    """Parse NAME:PORT into (name, port)."""
     name, _unused, number_of_port = text.rpartition(":")
     try:
         return host_name(name), port(number_of_port)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a start will want to know is asked in the background, while the rest of it is loaded."""
+"""Run a resource agent's first queries in a thread while it imports its other modules, to shorten a failover."""
 
 from __future__ import annotations
 
@@ -13,33 +13,33 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-HOLDS = 1.0  # seconds for which an answer, or silence, is taken for true
+HOLDS = 1.0  # seconds for which a prefetched result stays valid
 
 
 class Prefetch(Generic[Result]):
-    """Asks from now on, in a thread."""
+    """A query that starts in a thread on construction. Call the object to get the result."""
 
-    def __init__(self, ask: Callable[[], Result], now: Callable[[], float] = time.monotonic) -> None:
-        self._ask = ask
+    def __init__(self, query: Callable[[], Result], now: Callable[[], float] = time.monotonic) -> None:
+        self._query = query
         self._now = now
-        self._heard: list[Result] = []  # empty: nothing is known
+        self._results: list[Result] = []  # empty until the query succeeds
         self._until = 0.0
         self._thread: threading.Thread | None = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
 
     def _run(self) -> None:
         try:
-            heard = self._ask()
-        except Exception:  # whoever wants to know asks again, and is told then
+            result = self._query()
+        except Exception:  # __call__ repeats the query, so the caller gets any error then
             return
         self._until = self._now() + HOLDS
-        self._heard.append(heard)
+        self._results.append(result)
 
     def __call__(self) -> Result:
-        """The first time what was asked early, unless that failed or is long ago; then asks anew."""
+        """Return the prefetched result on the first call, unless it failed or expired. Otherwise query again."""
         if self._thread is not None:
             self._thread.join()
             self._thread = None
-            if self._heard and self._now() < self._until:
-                return self._heard[0]
-        return self._ask()
+            if self._results and self._now() < self._until:
+                return self._results[0]
+        return self._query()

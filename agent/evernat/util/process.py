@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Other programs, asked for an answer."""
+"""Run external commands with a timeout and format their failures for messages."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 
-NOT_RUN, TIMED_OUT = 127, -1
+NOT_RUN, TIMED_OUT = 127, -1  # exit codes for a failed launch and for a timeout
 
 
 def run(argv: Sequence[str], seconds: float, given: str = "") -> subprocess.CompletedProcess[str]:
-    """What a program answered to its input. One that can't be run, or takes longer, is told as one that failed."""
-    import subprocess  # a monitor that finds all well needs none
+    """Run a command with `given` as its stdin. Report a timeout or a failed launch as a nonzero exit code."""
+    import subprocess  # imported late: a monitor action on a healthy node runs no command
 
     seconds = max(0.1, seconds)
     try:
@@ -29,8 +29,8 @@ def run(argv: Sequence[str], seconds: float, given: str = "") -> subprocess.Comp
 
 
 def failure_reason(done: subprocess.CompletedProcess[str]) -> str:
-    """Why one failed, with its name, on one line."""
-    said = "; ".join((done.stderr or done.stdout).splitlines())
+    """Return one line that names a failed command and explains the failure."""
+    output = "; ".join((done.stderr or done.stdout).splitlines())
     if done.returncode in (NOT_RUN, TIMED_OUT):
-        return said
-    return f"{' '.join(done.args)} ended with {done.returncode}: {said or 'no output'}"
+        return output
+    return f"{' '.join(done.args)} ended with {done.returncode}: {output or 'no output'}"

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agents' library as on a host: its folder is where imports begin, and module_utils is the collection's."""
+"""Shared setup and fixtures for the unit tests of the agent package."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Broken input for the agents' parsers: a sound text, cut short, or with something else in the place of some words."""
+"""Generate malformed input for the agent's parsers by truncating valid text or replacing parts of it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two sound pairs, as Pacemaker told of them: one that shares an interface, and one in two availability zones."""
+"""Recorded Pacemaker output of two healthy clusters: one with a floating ENI and one in two Availability Zones."""
 
 from __future__ import annotations
 

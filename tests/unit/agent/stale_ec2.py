@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2 with one Elastic IP, whose reads tell how things were some seconds ago."""
+"""A fake EC2 with one Elastic IP, whose reads return the state of a few seconds ago."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which program the library runs for the name that it is called with."""
+"""Test the dispatch from a command name to its module."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""install.py, which exchanges the agents' library on a host while its programs run."""
+"""Test install.py, which replaces the agent package on a node while its programs are running."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""planned_move.py, by which the playbooks move the clients of a pair whose hosts know no `evernat move` yet."""
+"""Test planned_move.py, which the playbooks use for a switchover on nodes that lack `evernat move`."""
 
 from __future__ import annotations
 

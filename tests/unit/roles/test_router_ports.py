@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a host remembers closed connections for less: what roles/router/files/ports.py decides."""
+"""Test when roles/router/files/ports.py shortens the conntrack timeout of closed connections."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2's XML under the names that boto3 has for it, by which the hosts judge security groups."""
+"""Test the conversion of EC2's XML to boto3's format, in which the nodes evaluate security groups."""
 
 from __future__ import annotations
 

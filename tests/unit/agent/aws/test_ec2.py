@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The EC2 client: signatures, answers, errors, credentials, time limits."""
+"""Test the EC2 client: signatures, responses, errors, credentials and timeouts."""
 
 from __future__ import annotations
 
@@ -321,7 +321,7 @@ def test_a_device_index_that_is_no_number_is_a_bad_answer(index: bytes) -> None:
 
 def test_an_answer_about_another_interface_is_a_bad_answer() -> None:
     client, _unused, _unused = client_of((200, DESCRIBED))
-    with pytest.raises(ApiError, match="BadAnswer: EC2 was asked for eni-fedcba9876543210f and showed eni-0123"):
+    with pytest.raises(ApiError, match="BadAnswer: requested eni-fedcba9876543210f, but EC2 returned eni-0123"):
         client.describe("eni-fedcba9876543210f", 3.0)
 
 
@@ -456,7 +456,7 @@ def test_an_imds_token_that_has_expired_is_renewed() -> None:
 @pytest.mark.parametrize("body", [b"i-1\xff", b"<html>", b"i-0BBBBBBBBBBBBBBBB", b"", b"i-" + b"0" * 5000, b"hidden"])
 def test_an_instance_id_that_is_none_is_a_bad_answer(body: bytes) -> None:
     metadata, _unused = metadata_of((200, b"T"), (200, body))
-    with pytest.raises(ApiError, match="for an instance id") as caught:
+    with pytest.raises(ApiError, match="invalid instance ID") as caught:
         metadata.instance_id(3.0)
     assert caught.value.code == "BadAnswer"
     assert "hidden" not in str(caught.value)  # a token, once
@@ -467,7 +467,7 @@ def test_a_token_that_no_header_takes_is_a_bad_answer_and_is_not_shown(token: by
     metadata, _unused = metadata_of((200, token))
     with pytest.raises(ApiError) as caught:
         metadata.instance_id(3.0)
-    assert str(caught.value) == "BadAnswer: the metadata service gave no token that could be sent back"
+    assert str(caught.value) == "BadAnswer: the metadata service returned an invalid token"
 
 
 @pytest.mark.parametrize(
@@ -784,12 +784,14 @@ def test_a_denial_begins_with_what_was_denied() -> None:
     user = "You are not authorized to perform this operation. User: arn:aws:sts::1:assumed-role/nat/i-1"
     resource = "arn:aws:ec2:eu-west-1:1:network-interface/eni-1"
     denied = f"{user} is not authorized to perform: ec2:AttachNetworkInterface on resource: {resource} as no policy"
-    assert responses.essence(denied) == f"this host's role may not do ec2:AttachNetworkInterface on {resource}"
-    assert responses.essence(f"{user} is not authorized to perform: ec2:X") == "this host's role may not do ec2:X"
+    assert responses.shorten_denial(denied) == f"this node's role is denied ec2:AttachNetworkInterface on {resource}"
+    assert responses.shorten_denial(f"{user} is not authorized to perform: ec2:X") == "this node's role is denied ec2:X"
     for rest in ("because no policy allows it", "on resource:"):
-        assert responses.essence(f"{user} is not authorized to perform: ec2:X {rest}").endswith("may not do ec2:X")
+        assert responses.shorten_denial(f"{user} is not authorized to perform: ec2:X {rest}").endswith(
+            "role is denied ec2:X"
+        )
     for other in ("You are not authorized.", "", f"{user} is not authorized to perform: "):
-        assert responses.essence(other) == other
+        assert responses.shorten_denial(other) == other
 
 
 def test_a_signature_does_not_depend_on_the_hosts_time_zone() -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever comes over the wire, it is an answer or an ApiError."""
+"""Test that any data from a server results in a response or an ApiError."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever the metadata service answers: texts that can be sent, or an ApiError that tells no secret."""
+"""Test that any metadata response results in header-safe values or an ApiError that leaks no secret."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The server's last good address stands in for a name service that is away, or silent."""
+"""Test the fallback to a cached address when DNS fails or hangs."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ def test_a_server_that_has_moved_is_found_by_its_name(
             raise ConnectionRefusedError
         return "connected"
 
-    monkeypatch.setattr(resolver, "PATIENCE", patience)
+    monkeypatch.setattr(resolver, "DNS_WAIT_SECONDS", patience)
     monkeypatch.setattr(socket, "getaddrinfo", resolve)
     monkeypatch.setattr(socket, "create_connection", create)
     resolver.cache_address(NAME, "127.0.0.2")
@@ -107,7 +107,7 @@ def test_a_server_that_has_moved_is_found_by_its_name(
 
 def test_without_a_last_good_address_the_name_service_has_all_the_time(monkeypatch: pytest.MonkeyPatch) -> None:
     question = Mock(found=["127.0.0.1"])
-    monkeypatch.setattr(resolver, "_Question", Mock(return_value=question))
+    monkeypatch.setattr(resolver, "_Lookup", Mock(return_value=question))
     monkeypatch.setattr(socket, "create_connection", Mock())
     resolver.connect(NAME, 443, 60.0)
     question.join.assert_called_once_with(60.0)
@@ -115,7 +115,7 @@ def test_without_a_last_good_address_the_name_service_has_all_the_time(monkeypat
 
 def test_after_the_last_good_address_the_name_service_has_what_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
     question = Mock(found=[], error=None)
-    monkeypatch.setattr(resolver, "_Question", Mock(return_value=question))
+    monkeypatch.setattr(resolver, "_Lookup", Mock(return_value=question))
     monkeypatch.setattr(resolver, "time", Mock(**{"monotonic.side_effect": [100.0, 101.0, 120.0]}))
     monkeypatch.setattr(socket, "create_connection", Mock(side_effect=ConnectionRefusedError))
     resolver.cache_address(NAME, "127.0.0.2")

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever EC2 answers, the agents read it, or raise an ApiError."""
+"""Test that any EC2 response is either parsed or raises an ApiError."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""With which server and whose rights a connection to AWS is made."""
+"""Test the endpoint and credentials that each AWS client uses."""
 
 from __future__ import annotations
 

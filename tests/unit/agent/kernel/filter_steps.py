@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Puts rules into the real kernel, and prints what the library reads of them and of a client's connection, as JSON.
+"""Load firewall rules into the real kernel and print, as JSON, what the agent's rule reader and SYN probe report.
 
-test_netconfig_real_kernel.py runs it in a network namespace of its own. A second one is the VPC and the server.
-filter_steps.py LIBRARY
+test_netconfig_real_kernel.py runs this in its own network namespace. A second namespace acts as the VPC and the server.
+Usage: filter_steps.py LIBRARY
 """
 
 from __future__ import annotations

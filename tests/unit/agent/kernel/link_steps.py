@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts and stops a service's link on the real kernel, and prints what `ip` shows after each step, as JSON.
+"""Start and stop a service's link on the real kernel and print, as JSON, what `ip` shows after each step.
 
-test_netconfig_real_kernel.py runs it in a network namespace of its own. link_steps.py LIBRARY shared|own
+test_netconfig_real_kernel.py runs this in its own network namespace.
+Usage: link_steps.py LIBRARY shared|own
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the kernel is asked for its connections. What is made of them is in cli/test_top.py."""
+"""Test reading the conntrack table over netlink. cli/test_top.py covers the use of the entries."""
 
 from __future__ import annotations
 
@@ -58,7 +58,9 @@ def test_connections_that_end_are_heard_and_a_loss_of_some_is_told(wire: Mock) -
     with conntrack.DestroyEvents() as ends:
         wire.bind.assert_called_once_with((0, 4))
         assert socket.socket.call_args.args[::2] == (socket.AF_NETLINK, netlink.NETLINK_NETFILTER)
-        wire.setsockopt.assert_called_once_with(socket.SOL_SOCKET, conntrack.SO_RCVBUFFORCE, conntrack.ROOM)
+        wire.setsockopt.assert_called_once_with(
+            socket.SOL_SOCKET, conntrack.SO_RCVBUFFORCE, conntrack.EVENT_BUFFER_BYTES
+        )
         assert (ends.receive(2.0), ends.lost, wire.settimeout.call_args.args) == (1, False, (2.0,))
         assert (ends.receive(), ends.lost) == (1, True)
         with pytest.raises(PermissionError):
@@ -76,4 +78,4 @@ def test_some_clients_are_taken_from_the_beginning_of_the_table(wire: Mock, most
     )
     wire.send.assert_called_once()
     assert struct.unpack_from("=4xHH", wire.send.call_args.args[0]) == (0x101, 0x301)
-    wire.recv.assert_called_with(conntrack.PIECE)  # what does not fit is lost
+    wire.recv.assert_called_with(conntrack.RECV_BYTES)  # what does not fit is lost

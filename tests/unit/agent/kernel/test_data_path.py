@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Questions to the data path's command. Its check and its repair are in resources/test_repair.py."""
+"""Test queries to the router command. resources/test_repair.py covers its check and repair."""
 
 from __future__ import annotations
 

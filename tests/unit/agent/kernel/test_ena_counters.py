@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a link's driver is asked for its counters. What is made of them is in watcher/checks/test_throttling.py."""
+"""Test reading the ENA driver's counters. watcher/checks/test_throttling.py covers their evaluation."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How others' firewall rules and routing rules are read. What follows from them is in test_forwarding.py."""
+"""Test reading foreign firewall and routing rules. watcher/checks/test_forwarding.py covers their evaluation."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The echo by which a host hears that the other one serves, and the guard of a start that asks by it."""
+"""Test the ping that detects an active peer, and the start guard that uses it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What counts as running, stopped and broken on a host."""
+"""Test which network states count as running, stopped or faulty."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_a_host_in_service_has_no_faults(wanted: LinkConfig) -> None:
         ({"link": Link(3, "ens6", MAC, up=True, carrier=False)}, "link ens6 has no carrier"),
         ({"addresses": []}, "address 10.0.1.100 is not on ens6"),
         ({"addresses": [Address(3, "10.0.1.101", 32)]}, "address 10.0.1.100 is not on ens6"),
-        ({"routes": []}, "table 100 has no default route by 10.0.1.1 on ens6"),
+        ({"routes": []}, "table 100 has no default route via 10.0.1.1 on ens6"),
         ({"routes": [Route(100, "0.0.0.0", 0, index=2, gateway="10.0.1.1")]}, "has no default route"),
         ({"routes": [Route(100, "0.0.0.0", 0, index=3, gateway="10.0.1.9")]}, "has no default route"),
         ({"link": None}, f"no link has the MAC {MAC}"),
@@ -280,7 +280,7 @@ class Renaming:
     def set_link(self, index: int, up: bool) -> None:
         self.link.up = self.link.carrier = up
 
-    def set_switches(self, index: int, values: dict[str, int]) -> None:
+    def set_sysctls(self, index: int, values: dict[str, int]) -> None:
         self.link.switches = values
 
     def add_address(self, address: Address) -> None:

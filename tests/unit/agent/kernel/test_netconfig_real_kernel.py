@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The real kernel: what a start and a stop leave in it, and what is read of it. A user namespace gives the rights."""
+"""Test start, stop and inspection against the real kernel. A user namespace provides the privileges."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def test_a_hosts_own_interface_stays_up() -> None:
 def test_a_clients_connection_and_who_is_in_its_way() -> None:
     need("rules and a TUN device", "sh", "-c", "nft add table ip tried && ip tuntap add mode tun")
     told = told_by("filter_steps.py")
-    assert told["stages"] == ["untranslated", "unanswered", "passed", "kept back", "stayed"]
+    assert told["stages"] == ["untranslated", "unanswered", "passed", "reply dropped", "stayed"]
     others = ["inet other input", "inet other forward"]
     assert told["droppers"] == [[], others, ["ip strict early", *others]]
     assert (told["links"], told["rules"]) == (["ens6", ""], ["7: from 10.0.2.0/24 blackhole"])

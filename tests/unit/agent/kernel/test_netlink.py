@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The netlink layer: what it makes of the kernel's bytes."""
+"""Test the encoding and parsing of netlink messages."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is sent and read for a client's connection. test_netconfig_real_kernel.py has it pass through a kernel."""
+"""Test the packets that the SYN probe sends and captures. test_netconfig_real_kernel.py runs it on a real kernel."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A start waits until udev has named the link that it is to configure."""
+"""Test that a start waits until udev has named the link."""
 
 from __future__ import annotations
 

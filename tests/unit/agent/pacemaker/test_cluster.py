@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is read out of Pacemaker's answers: who serves while something moves, what has failed, and since when."""
+"""Test parsing Pacemaker's state: the active node during a move, failures and timestamps."""
 
 from __future__ import annotations
 
@@ -217,7 +217,7 @@ def test_a_services_home_is_the_host_that_its_constraint_names() -> None:
 
 def test_a_cib_that_is_no_xml_is_refused_and_none_has_the_interface_alone() -> None:
     assert [each.resource for each in cluster.services("")] == ["eni"]
-    with pytest.raises(ValueError, match="no XML"):
+    with pytest.raises(ValueError, match="invalid XML"):
         cluster.services("<cib")
 
 

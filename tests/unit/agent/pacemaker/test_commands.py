@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever Pacemaker's commands print, there is an answer."""
+"""Test that the wrappers for Pacemaker's commands handle any output."""
 
 from __future__ import annotations
 

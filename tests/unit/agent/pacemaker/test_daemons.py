@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which of Pacemaker's daemons do not run."""
+"""Test the detection of Pacemaker daemons that are not running."""
 
 from __future__ import annotations
 

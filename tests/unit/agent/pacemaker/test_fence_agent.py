@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fence agent that counts a host as fenced once EC2 says that it has no power."""
+"""Test the fence agent that confirms that an instance is stopped or terminated."""
 
 from __future__ import annotations
 
@@ -224,7 +224,7 @@ def test_a_stopped_host_is_fenced(capsys: pytest.CaptureFixture[str]) -> None:
 def test_a_running_host_is_not(account: Any, capsys: pytest.CaptureFixture[str]) -> None:
     account.peer = "running"
     assert run(**OFF) == 1
-    assert capsys.readouterr().err == f"not fenced: EC2 says that {PEER} is running\n"
+    assert capsys.readouterr().err == f"not fenced: EC2 reports that {PEER} is running\n"
 
 
 def test_a_host_that_is_stopping_is_fenced_once_it_has_stopped(account: Any, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a service is called in Pacemaker."""
+"""Test the names of a service's Pacemaker resources and attributes."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF layer: parameters, meta-data, exit codes and reasons, logs, deadlines."""
+"""Test the OCF layer: parameters, meta-data, exit codes and reasons, logging and deadlines."""
 
 from __future__ import annotations
 

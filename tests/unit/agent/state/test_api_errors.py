@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""EC2's errors, counted for the metrics."""
+"""Test the EC2 error counts that the metrics export."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is remembered of starts that failed."""
+"""Test the count of consecutive failed starts."""
 
 from __future__ import annotations
 

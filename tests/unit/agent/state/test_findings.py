@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the slow check leaves for the monitors. Broken files are in test_corrupt_state_files.py."""
+"""Test the files that pass drift findings to the monitors. test_corrupt_state_files.py covers corrupt ones."""
 
 from __future__ import annotations
 

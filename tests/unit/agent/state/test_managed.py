@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What depends on the tool that built the cluster, and on an egress IP that has no clients yet."""
+"""Test behavior that depends on the tool that built the cluster, or on an egress IP that has no clients yet."""
 
 from __future__ import annotations
 

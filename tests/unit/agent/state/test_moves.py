@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The moves that a host remembers, for `evernat status`."""
+"""Test the failover history that `evernat status` shows."""
 
 from __future__ import annotations
 

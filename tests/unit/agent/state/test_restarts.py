@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The units that wait for a restart. Who notes them is in lifecycle/test_policy_rc.py."""
+"""Test the list of units that need a restart. lifecycle/test_policy_rc.py covers how they are recorded."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWS held back is added up, and worth a warning only if it lasts."""
+"""Test that throttled packets are summed, and cause a warning only if throttling persists."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Calls that take long, beside the watcher's rounds."""
+"""Test slow calls that run in a thread alongside the watcher's main loop."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where a line of the log goes. What it looks like is in pacemaker/test_ocf.py."""
+"""Test the destination of log lines. pacemaker/test_ocf.py covers their format."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever a parameter of an agent says: it is a value, or the agent tells which one is wrong."""
+"""Test that any OCF parameter text results in a value or in an error that names the parameter."""
 
 from __future__ import annotations
 

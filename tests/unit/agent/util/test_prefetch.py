@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Questions that a start asks while it is still being loaded."""
+"""Test the queries that a start runs while it imports its modules."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Other programs, and the line that says why one failed."""
+"""Test running external commands and formatting their failures."""
 
 from __future__ import annotations
 
