@@ -1,3 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What happens to the pair, for the journal, a webhook and an SNS topic."""
+"""Report cluster events, such as a failover or a lost node, to the journal, a webhook and an SNS topic.
+
+`alert` receives the events from Pacemaker, `spool` queues them on disk, and `delivery` sends them.
+"""

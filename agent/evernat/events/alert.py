@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An alert agent of Pacemaker: turns what happens to the pair into lines of the journal, and into files of the spool.
+"""Pacemaker alert agent: write cluster events to the journal and queue them for delivery.
 
-It asks nobody and waits for nobody. It runs as the user hacluster.
+Pacemaker runs the agent as the user hacluster and describes the event in CRM_alert_* environment variables. The agent
+makes no queries and never blocks; delivery.py sends the queued events later.
 """
 
 from __future__ import annotations
@@ -23,17 +24,25 @@ if TYPE_CHECKING:
 
 
 JOURNAL = "/run/systemd/journal/socket"
-NOTICE, WARNING = 5, 4  # syslog's
-AGENTS, WATCHER = ("eni", "eip"), "watch"  # how our resources begin
-CANCELLED = "1"  # Pacemaker's status of an operation that it has called off
-GROUP_UNIT = "/etc/systemd/system/evernat-group.service"  # there if hosts are replaced
+NOTICE, WARNING = 5, 4  # syslog priorities
+AGENTS, WATCHER = ("eni", "eip"), "watch"  # prefixes of our Pacemaker resource names
+CANCELLED = "1"  # Pacemaker's status code for a cancelled operation
+GROUP_UNIT = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
 LOST, JOINED = "host-lost", "host-joined"
 FAILED, DEGRADED = "failed", "degraded"
-ASK = "`sudo evernat status` there shows why"  # in a text until `deliver` knows the reason: no alert has it
+# Alerts carry no failure reason, so `evernat deliver` replaces this text with it. Keep the wording: it is matched in
+# queued events, which an older version may have written.
+REASON_PLACEHOLDER = "`sudo evernat status` there shows why"
 
 
 class Event:
-    """name: a word for programs. host: which one it is about. text: for people. service: empty if it is about none."""
+    """A cluster event that is worth reporting.
+
+    name: the machine-readable event type.
+    host: the affected node.
+    text: the human-readable message.
+    service: the name of the affected service (an egress IP and its routes), or empty.
+    """
 
     def __init__(self, name: str, host: str, text: str, is_bad: bool = False, service: str = "") -> None:
         self.name = name
@@ -44,23 +53,23 @@ class Event:
 
 
 def read_alert(environ: Mapping[str, str]) -> Event | None:
-    """What Pacemaker's alert means; None for what is everyday business."""
+    """Convert a Pacemaker alert to an event. Return None for routine alerts."""
     alert = {
         name: environ.get(f"CRM_alert_{name}", "") for name in ("kind", "node", "desc", "task", "rsc", "rc", "status")
     }
     kind, host = alert["kind"], alert["node"]
     if kind == "node":
         if alert["desc"] == "lost":
-            replaced = ". Unless it comes back by itself, AWS replaces it" if os.path.exists(GROUP_UNIT) else ""
+            replaced = ". AWS will replace it unless it recovers" if os.path.exists(GROUP_UNIT) else ""
             return Event(LOST, host, f"{host} is lost: it has left the cluster{replaced}", True)
         return Event(JOINED, host, f"{host} is in the cluster")
     if kind == "fencing":
         is_bad = alert["rc"] != "0"
         return Event("fencing-failed" if is_bad else "fenced", host, f"fencing: {alert['desc']}", is_bad)
-    return _of_operation(alert) if kind == "resource" else None
+    return _operation_event(alert) if kind == "resource" else None
 
 
-def _of_operation(alert: Mapping[str, str]) -> Event | None:
+def _operation_event(alert: Mapping[str, str]) -> Event | None:
     host, task, resource = alert["node"], alert["task"], alert["rsc"]
     agent, _unused, name = resource.partition("-")
     serves, service = agent in AGENTS, name if agent in (*AGENTS, WATCHER) else ""
@@ -69,11 +78,13 @@ def _of_operation(alert: Mapping[str, str]) -> Event | None:
         return None
     is_probe = task == "monitor" and alert["rc"] == str(ocf.OCF_NOT_RUNNING)
     if alert["rc"] == str(ocf.OCF_DEGRADED):
-        return Event(DEGRADED, host, f"{resource} on {host} serves, but needs attention: {ASK}", True, service)
+        return Event(
+            DEGRADED, host, f"{resource} on {host} is active but needs attention: {REASON_PLACEHOLDER}", True, service
+        )
     if alert["rc"] != "0" or alert["status"] not in ("0", ""):
         if is_probe and not serves:
             return None
-        return Event(FAILED, host, f"{task} of {resource} failed on {host}: {ASK}", True, service)
+        return Event(FAILED, host, f"{task} of {resource} failed on {host}: {REASON_PLACEHOLDER}", True, service)
     if serves and task in ("start", "migrate_from"):
         return Event("serves", host, f"{host} serves {whom}", service=service)
     if serves and task == "stop":
@@ -82,7 +93,7 @@ def _of_operation(alert: Mapping[str, str]) -> Event | None:
 
 
 def handle_alert(environ: Mapping[str, str]) -> int:
-    """The alert agent: journal, and spool. Always 0: Pacemaker could do nothing about it."""
+    """Log and queue one alert. Always return 0, because Pacemaker cannot act on a failure."""
     event = read_alert(environ)
     if event is None:
         return 0
@@ -99,10 +110,10 @@ def handle_alert(environ: Mapping[str, str]) -> int:
         }
     )
     settings = spool.read_settings()
-    # Each host hears of a host that comes or goes, that one itself too: the other one tells.
+    # Membership alerts reach every node, including the affected one. Only its peer queues the event.
     if event.name in (LOST, JOINED) and event.host == settings.get("host"):
         return 0
-    known = {
+    payload = {
         "pair": settings.get("pair"),
         "at": int(at),
         "event": event.name,
@@ -110,12 +121,12 @@ def handle_alert(environ: Mapping[str, str]) -> int:
         **service,
         "text": event.text,
     }
-    spool.enqueue_for_all(known, settings)
+    spool.enqueue_for_all(payload, settings)
     return 0
 
 
 def to_journal(fields: Mapping[str, str]) -> None:
-    """By the journal's own protocol. Never waits: a stuck journal holds nothing up."""
+    """Send an entry with journald's native protocol. The socket is nonblocking in case journald hangs."""
     lines = "".join(f"{name}={one_line(value)}\n" for name, value in fields.items())
     with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
         sender.setblocking(False)

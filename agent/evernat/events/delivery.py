@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat deliver`: sends the spool's files to a webhook and to an SNS topic, the oldest first.
+"""`evernat deliver`: send queued events to a webhook and an SNS topic, oldest first.
 
-A target that is away costs the cluster nothing. It runs as the user hacluster.
+systemd runs this as the user hacluster, apart from Pacemaker, so an unreachable target never delays the cluster.
 """
 
 from __future__ import annotations
@@ -23,68 +23,68 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-SEND_SECONDS = 10.0
-AGAIN_SECONDS = 5.0, 60.0  # the first pause after a failure, and the longest
-FRESH = 60.0  # seconds for which the cluster's last reason is this event's
-LATER = (408, 425, 429)  # HTTP's words for "not now" among those for "never"
-NEVER = ("InvalidParameter", "InvalidParameterValue", "ParameterValueInvalid")  # SNS's
+SEND_SECONDS = 10.0  # timeout of one request
+RETRY_SECONDS = 5.0, 60.0  # initial and maximum backoff after a failure
+REASON_MAX_AGE = 60.0  # seconds; for an older event, Pacemaker's latest reason may belong to another failure
+RETRYABLE_STATUSES = (408, 425, 429)  # every other HTTP 3xx or 4xx status is a permanent rejection
+PERMANENT_SNS_ERRORS = ("InvalidParameter", "InvalidParameterValue", "ParameterValueInvalid")  # never retried
 
 
 def explain(event: Mapping[str, Any], now: Callable[[], float] = time.time) -> Mapping[str, Any]:
-    """The event with the reason that Pacemaker keeps, in place of where to ask for it."""
+    """Return the event with the placeholder in its text replaced by the reason that Pacemaker recorded."""
     text = str(event.get("text", ""))
     at = event.get("at")
-    if alert.ASK not in text or not isinstance(at, int) or now() - at > FRESH:
+    if alert.REASON_PLACEHOLDER not in text or not isinstance(at, int) or now() - at > REASON_MAX_AGE:
         return event
     reason = ask_for_reason(str(event.get("event")), str(event.get("host")), str(event.get("service", "")))
-    return {**event, "text": text.replace(alert.ASK, reason)} if reason else event
+    return {**event, "text": text.replace(alert.REASON_PLACEHOLDER, reason)} if reason else event
 
 
 def ask_for_reason(name: str, host: str, service: str = "") -> str:
-    """Why an operation failed on a host, or what it complains of; empty where Pacemaker does not tell.
+    """Return the reason for a failed or degraded operation on a node, or "" if Pacemaker has none.
 
-    service: the one of several that the operation was for.
+    service: the service that the operation belongs to, if the cluster has several.
     """
     deadline = Deadline(SEND_SECONDS)
     children = [commands.begin(argv) for argv in (commands.MONITOR, commands.CIB)]
     (_unused, monitor), (_unused, cib) = [commands.end(child, deadline) for child in children]
     try:
         wanted = [each for each in cluster.services(cib) if service in ("", each.name)]
-        seen = [cluster.parse(monitor, cib, each).hosts.get(host) for each in wanted]
+        nodes = [cluster.parse(monitor, cib, each).hosts.get(host) for each in wanted]
     except ValueError:
         return ""
-    told = (about.monitor_message if name == alert.DEGRADED else about.failed for about in seen if about is not None)
-    return next(filter(None, told), "")
+    reasons = (node.monitor_message if name == alert.DEGRADED else node.failed for node in nodes if node is not None)
+    return next(filter(None, reasons), "")
 
 
 class Refused(Exception):
-    """A target has an event, and will never take it."""
+    """A permanent rejection of an event by a target."""
 
 
 class Target:
-    """Somebody who wants to be told. One that is away is asked less and less often, and holds up no other."""
+    """A destination for events. Each has its own exponential backoff, so a failing one does not block the others."""
 
     def __init__(self, name: str, send: Callable[[Mapping[str, Any], Mapping[str, Any]], None], log: Log) -> None:
         self.name = name
-        self.due = 0.0  # monotonic seconds
+        self.due = 0.0  # time of the next attempt, in monotonic seconds
         self._send = send
         self._log = log
-        self._pause = AGAIN_SECONDS[0]
-        self._told = ""
+        self._pause = RETRY_SECONDS[0]
+        self._last_error = ""
 
     def tick(self, path: str, now: Callable[[], float]) -> None:
-        trouble = self._try(path)
-        if not trouble:
-            self._pause, self._told = AGAIN_SECONDS[0], ""
+        error = self._try(path)
+        if not error:
+            self._pause, self._last_error = RETRY_SECONDS[0], ""
             return
-        if trouble != self._told:
-            self._log("warning", action="deliver", target=self.name, reason=trouble)
-        self._told = trouble
+        if error != self._last_error:
+            self._log("warning", action="deliver", target=self.name, reason=error)
+        self._last_error = error
         self.due = now() + self._pause
-        self._pause = min(self._pause * 2, AGAIN_SECONDS[1])
+        self._pause = min(self._pause * 2, RETRY_SECONDS[1])
 
     def _try(self, path: str) -> str:
-        """Why it could not be sent; empty if it was, or if it is no event."""
+        """Send and remove one spool file. Return the error if the event needs a retry, otherwise ""."""
         from _evernat_core.api import ApiError
 
         try:
@@ -92,11 +92,11 @@ class Target:
                 event = json.load(file)
             self._send(explain(event), spool.read_settings())
         except FileNotFoundError:
-            return ""  # the spool was full, and this one the oldest
-        except Refused as error:  # what comes after it must not wait for ever
+            return ""  # dropped from a full spool in the meantime
+        except Refused as error:  # drop the event, or it would block the queue forever
             self._log("warning", action="deliver", target=self.name, dropped=event.get("text"), reason=str(error))
         except ValueError:
-            pass  # half an event, of a host that lost its power
+            pass  # the file was truncated by a power loss
         except (ApiError, OSError) as error:
             return str(error)
         with contextlib.suppress(OSError):
@@ -109,7 +109,7 @@ def deliver(
     now: Callable[[], float] = time.monotonic,
     sleep: Callable[[float], None] = time.sleep,
 ) -> int:
-    """Send all that waits, however long the targets are away. Returns 0 once nothing waits any more."""
+    """Send all queued events, retrying without a time limit. Return 0 once the spool is empty."""
     if targets is None:
         log = Log("evernat", os.environ)
         targets = [Target(name, send, log) for name, send in SENDERS.items()]
@@ -122,36 +122,36 @@ def deliver(
                 target.tick(oldest, now)
         pause = min(target.due for target, _unused in waiting) - now()
         if pause > 0:
-            sleep(min(pause, AGAIN_SECONDS[0]))  # something new may have come for another
+            sleep(min(pause, RETRY_SECONDS[0]))  # another target may have new events
 
 
 def _post(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
-    """To a webhook, as JSON. Raises ApiError, or Refused. Its URL may be a secret, and is in no error."""
+    """POST the event to the webhook as JSON. Raise ApiError or Refused, without the URL, which may be a secret."""
     from _evernat_core.api import ApiError
     from evernat.aws.http_client import HttpClient
 
     try:
-        server = HttpClient(str(settings[spool.WEBHOOK]), "the webhook")
+        client = HttpClient(str(settings[spool.WEBHOOK]), "the webhook")
     except ValueError:
-        raise Refused("the webhook's URL is none") from None
-    headers = {"Host": server.host_header, "Content-Type": "application/json"}
+        raise Refused("the webhook URL is invalid") from None
+    headers = {"Host": client.host_header, "Content-Type": "application/json"}
     token = settings.get("token")
     if token:
         headers["Authorization"] = f"Bearer {token}"
     try:
-        answer = server.request("POST", server.target, headers, json.dumps(event).encode(), SEND_SECONDS)
+        response = client.request("POST", client.target, headers, json.dumps(event).encode(), SEND_SECONDS)
     except ApiError as error:
         if error.code != "BadAnswer":
             raise
-        raise ApiError(error.code, "the webhook's URL or its answer is no HTTP") from None
-    if 300 <= answer.status < 500 and answer.status not in LATER:
-        raise Refused(f"the webhook answered HTTP {answer.status}")
-    if not 200 <= answer.status < 300:
-        raise ApiError("Unavailable", f"the webhook answered HTTP {answer.status}")
+        raise ApiError(error.code, "the webhook URL or its response is not valid HTTP") from None
+    if 300 <= response.status < 500 and response.status not in RETRYABLE_STATUSES:
+        raise Refused(f"the webhook answered HTTP {response.status}")
+    if not 200 <= response.status < 300:
+        raise ApiError("Unavailable", f"the webhook answered HTTP {response.status}")
 
 
 def _publish(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
-    """To an SNS topic, in the topic's own region. Raises ApiError, or Refused."""
+    """Publish the event to the SNS topic, in the topic's region. Raise ApiError or Refused."""
     from _evernat_core.api import ApiError
     from evernat.aws import session
 
@@ -160,19 +160,19 @@ def _publish(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     try:
         session.service_client("sns", region).ask(message_of(event, topic), SEND_SECONDS)
     except ApiError as error:
-        if error.code in NEVER:
+        if error.code in PERMANENT_SNS_ERRORS:
             raise Refused(str(error)) from error
         raise
 
 
 def region_of(arn: str) -> str:
-    """The region that an ARN names: arn:PARTITION:SERVICE:REGION:ACCOUNT:NAME."""
+    """Return the region of an ARN (arn:PARTITION:SERVICE:REGION:ACCOUNT:NAME)."""
     parts = arn.split(":")
     return parts[3] if len(parts) > 5 else ""
 
 
 def message_of(event: Mapping[str, Any], topic: str) -> dict[str, str]:
-    """The parameters of SNS's Publish. A FIFO topic wants a group, in which it keeps the order, and an id for each."""
+    """Build the parameters of SNS Publish. A FIFO topic also needs an ordering group and a deduplication ID."""
     message = json.dumps(event)
     kind = [str(event.get("level", "")).upper(), event.get("kind")] if event.get("kind") else []
     words = [event.get("event"), *kind, event.get("service")]
@@ -180,7 +180,7 @@ def message_of(event: Mapping[str, Any], topic: str) -> dict[str, str]:
     parameters = {
         "Action": "Publish",
         "TopicArn": topic,
-        "Subject": subject[:100],  # SNS takes no longer one
+        "Subject": subject[:100],  # the SNS limit
         "Message": message,
     }
     if topic.endswith(".fifo"):

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Events that wait to be sent, as files, and the settings that say to whom."""
+"""On-disk queue of cluster events: one JSON file per event, in one directory per target (webhook or SNS topic).
+
+The alert agent, the health check and the Spot handler add events. `evernat deliver` sends and removes them.
+"""
 
 from __future__ import annotations
 
@@ -15,14 +18,17 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-SETTINGS = "/etc/evernat/events.json"  # written by the role monitoring; without it nobody is told
+SETTINGS = "/etc/evernat/events.json"  # written by the monitoring role; without it, nothing is sent
 FOLDER = "/var/lib/evernat/events"
-MOST = 1000  # files; the oldest go first
-WEBHOOK, TOPIC = "webhook", "topic"  # names of settings and of the spool's folders
+MAX_FILES = 1000  # per target; the oldest are dropped first
+WEBHOOK, TOPIC = "webhook", "topic"  # target names: keys in SETTINGS and subdirectories of FOLDER
 
 
 def read_settings() -> dict[str, Any]:
-    """pair, host, region, and what is used of webhook, token and topic; empty where nobody is to be told."""
+    """Return the notification settings, or {} if notifications are not configured.
+
+    The keys are `pair` (the cluster name), `host`, `region`, and optionally `webhook`, `token` and `topic`.
+    """
     try:
         with open(SETTINGS, encoding="utf-8") as file:
             settings = json.load(file)
@@ -32,26 +38,26 @@ def read_settings() -> dict[str, Any]:
 
 
 def enqueue(event: Mapping[str, Any], target: str) -> None:
-    """Keep an event until `deliver` has told a target. Where there is no room, it is in the journal alone."""
+    """Queue an event for one target. If the disk is full, the event appears only in the journal."""
     with contextlib.suppress(OSError):
         files = waiting(target)
-        for old in files[: max(0, len(files) - MOST + 1)]:
+        for old in files[: max(0, len(files) - MAX_FILES + 1)]:
             os.unlink(old)
         name = f"{time.time_ns()}-{os.getpid()}.json"
-        with open(f"{FOLDER}/{name}", "w", encoding="utf-8") as file:  # not in the target's folder before it is whole
+        with open(f"{FOLDER}/{name}", "w", encoding="utf-8") as file:  # renamed into the queue once complete
             json.dump(event, file)
         os.rename(f"{FOLDER}/{name}", f"{FOLDER}/{target}/{name}")
 
 
 def enqueue_for_all(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
-    """For each target that there is."""
+    """Queue an event for every configured target."""
     for target in (WEBHOOK, TOPIC):
         if settings.get(target):
             enqueue(event, target)
 
 
 def waiting(target: str) -> list[str]:
-    """What a target has not been told yet, the oldest first."""
+    """Return the paths of a target's undelivered events, oldest first."""
     try:
         names = sorted(os.listdir(f"{FOLDER}/{target}"))
     except OSError:

@@ -1,3 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an instance does of itself as it boots and ends: its interface, and its Auto Scaling group."""
+"""Hooks that systemd and the package manager run during the life of a NAT instance.
+
+They handle boot, shutdown, Spot interruptions, Auto Scaling group membership and package upgrades.
+"""

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Attaches this host's interface for the clients if the instance has started without it. Runs before Corosync.
+"""`evernat attach`: attach this node's client-facing ENI at boot if it is missing. systemd runs it before Corosync.
 
-An Auto Scaling group starts an instance with one interface. The one for the clients is this host's own. If another
-instance has it, that is this host's former one, which is on its way out. So it is never taken from anybody.
+In a multi-AZ cluster each node has a second ENI of its own for client traffic, but an Auto Scaling group launches a
+replacement instance with only one. If the ENI is attached elsewhere, it is on the instance being replaced, which is
+terminating. This module therefore waits for the ENI and never detaches it.
 """
 
 from __future__ import annotations
@@ -27,18 +28,18 @@ if TYPE_CHECKING:
     from _evernat_core.api import Clock
 
 
-SECONDS = 60.0  # for all of it: Corosync starts afterwards in any case, and systemd tries this again
-ID_SECONDS = 10.0
-LINK_SECONDS = 15.0
-APPLY_SECONDS = 20.0
-AGAIN_SECONDS = 1.0  # between two looks while another instance has the interface
-LAST_SECONDS = 5.0  # with less time left, the engine may tell of that, and not of the instance that has the interface
-HELD = "HolderAlive"  # the engine's code for an interface that is not to be taken
+TOTAL_SECONDS = 60.0  # overall timeout; Corosync then starts regardless, and systemd retries this command
+ID_SECONDS = 10.0  # timeout for reading the instance ID
+LINK_SECONDS = 15.0  # timeout for the network device to appear
+APPLY_SECONDS = 20.0  # timeout for applying the NAT rules
+RETRY_SECONDS = 1.0  # between attempts while another instance has the ENI
+MIN_ATTEMPT_SECONDS = 5.0  # with less time left, eni_move may report a timeout instead of the ENI's holder
+IN_USE = "HolderAlive"  # eni_move's error code for an ENI that it may not detach
 
 
 def main() -> int:
-    """0 once all interfaces are here."""
-    log, deadline = Log("evernat-attach", os.environ), Deadline(SECONDS)
+    """Attach every missing ENI. Return 0 if all are present afterwards."""
+    log, deadline = Log("evernat-attach", os.environ), Deadline(TOTAL_SECONDS)
     with Netlink() as kernel:
         macs = {link.mac for link in kernel.links()}
     wanted = missing(saved_cib.read(), macs)
@@ -46,9 +47,9 @@ def main() -> int:
 
 
 def missing(services: Iterable[Mapping[str, str]], macs: Collection[str]) -> list[Mapping[str, str]]:
-    """The services whose interface is not here, one for each interface. Pure.
+    """Return the parameters of one service for each ENI whose MAC is not in `macs`. No I/O.
 
-    A service that only other hosts have gives this one no interface.
+    A service that runs only on other nodes has no ENI on this one.
     """
     found = {each["mac_address"]: each for each in services if "mac_address" in each and "allocation_id" in each}
     return [each for mac, each in found.items() if mac not in macs]
@@ -57,23 +58,23 @@ def missing(services: Iterable[Mapping[str, str]], macs: Collection[str]) -> lis
 def attach(
     client: eni_move.Client, clock: Clock, interface_id: str, instance_id: str, deadline: float
 ) -> eni_move.Outcome:
-    """Attach the interface as soon as nobody has it. Raises MoveError."""
+    """Attach the ENI as soon as it is available. Raise MoveError on failure."""
     wanted = Wanted(interface_id, instance_id, force="never", wait=False)
     while True:
         try:
             return eni_move.move(
-                client, clock, wanted, deadline, may_take=lambda held: "it is not taken from a running instance"
+                client, clock, wanted, deadline, may_take=lambda held: "it is never detached from a running instance"
             )
         except eni_move.MoveError as error:
-            if error.code != HELD or clock.now() + LAST_SECONDS >= deadline:
+            if error.code != IN_USE or clock.now() + MIN_ATTEMPT_SECONDS >= deadline:
                 raise
-        clock.sleep(AGAIN_SECONDS)
+        clock.sleep(RETRY_SECONDS)
 
 
 def bring(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
-    """Attach an interface, and wait for its link. 0 if that went well; else the log says why not.
+    """Attach an ENI and wait for its link. Return 0 on success; otherwise log the error and return 1.
 
-    parameters: interface_id, mac_address and region; endpoint and data_path if there are any.
+    parameters: interface_id, mac_address and region, and optionally endpoint and data_path.
     """
     from evernat.aws import session
     from evernat.aws.imds import Metadata, find_instance_id
@@ -85,19 +86,19 @@ def bring(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
         own_id = find_instance_id(metadata, min(ID_SECONDS, deadline.left()))
         attach(client, MonotonicClock(), interface_id, own_id, deadline.at)
         if netconfig.wait_for_link(mac, deadline.part(LINK_SECONDS)) is None:
-            raise netconfig.HostError(f"EC2 has attached it, but no link with the MAC {mac} has come")
+            raise netconfig.HostError(f"EC2 attached it, but no link with the MAC {mac} appeared")
     except (ApiError, eni_move.MoveError, netconfig.HostError) as error:
         log(
             "error",
             action="attach",
             eni=interface_id,
-            reason=f"this host can't serve its clients, because their interface is not attached: {error}",
-            next="it is tried again every 30 s; to see who has the interface, run"
+            reason=f"this node cannot forward traffic, because its client-facing ENI is not attached: {error}",
+            next="retrying every 30 s; to see which instance has the ENI, run"
             f" aws ec2 describe-network-interfaces --region {region} --network-interface-ids {interface_id}",
         )
         return 1
     log("notice", action="attach", eni=interface_id, seconds=deadline.spent())
-    if "data_path" in parameters:  # some of its rules are the link's
+    if "data_path" in parameters:  # some data path rules depend on the link
         done = run([parameters["data_path"], "apply"], APPLY_SECONDS)
         if done.returncode:
             log("warning", action="attach", reason=f"the watcher will repair the data path: {failure_reason(done)}")

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has this host's Auto Scaling group leave it alone while a person has stopped it. systemd runs it.
+"""`evernat group`: keep the Auto Scaling group from replacing an instance that an operator has stopped.
 
-The group takes a stopped instance for a lost one: it would terminate it, and start another one. So a host that is
-stopped puts itself into Standby, which the group heeds, and leaves Standby at its next boot.
+The group treats a stopped instance as failed: it would terminate it and launch another. The instance therefore enters
+the group's Standby state when it powers off, and leaves it at the next boot. systemd runs this at boot and at shutdown.
+The process started at boot also watches for Spot interruptions (spot.py).
 """
 
 from __future__ import annotations
@@ -29,23 +30,23 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 
-STANDBY, IN_SERVICE = "Standby", "InService"
+STANDBY, IN_SERVICE = "Standby", "InService"  # Auto Scaling lifecycle states
 # A launch lifecycle hook holds an instance in these states for some minutes after its launch or ExitStandby.
 PENDING = ("Pending", "Pending:Wait", "Pending:Proceed")
-ENDING = {"instance-stop", "instance-retirement"}  # of the events that AWS plans
-OFF = {"poweroff.target", "halt.target"}  # what systemd goes to; a reboot has another one
-JOBS = ["systemctl", "list-jobs", "--plain", "--no-legend"]
-# A shutdown waits so long for AWS, beside the end of the cluster.
+AWS_STOP_EVENTS = {"instance-stop", "instance-retirement"}  # scheduled events with which AWS stops an instance
+POWER_OFF_TARGETS = {"poweroff.target", "halt.target"}  # systemd targets; a reboot uses another one
+LIST_JOBS = ["systemctl", "list-jobs", "--plain", "--no-legend"]
+# Time limit for the AWS calls at shutdown, which run while the cluster stops.
 STOP_SECONDS = 6.0
-# Until then, EC2 has shown that it is ending an instance. One that still runs was switched off from within.
+# EC2 reports a stop or termination within this time. An instance that is still `running` was shut down from its OS.
 RUNNING_SECONDS = 3.0
-LOOK_AGAIN_SECONDS = 0.5
+POLL_INTERVAL = 0.5
 CALL_SECONDS = 5.0
-AGAIN_SECONDS = 5.0, 300.0  # between two tries after a boot: rarer the longer it takes
+RETRY_SECONDS = 5.0, 300.0  # initial and maximum backoff after a boot
 
 
 class Aws:
-    """What is asked of AWS for this host. Each call raises ApiError."""
+    """The EC2 and Auto Scaling calls for this instance. Every method can raise ApiError."""
 
     def __init__(self, parameters: Mapping[str, str]) -> None:
         region, metadata = parameters["region"], Metadata()
@@ -57,8 +58,8 @@ class Aws:
         return find_instance_id(self._metadata, seconds)
 
     def status(self, seconds: float) -> tuple[str, set[str]]:
-        asked = {"InstanceId.1": self.own_id(seconds), "IncludeAllInstances": "true"}
-        return read_status(self._ec2.ask({"Action": "DescribeInstanceStatus", **asked}, seconds))
+        parameters = {"InstanceId.1": self.own_id(seconds), "IncludeAllInstances": "true"}
+        return read_status(self._ec2.ask({"Action": "DescribeInstanceStatus", **parameters}, seconds))
 
     def membership(self, seconds: float) -> tuple[str, str]:
         return read_membership(self._ask("DescribeAutoScalingInstances", seconds))
@@ -70,20 +71,24 @@ class Aws:
         self._ask("ExitStandby", seconds, AutoScalingGroupName=group)
 
     def _ask(self, action: str, seconds: float, **more: str) -> Element:
-        asked = {"Action": action, "InstanceIds.member.1": self.own_id(seconds), **more}
-        return self._scaling.ask(asked, seconds)
+        parameters = {"Action": action, "InstanceIds.member.1": self.own_id(seconds), **more}
+        return self._scaling.ask(parameters, seconds)
 
 
 def main(arguments: Sequence[str]) -> int:
     log = Log("evernat-group", os.environ)
     if list(arguments) == ["stop"]:
         services = saved_cib.read()
-        # EC2 stops no spot instance: one that is switched off ends.
-        if services and OFF & {*run(JOBS, CALL_SECONDS).stdout.split()} and not spot.is_spot(Metadata()):
+        # These Spot Instances cannot be stopped: powering one off terminates it.
+        if (
+            services
+            and POWER_OFF_TARGETS & {*run(LIST_JOBS, CALL_SECONDS).stdout.split()}
+            and not spot.is_spot(Metadata())
+        ):
             stop(Aws(services[0]), log)
         return 0
-    while not (services := saved_cib.read()):  # a new host, whose cluster is just being made
-        time.sleep(AGAIN_SECONDS[0])
+    while not (services := saved_cib.read()):  # a new node whose cluster is still being configured
+        time.sleep(RETRY_SECONDS[0])
     notices = threading.Thread(target=spot.follow, args=(Metadata(), log))
     notices.start()
     boot(Aws(services[0]), log)
@@ -92,7 +97,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def stop(aws: Aws, log: Log) -> None:
-    """Enter Standby, unless this host is terminated."""
+    """Enter Standby, unless the instance is to be replaced (see `should_keep`)."""
     deadline = Deadline(STOP_SECONDS, time.monotonic)
     try:
         group, _state = aws.membership(deadline.left())
@@ -100,82 +105,83 @@ def stop(aws: Aws, log: Log) -> None:
             return
         state, events = aws.status(deadline.left())
         while state == "running" and deadline.spent() < RUNNING_SECONDS:
-            time.sleep(LOOK_AGAIN_SECONDS)
+            time.sleep(POLL_INTERVAL)
             state, events = aws.status(deadline.left())
-        if not stays(state, events):
+        if not should_keep(state, events):
             return
         aws.enter_standby(group, deadline.left())
     except ApiError as error:
-        reason = f"AWS will replace this host, because its group was not told that a person has stopped it: {error}"
+        reason = f"AWS will replace this instance, because it could not enter Auto Scaling Standby: {error}"
         log("warning", action="stop", reason=reason)
         return
-    log("notice", action="stop", group=group, reason="a person has stopped this host, so AWS won't replace it")
+    log("notice", action="stop", group=group, reason="an operator stopped this instance, so AWS won't replace it")
 
 
-def stays(state: str, events: set[str]) -> bool:
-    """Whether the group is to keep an instance that is being switched off. Pure.
+def should_keep(state: str, events: set[str]) -> bool:
+    """Return whether the group should keep an instance that is powering off. No I/O.
 
-    It is to replace one that is terminated, or that AWS stops by itself because the hardware fails.
+    The group should replace an instance that is being terminated, or that AWS stops because of failing hardware.
     """
-    return state != "shutting-down" and not events & ENDING
+    return state != "shutting-down" and not events & AWS_STOP_EVENTS
 
 
 def boot(aws: Aws, log: Log) -> None:
-    """Leave Standby, and tell the other hosts which instance this one is. Ends once both is done."""
-    told, is_watched, is_known = "", False, False
-    pause, longest = AGAIN_SECONDS
-    while not (is_watched and is_known):
-        is_known = is_known or introduce(aws)
-        if not is_watched:
+    """Leave Standby and publish the instance ID to the other nodes. Retry until both have succeeded."""
+    last_problem, has_rejoined, is_published = "", False, False
+    pause, longest = RETRY_SECONDS
+    while not (has_rejoined and is_published):
+        is_published = is_published or publish_instance_id(aws)
+        if not has_rejoined:
             problem = rejoin(aws, log)
-            if problem and problem != told:
+            if problem and problem != last_problem:
                 log("warning", action="boot", reason=problem)
-            told, is_watched = problem, not problem
-        if not (is_watched and is_known):
+            last_problem, has_rejoined = problem, not problem
+        if not (has_rejoined and is_published):
             time.sleep(pause)
             pause = min(2 * pause, longest)
 
 
 def rejoin(aws: Aws, log: Log) -> str:
-    """Why the group doesn't look after this host yet. Empty if it does, or if there is no group."""
+    """Leave Standby. Return why the group does not manage the instance yet; "" if it does or there is no group."""
     try:
         group, state = aws.membership(CALL_SECONDS)
         if state == STANDBY:
             aws.exit_standby(group, CALL_SECONDS)
-            log("notice", action="boot", group=group, reason="AWS replaces this host again if it is lost")
+            log("notice", action="boot", group=group, reason="left Standby, so AWS replaces this instance if it fails")
     except ApiError as error:
-        return f"AWS may not replace this host if it is lost: {error}"
-    return "" if state in ("", STANDBY, IN_SERVICE, *PENDING) else f"this host is {state} in its group {group}"
+        return f"AWS might not replace this instance if it fails: {error}"
+    return "" if state in ("", STANDBY, IN_SERVICE, *PENDING) else f"this instance is {state} in its group {group}"
 
 
-def introduce(aws: Aws) -> bool:
-    """Write into Pacemaker's settings which instance this is.
+def publish_instance_id(aws: Aws) -> bool:
+    """Store the instance ID as a permanent node attribute in the CIB. Return whether it was written.
 
-    Not while this host is alone: each write makes its settings look newer, and they may come from an old image. Nor
-    while Pacemaker moves something: a write has it plan anew.
+    Skip the write while this node is alone: every write raises the version of its CIB, which may come from an old
+    image. Also skip it during a transition, because a write makes Pacemaker recompute the transition.
     """
     try:
         if not (sees_others() and is_idle()):
             return False
-        note = ["crm_attribute", "--lifetime", "forever", "--name", NOTE, "--update", aws.own_id(CALL_SECONDS)]
+        command = ["crm_attribute", "--lifetime", "forever", "--name", NOTE, "--update", aws.own_id(CALL_SECONDS)]
     except ApiError:
         return False
-    return run(note, CALL_SECONDS).returncode == 0
+    return run(command, CALL_SECONDS).returncode == 0
 
 
-def read_status(answer: Element) -> tuple[str, set[str]]:
-    """The state of this instance, and what AWS has planned for it. Raises ApiError."""
-    state = answer.findtext(".//{*}instanceState/{*}name")
+def read_status(response: Element) -> tuple[str, set[str]]:
+    """Return the instance state and the codes of its pending scheduled events. Raise ApiError if it is absent."""
+    state = response.findtext(".//{*}instanceState/{*}name")
     if state is None:
-        raise ApiError("BadAnswer", "EC2 does not know this instance")
-    events = answer.iterfind(".//{*}eventsSet/{*}item")
-    due = [each for each in events if not (each.findtext("{*}description") or "").startswith("[")]  # [Completed], say
+        raise ApiError("BadAnswer", "EC2 returned no status for this instance")
+    events = response.iterfind(".//{*}eventsSet/{*}item")
+    # Past events have a prefix such as "[Completed]" in their description.
+    due = [each for each in events if not (each.findtext("{*}description") or "").startswith("[")]
     return state, {each.findtext("{*}code") or "" for each in due}
 
 
-def read_membership(answer: Element) -> tuple[str, str]:
-    """The group's name, and the state of this host in it. Both are empty without a group."""
-    found = answer.find(".//{*}AutoScalingInstances/{*}member")
+def read_membership(response: Element) -> tuple[str, str]:
+    """Return the group name and the instance's lifecycle state. Both are empty if it is in no group."""
+    found = response.find(".//{*}AutoScalingInstances/{*}member")
     if found is None:
         return "", ""
     return found.findtext("{*}AutoScalingGroupName") or "", found.findtext("{*}LifecycleState") or ""

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A host that shuts down or reboots first hands over what it serves. Its clients notice nothing of it.
+"""`evernat handover`: switch traffic over to the peer before this node shuts down or reboots.
 
-Pacemaker alone would stop a service on this host, and start it on the other one after that.
+A switchover does not interrupt the clients. Without it, Pacemaker would first stop NAT on this node and only then start
+it on the peer.
 """
 
 from __future__ import annotations
@@ -21,12 +22,12 @@ if TYPE_CHECKING:
 
 MOVE = ["/usr/local/bin/evernat", "move", "--from"]
 STATE = ["systemctl", "is-system-running"]
-CALL_SECONDS = 2.0
-MOVE_SECONDS = 20.0  # a shutdown waits no longer for it
+CALL_SECONDS = 2.0  # timeout of a local query
+MOVE_SECONDS = 20.0  # the longest that the switchover may delay a shutdown
 
 
 def main() -> int:
-    """systemd calls it when the unit stops. That has a meaning only in a shutdown: others restart the unit, too."""
+    """Switch over if the system is shutting down. systemd calls this on every stop of the unit, even a restart."""
     if run(STATE, CALL_SECONDS).stdout.strip() != "stopping":
         return 0
     log, began = Log("evernat-handover", os.environ), time.monotonic()
@@ -35,7 +36,7 @@ def main() -> int:
         log(
             "warning",
             action="handover",
-            reason=f"the other host takes over only after this one: {failure_reason(done)}",
+            reason=f"the switchover failed, so the peer takes over only after this node stops: {failure_reason(done)}",
         )
     else:
         log("notice", action="handover", seconds=time.monotonic() - began, moved=done.stdout)
@@ -43,10 +44,10 @@ def main() -> int:
 
 
 def own_name() -> str:
-    """What the cluster calls this host."""
+    """Return this node's name in the cluster."""
     return run(OWN_NAME, CALL_SECONDS).stdout.strip()
 
 
 def hand_over(name: str, seconds: float) -> subprocess.CompletedProcess[str]:
-    """Have the other hosts serve what the host of this name does, by a planned move."""
+    """Run `evernat move` to switch all services of the named node over to other nodes."""
     return run([*MOVE, name], seconds)

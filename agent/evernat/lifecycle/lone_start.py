@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lets a host serve alone where EC2 shows that the other one does not. systemd starts it with Corosync.
+"""`evernat alone`: let a node that boots without its peer become active if EC2 shows that the peer is not.
 
-A Corosync that starts alone has no quorum before it hears the other host, because that one may serve. But EC2 attaches
-the interface to one host only. So a host that has it, or could take it from nobody who runs, need not wait.
+After a start, Corosync has no quorum until it has seen the peer (wait_for_all), because the peer may be active. But EC2
+attaches the floating ENI, which carries the NAT traffic, to only one instance. The wait can therefore be cancelled if
+the ENI is attached here, unattached, or on a stopped or impaired instance. systemd starts this with Corosync.
 """
 
 from __future__ import annotations
@@ -27,55 +28,55 @@ if TYPE_CHECKING:
 
     from evernat.resources.eni.settings import Settings
 
-JOIN_SECONDS = 10.0  # for the other host, which may be booting too
-POLL_SECONDS, ASK_SECONDS = 1.0, 10.0  # between two looks: until then, and after it
+JOIN_SECONDS = 10.0  # time for the peer to join, since it may be booting too
+POLL_SECONDS, EC2_POLL_SECONDS = 1.0, 10.0  # poll intervals before and after JOIN_SECONDS
 COMMAND_SECONDS = 5.0
-WAITS = ["corosync-cmapctl", "-g", "runtime.votequorum.wait_for_all_status"]
-WAIT_NO_LONGER = ["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"]
+READ_WAIT_FOR_ALL = ["corosync-cmapctl", "-g", "runtime.votequorum.wait_for_all_status"]
+CANCEL_WAIT_FOR_ALL = ["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"]
 
 
 def main() -> int:
-    """Ends when Corosync no longer waits, or does not run."""
+    """Poll until Corosync no longer waits for the peer or is not running."""
     log = Log("evernat-alone", {})
     settings = _read_settings()
-    if settings is None:  # a new host, which serves nothing yet
+    if settings is None:  # a new node without a configured resource
         return 0
-    ask = eni_witness.connect(settings, settings.interface_id)
-    began, told = time.monotonic(), ""
+    observe = eni_witness.connect(settings, settings.interface_id)
+    began, last_problem = time.monotonic(), ""
     while _waits():
         is_late = time.monotonic() - began >= JOIN_SECONDS
-        found, problem = evaluate(lambda: _is_here(settings.mac_address), ask if is_late else None)
+        found, problem = evaluate(lambda: _is_here(settings.mac_address), observe if is_late else None)
         if found:
-            done = run(WAIT_NO_LONGER, COMMAND_SECONDS)
+            done = run(CANCEL_WAIT_FOR_ALL, COMMAND_SECONDS)
             if done.returncode == 0:
-                log("notice", action="alone", reason=f"this host does not wait for the other one: {found}")
+                log("notice", action="alone", reason=f"starting without the peer: {found}")
                 return 0
             problem = failure_reason(done)
-        if problem and problem != told:
-            log("warning", action="alone", reason=f"this host waits for the other one: {problem}")
-            told = problem
-        time.sleep(ASK_SECONDS if is_late else POLL_SECONDS)
+        if problem and problem != last_problem:
+            log("warning", action="alone", reason=f"waiting for the peer: {problem}")
+            last_problem = problem
+        time.sleep(EC2_POLL_SECONDS if is_late else POLL_SECONDS)
     return 0
 
 
-def evaluate(is_here: Callable[[], bool], ask: Callable[[], eni_witness.Observation] | None) -> tuple[str, str]:
-    """Why this host may serve alone, and why it may not; one is empty, or both while it is too early to tell.
+def evaluate(is_here: Callable[[], bool], observe: Callable[[], eni_witness.Observation] | None) -> tuple[str, str]:
+    """Return (why this node may start alone, why it may not). One is empty, or both if it is too early to decide.
 
-    ask: EC2; None while the other host is given the time to join.
+    observe: reads the ENI's holder from EC2; None while the peer still has time to join.
     """
     if is_here():
         return OURS, ""
-    if ask is None:
+    if observe is None:
         return "", ""
     try:
-        who = ask().who
+        who = observe().who
     except (ApiError, Failure) as error:
-        return "", f"EC2 does not say who has the interface: {error}"
+        return "", f"could not read the floating ENI's attachment from EC2: {error}"
     return (who, "") if who in (NOBODY, OURS, OFF, IMPAIRED) else ("", who)
 
 
 def _waits() -> bool:
-    return run(WAITS, COMMAND_SECONDS).stdout.strip().endswith("= 1")
+    return run(READ_WAIT_FOR_ALL, COMMAND_SECONDS).stdout.strip().endswith("= 1")
 
 
 def _is_here(mac: str) -> bool:
@@ -87,7 +88,7 @@ def _is_here(mac: str) -> bool:
 
 
 def _read_settings() -> Settings | None:
-    """The interface's parameters, as Pacemaker has them on the disk; None if there is none."""
+    """Read the ENI resource's parameters from the CIB on disk. Return None if they are missing or invalid."""
     from evernat.resources.eni.agent import AGENT
 
     try:

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restarts that an upgrade of Debian's packages asks for, and that wait while this host serves.
+"""`evernat policy`: defer the daemon restarts of a Debian package upgrade while this node is active.
 
-Whoever upgrades the packages, their own scripts restart the cluster, and ask /usr/sbin/policy-rc.d before. A company's
-patch run does so on both hosts at once. A restart of the host that serves would move what it serves.
+The packages' maintainer scripts restart the cluster daemons, after consulting /usr/sbin/policy-rc.d, which calls this
+module. A restart on the active node would cause a failover, and a company-wide patch run upgrades both nodes at once.
 """
 
 from __future__ import annotations
@@ -18,29 +18,29 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-ALLOWED, FORBIDDEN = 104, 101  # as policy-rc.d's exit codes have it
+ALLOWED, FORBIDDEN = 104, 101  # exit codes of the policy-rc.d interface
 COMMAND_SECONDS = 10.0
 
 
 def main(arguments: Sequence[str]) -> int:
-    """The answer to a package's script: `UNIT ACTION`, as policy-rc.d gets them. `waiting` lists what waits."""
+    """Allow or forbid `UNIT ACTION`, the arguments of policy-rc.d. With `waiting`, list the deferred restarts."""
     if list(arguments) == ["waiting"]:
         sys.stdout.write("".join(f"{unit}\n" for unit in restarts.waiting()))
         return 0
     unit, action = [*arguments, "", ""][:2]
     unit = unit if unit.endswith(".service") else f"{unit}.service"
     is_upgrade = action == "restart" or (action == "stop" and not _is_removed(unit))
-    if unit not in restarts.DAEMONS or not is_upgrade or not _serves():
+    if unit not in restarts.DAEMONS or not is_upgrade or not _is_active():
         return ALLOWED
     if unit not in restarts.waiting():
-        restarts.record(unit, _process_of(unit))
+        restarts.record(unit, _main_pid(unit))
     later = fixes.RESTART_LATER[managed.read_tool()]
-    sys.stderr.write(f"evernat: {unit} is not restarted now, because this host serves. {later}\n")
+    sys.stderr.write(f"evernat: {unit} is not restarted now, because this node is active. {later}\n")
     return FORBIDDEN
 
 
-def _serves() -> bool:
-    from evernat.health import snapshot  # takes a while to load, and packages ask for each of their services
+def _is_active() -> bool:
+    from evernat.health import snapshot  # slow to import, and policy-rc.d runs for every upgraded unit
 
     return any(True for _service in snapshot.settings_here())
 
@@ -50,5 +50,5 @@ def _is_removed(unit: str) -> bool:
     return run(query, COMMAND_SECONDS).stdout in ("deinstall", "purge")
 
 
-def _process_of(unit: str) -> str:
+def _main_pid(unit: str) -> str:
     return run(["systemctl", "show", "--property=MainPID", "--value", unit], COMMAND_SECONDS).stdout.strip() or "0"

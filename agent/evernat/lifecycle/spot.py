@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gives up what this host serves before AWS takes it back. AWS does so with spot instances, two minutes after a notice.
+"""Switch traffic over to the peer when this Spot Instance receives an interruption notice.
 
-The notice may come late or never. Then the other host takes over as from any host that is lost.
+AWS reclaims the instance two minutes after the notice. If the notice comes late or not at all, the peer takes over as
+after any node failure. `evernat group` (autoscaling.py) runs `follow` in a thread.
 """
 
 from __future__ import annotations
@@ -25,27 +26,27 @@ if TYPE_CHECKING:
 
 
 SPOT = "spot"
-LIFE_CYCLE, NOTICE = "instance-life-cycle", "spot/instance-action"
-ASK_SECONDS = 5.0  # between two looks, as AWS recommends
-CALL_SECONDS = 2.0
-MOVE_SECONDS = 100.0
-EVENT = "taken-back"
+LIFE_CYCLE, NOTICE = "instance-life-cycle", "spot/instance-action"  # instance metadata paths
+POLL_SECONDS = 5.0  # the interval that AWS recommends
+CALL_SECONDS = 2.0  # timeout of a metadata request or a local command
+MOVE_SECONDS = 100.0  # timeout of the switchover
+EVENT = "taken-back"  # event name in the journal and in notifications
 
 
 def follow(metadata: Metadata, log: Log) -> None:
-    """Returns at once if this is no spot instance, else never."""
+    """Poll for interruption notices forever. Return at once if this is not a Spot Instance."""
     while (found := is_spot(metadata)) is None:
-        time.sleep(ASK_SECONDS)
+        time.sleep(POLL_SECONDS)
     if not found:
         return
-    told = ""
+    last_notice = ""
     while True:
-        told = poll_notice(metadata, log, told)
-        time.sleep(ASK_SECONDS)
+        last_notice = poll_notice(metadata, log, last_notice)
+        time.sleep(POLL_SECONDS)
 
 
 def is_spot(metadata: Metadata) -> bool | None:
-    """None if the metadata service does not answer."""
+    """Return whether this is a Spot Instance, or None if the metadata service does not respond."""
     try:
         return metadata.item(LIFE_CYCLE, CALL_SECONDS) == SPOT
     except NoSuchItem:
@@ -54,18 +55,18 @@ def is_spot(metadata: Metadata) -> bool | None:
         return None
 
 
-def poll_notice(metadata: Metadata, log: Log, told: str) -> str:
-    """Heed the notice, if there is one. told: the one that is known. Returns that of now."""
+def poll_notice(metadata: Metadata, log: Log, last_notice: str) -> str:
+    """Act on the interruption notice, if any. Return the latest notice, to be passed to the next call."""
     try:
         notice = metadata.item(NOTICE, CALL_SECONDS)
-    except ApiError:  # there is none, or the next answer tells it
-        return told
-    leave(log, taken_back_at(notice, time.time()), is_news=notice != told)
+    except ApiError:  # no notice, or a transient error that the next poll covers
+        return last_notice
+    leave(log, taken_back_at(notice, time.time()), is_new=notice != last_notice)
     return notice
 
 
 def taken_back_at(notice: str, now: float) -> int:
-    """When AWS ends this host, in seconds of the epoch. Pure. A notice that can't be read is one all the same."""
+    """Return the interruption time in seconds since the epoch. A malformed notice still counts, and yields `now`."""
     try:
         at = datetime.strptime(json.loads(notice)["time"], "%Y-%m-%dT%H:%M:%SZ")
     except (ValueError, LookupError, TypeError):
@@ -73,22 +74,22 @@ def taken_back_at(notice: str, now: float) -> int:
     return int(at.replace(tzinfo=timezone.utc).timestamp())
 
 
-def leave(log: Log, at: int, is_news: bool) -> None:
-    """Tell it, and have the other host serve. Repeated, because something may have come back, or was refused."""
+def leave(log: Log, at: int, is_new: bool) -> None:
+    """Report a new notice and switch over. Run at every poll: a switchover can be refused or a service can return."""
     name = own_name()
-    if is_news:
-        _tell(name, at)
+    if is_new:
+        _report_interruption(name, at)
         run(["attrd_updater", "--name", TAKEN_BACK, "--update", str(at)], CALL_SECONDS)
     began = time.monotonic()
     done = hand_over(name, MOVE_SECONDS)
     if done.returncode:
-        log("warning", action="leave", reason=f"the other host does not take over yet: {failure_reason(done)}")
-    elif is_news:
+        log("warning", action="leave", reason=f"the peer has not taken over yet: {failure_reason(done)}")
+    elif is_new:
         log("notice", action="leave", seconds=time.monotonic() - began, told=done.stdout)
 
 
-def _tell(name: str, at: int) -> None:
-    text = f"AWS takes {name} back at {time.strftime('%H:%M:%S', time.localtime(at))}, because it is a spot instance"
+def _report_interruption(name: str, at: int) -> None:
+    text = f"AWS reclaims {name} at {time.strftime('%H:%M:%S', time.localtime(at))}, because it is a Spot Instance"
     alert.to_journal(
         {
             "MESSAGE": text,

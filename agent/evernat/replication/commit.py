@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A start's part: the replica of the active host's connections is put into this kernel while EC2 moves the interface.
+"""Load the replica of the peer's connections into this kernel's conntrack table (`conntrackd -c`).
 
-Whatever is wrong with conntrackd is logged and fails no start: connections are lost then, and the interface is served.
+A resource start runs this commit in a thread while EC2 moves the ENI or Elastic IP. A conntrackd error is logged but
+never fails the start: existing connections are then lost, but NAT works.
 """
 
 from __future__ import annotations
@@ -25,18 +26,21 @@ if TYPE_CHECKING:
     Run = Callable[[Sequence[str], float], str]
 
 
-COMMIT_SECONDS = 10.0  # about 10 us a connection: enough for a million
-COMMIT_AGAIN_SECONDS = 0.2
-REFUSED_SECONDS = 2.0  # conntrackd that refuses a commit for as long costs no more of a start's time
-COMPARE_SECONDS = 10.0
+COMMIT_SECONDS = 10.0  # timeout; at about 10 us per connection, enough for a million
+RETRY_INTERVAL = 0.2  # seconds between attempts
+RETRY_SECONDS = 2.0  # a failing commit is retried for this long, to limit the delay of the start
+RESYNC_SECONDS = 10.0  # timeout of each command that follows the commit
 
 
 class Commit:
-    """The commit of the external cache, beside whatever else a start does meanwhile.
+    """A background commit of conntrackd's external cache, which holds the replica.
 
-    flows: connections in the cache when it began; None if conntrackd did not tell. whole: whether the Follower took it
-    for whole. seconds: what it took, None while it is not done. error: why it failed, if it did. What is refused
-    is asked for again: without the commit every connection dies.
+    A failed commit is retried, because every client connection breaks without it.
+
+    flows: the number of cached connections at the start; None if conntrackd did not report it.
+    whole: whether the Follower considered the replica complete.
+    seconds: the duration; None until the commit has succeeded.
+    error: the reason for a failure, or empty.
     """
 
     def __init__(
@@ -46,55 +50,60 @@ class Commit:
         service: str = "",
         data_path: str | None = None,
     ) -> None:
-        """service: which one is taken, where the pair has several. data_path: its command, which has the fast path."""
+        """Start the commit.
+
+        service: the service being started, if the cluster has several.
+        data_path: the data path command, which manages the fast path.
+        """
         self.flows: int | None = None
         self.whole = markers.read_state(service)
         self._service = service
         self._data_path = data_path
         self.seconds: float | None = None
         self.error = ""
-        self._compared = False
+        self._resynced = False
         self._run = run or conntrackd.run_command
         self._now = now
         self._began = now()
         self._done = threading.Event()
-        threading.Thread(target=self._work, daemon=True).start()
+        threading.Thread(target=self._commit_and_resync, daemon=True).start()
 
     def join(self, deadline: Deadline) -> None:
-        """Wait for its end, as far as the deadline and COMMIT_SECONDS from its beginning allow."""
+        """Wait for the commit, until the deadline or COMMIT_SECONDS after its start, whichever comes first."""
         left = min(deadline.left(), max(0.0, self._began + COMMIT_SECONDS - self._now()))
         if not self._done.wait(left):
-            self.error = self.error or f"it was not done within {self._now() - self._began:.1f} s"
+            self.error = self.error or f"the commit did not finish within {self._now() - self._began:.1f} s"
 
     def afterwards(self) -> list[str]:
-        """What is left to do once the ENI is in service: options of conntrackd, in their order.
+        """Return the conntrackd options to run, in order, once this node is active.
 
-        What was committed is this host's own now: a later commit must not bring back connections that have ended. And
-        the other host, which asks for this one's connections as soon as the ENI answers, must be told of all.
+        The committed connections belong to this node, so the external cache is flushed: a later commit must not revive
+        closed ones. The internal cache must be in sync with the kernel (-R), because the peer requests all connections
+        as soon as this node answers its probes.
         """
-        done = ["-f external"] if self._compared else ["-f external", "-R"]
-        return [*done, "-n"] if self._service else done  # the other host may serve another service still
+        done = ["-f external"] if self._resynced else ["-f external", "-R"]
+        return [*done, "-n"] if self._service else done  # the peer may still be active for another service
 
-    def _work(self) -> None:
+    def _commit_and_resync(self) -> None:
         markers.mark(self._began, self._service)
         self.error = self._commit()
-        while self.error and self._now() - self._began < REFUSED_SECONDS:
-            time.sleep(COMMIT_AGAIN_SECONDS)
+        while self.error and self._now() - self._began < RETRY_SECONDS:
+            time.sleep(RETRY_INTERVAL)
             self.error = self._commit()
         self._done.set()
         if self.error:
             return
         if self._data_path and os.path.exists(FAST_PATH):
             with contextlib.suppress(ReplicaError):
-                self._run([self._data_path, "fast-path"], COMPARE_SECONDS)  # gives TCP connections that lack it a state
-        # A large commit makes more events than conntrackd can hear (of 100 000, 13 000 were in its internal cache
-        # then). Nobody waits for this, and it is mostly over before the link comes.
+                self._run([self._data_path, "fast-path"], RESYNC_SECONDS)  # set the state of TCP entries without one
+        # A large commit emits more events than conntrackd can receive (13,000 of 100,000 reached its internal cache),
+        # so resync with the kernel. Nothing waits for this, and it usually ends before the link appears.
         with contextlib.suppress(ReplicaError):
-            self._run([conntrackd.COMMAND, "-R"], COMPARE_SECONDS)
-            self._compared = True
+            self._run([conntrackd.COMMAND, "-R"], RESYNC_SECONDS)
+            self._resynced = True
 
     def _commit(self) -> str:
-        """Returns why it failed, if it did."""
+        """Attempt the commit once. Return the error, or "" on success."""
         try:
             self.flows = conntrackd.parse_statistics(
                 self._run([conntrackd.COMMAND, "-s"], conntrackd.STATISTICS_SECONDS), self._now()

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""conntrackd, which replicates connections: its commands, and what it tells of itself."""
+"""Run conntrackd commands and parse their output, for the resource agents, the watcher and the health check.
+
+conntrackd is the daemon that replicates the kernel's connection tracking table between the NAT nodes.
+"""
 
 from __future__ import annotations
 
@@ -18,20 +21,22 @@ if TYPE_CHECKING:
 
 
 COMMAND = "conntrackd"
-FIRST = 1  # of this host's conntrackds. A second one is there for a second host that shares services with this one
-SETTINGS = "/etc/conntrackd/conntrackd-{}.conf"  # of a further one
-REQUEST_SECONDS = 5.0
-STATISTICS_SECONDS = 2.0
+FIRST = 1  # number of the default daemon; a node with two peers runs a second one for the second peer
+SETTINGS = "/etc/conntrackd/conntrackd-{}.conf"  # configuration file of an additional daemon, by number
+REQUEST_SECONDS = 5.0  # timeout of a flush or resync command
+STATISTICS_SECONDS = 2.0  # timeout of `conntrackd -s`
 
 
 class ReplicaError(Exception):
-    """conntrackd did not do what it was asked to."""
+    """A failed conntrackd command, or output that cannot be parsed."""
 
 
 class Statistics:
-    """What `conntrackd -s` told. replicated: connections of the other host; received: packets.
+    """The counters of `conntrackd -s`.
 
-    errors: events and messages that were lost or could not be used, since conntrackd began.
+    replicated: the peer's connections in the external cache.
+    received: packets received from the peer.
+    errors: events and messages that were lost or unusable since conntrackd started.
     """
 
     def __init__(self, replicated: int, received: int, errors: int) -> None:
@@ -41,7 +46,7 @@ class Statistics:
 
 
 class Sample:
-    """Statistics at a time (monotonic seconds): connections in the external cache, packets from the peer."""
+    """The external cache size (`flows`) and the packets received from the peer, at monotonic time `at`."""
 
     def __init__(self, at: float, flows: int, received: int) -> None:
         self.at = at
@@ -50,19 +55,19 @@ class Sample:
 
 
 def parse_statistics(text: str, at: float) -> Sample:
-    """Raises ReplicaError where one of the two numbers is not told."""
+    """Parse `conntrackd -s` into a sample. Raise ReplicaError if either counter is missing."""
     statistics = read_statistics(text)
     return Sample(at, statistics.replicated, statistics.received)
 
 
 def read_statistics(text: str) -> Statistics:
-    """Raises ReplicaError where it is not told how many connections are replicated, or what the other host has sent."""
+    """Parse `conntrackd -s`. Raise ReplicaError if the cache size or the received packet count is missing."""
     _unused, _unused, external = text.partition("cache external:")
     cache, _unused, network = external.partition("UDP traffic")
     replicated = _number_after("current active connections:", cache)
     received = _number_before("Pckts recv", network)
     if replicated is None or received is None:
-        raise ReplicaError(f"conntrackd -s told neither of cache and traffic: {text[:200]!r}")
+        raise ReplicaError(f"conntrackd -s printed no cache or traffic statistics: {text[:200]!r}")
     errors = sum(
         _number_before(name, network) or 0 for name in ("Error send", "Error recv", "Malformed msgs", "Lost msgs")
     )
@@ -70,21 +75,21 @@ def read_statistics(text: str) -> Statistics:
 
 
 def read_backlog(text: str) -> int | None:
-    """Out of `conntrackd -s queue`: messages that the other host has not confirmed yet; None if it does not tell."""
+    """Return the number of unacknowledged messages in the output of `conntrackd -s queue`, or None if absent."""
     return _number_after("current elements:", text.partition("queue rsqueue:")[2])
 
 
 def command(number: int) -> list[str]:
-    """By which one of this host's conntrackds is asked."""
+    """Return the command prefix that addresses the conntrackd with this number."""
     return [COMMAND] if number == FIRST else [COMMAND, "-C", SETTINGS.format(number)]
 
 
 def run_in_background(options: Sequence[str], number: int = FIRST) -> None:
-    """Ask conntrackd for one thing after the other, without waiting. Raises ReplicaError."""
-    asked = " ".join(command(number))
+    """Run conntrackd once per option, in order, without waiting. Raise ReplicaError if the launch fails."""
+    prefix = " ".join(command(number))
     try:
         subprocess.Popen(
-            ["sh", "-c", "; ".join(f"{asked} {option}" for option in options)],
+            ["sh", "-c", "; ".join(f"{prefix} {option}" for option in options)],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
@@ -95,7 +100,7 @@ def run_in_background(options: Sequence[str], number: int = FIRST) -> None:
 
 
 def run_command(argv: Sequence[str], seconds: float) -> str:
-    """What a command printed. Raises ReplicaError if it fails or takes longer."""
+    """Run a command and return its output. Raise ReplicaError if it fails or times out."""
     done = process.run(argv, seconds)
     if done.returncode != 0:
         raise ReplicaError(process.failure_reason(done))
@@ -103,7 +108,7 @@ def run_command(argv: Sequence[str], seconds: float) -> str:
 
 
 def runner(number: int) -> Run:
-    """As run_command. What is for conntrackd goes to this one."""
+    """Return a variant of `run_command` that directs conntrackd commands to the daemon with this number."""
 
     def run(argv: Sequence[str], seconds: float) -> str:
         return run_command([*command(number), *argv[1:]] if argv[0] == COMMAND else argv, seconds)
@@ -112,7 +117,7 @@ def runner(number: int) -> Run:
 
 
 def identity(number: int = FIRST) -> object:
-    """What tells one conntrackd from the next: each makes its socket anew. None without one."""
+    """Return a value that changes when conntrackd restarts and recreates its socket; None without a socket."""
     try:
         found = os.stat("/run/conntrackd.ctl" if number == FIRST else f"/run/conntrackd-{number}.ctl")
     except OSError:

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The watcher's part: keeps the standby's replica whole while the interface is elsewhere.
+"""Keep the standby's replica of the active node's connections complete ("whole").
 
-It asks the active host for all connections, knows when they have come, and clears this kernel of those that are over.
+The watcher daemon runs a Follower in a thread. It requests a full resync from the peer's conntrackd, detects when the
+resync has finished, and deletes the stale conntrack entries that remain from when this node was active.
 """
 
 from __future__ import annotations
@@ -23,33 +24,35 @@ if TYPE_CHECKING:
     Run = Callable[[Sequence[str], float], str]
 
 
-ANSWER_SECONDS = 2.5  # conntrackd says something each second, and asks again for what it missed
-SETTLED_FLOWS, SETTLED_SHARE = 100, 0.01  # growth in a second that is everyday business, not the answer to a request
-ANSWERED_SECONDS = 60.0  # by then the answer is here: a table that still grows as fast grows by itself
-ASK_AGAIN_SECONDS = 10.0
-SILENT_SECONDS = 10.0
-BOOT_SECONDS = 2.0  # who is silent for less has not booted meanwhile, and has its connections still
-SERVED_SECONDS = 2.0  # how long the ENI must have answered elsewhere for its connections here to be over
-START_SECONDS = 600.0  # longer than any start takes
+RESYNC_MIN_SECONDS = 2.5  # conntrackd sends a message every second and requests missed ones again
+# A replica that grows by less than this per second (in entries, or as a share of its size) shows normal traffic rather
+# than a resync in progress.
+SETTLED_FLOWS, SETTLED_SHARE = 100, 0.01
+RESYNC_MAX_SECONDS = 60.0  # a resync has finished by then; further rapid growth is real traffic
+RETRY_SECONDS = 10.0  # an unanswered resync request is repeated after this time
+SILENT_SECONDS = 10.0  # without packets from the peer for this long, the replica is out of date
+BOOT_SECONDS = 2.0  # a peer that was silent for less has not rebooted and still has its connections
+PEER_ACTIVE_SECONDS = 2.0  # once the peer has been active for this long, local conntrack entries are stale
+START_SECONDS = 600.0  # upper bound for the duration of a resource start
 
 
-def is_whole(asked: Sample, before: Sample, now: Sample) -> bool:
-    """Whether the answer to a request for all connections has come.
+def is_whole(requested: Sample, before: Sample, now: Sample) -> bool:
+    """Return whether a requested resync has finished, so that the replica is complete.
 
-    asked: as the request was sent. before, now: two samples after it. The peer must have been heard since. What comes
-    must be no more than what connections that come and go make up, because the answer comes at once and in one piece.
+    `requested` was sampled when the request was sent; `before` and `now` are later samples. The peer must have sent
+    packets since the request. A resync arrives at once in a single burst, so growth must be back to normal.
     """
-    if now.at - asked.at < ANSWER_SECONDS or now.received <= asked.received or now.at <= before.at:
+    if now.at - requested.at < RESYNC_MIN_SECONDS or now.received <= requested.received or now.at <= before.at:
         return False
     growth = (now.flows - before.flows) / (now.at - before.at)
-    return growth < max(SETTLED_FLOWS, SETTLED_SHARE * now.flows) or now.at - asked.at > ANSWERED_SECONDS
+    return growth < max(SETTLED_FLOWS, SETTLED_SHARE * now.flows) or now.at - requested.at > RESYNC_MAX_SECONDS
 
 
 class Follower:
-    """Looks after the replica, one step a second, in a thread of its own: conntrackd may be slow to answer.
+    """A thread that maintains the replica once a second, so that a slow conntrackd cannot block the watcher.
 
-    `whole` tells whether all connections of the other host are here, `why` why that is thought: empty before the first
-    judgement.
+    whole: whether this node has all of the peer's connections.
+    why: the reason for that value; empty before the first evaluation.
     """
 
     def __init__(
@@ -60,29 +63,33 @@ class Follower:
         alone: Callable[[], AbstractContextManager[bool]] = lambda: contextlib.nullcontext(True),
         service: str = "",
     ) -> None:
-        """alone: no start begins while it lasts, if it is true. service: which one, where the pair has several."""
+        """Set up the follower without starting its thread.
+
+        alone: returns a lock that keeps a start from beginning, and yields whether it was acquired.
+        service: the service to follow, if the cluster has several.
+        """
         self.whole = False
         self.why = ""
-        self._seen: tuple[bool, bool] | None = None  # nothing was observed yet
+        self._seen: tuple[bool, bool] | None = None  # None until the first observation
         self._changed = threading.Event()
         self._run = run or conntrackd.run_command
         self._daemon = daemon or conntrackd.identity
         self._now = now
         self._service = service
-        self._alone = alone  # what a start has committed is needed as soon as it has the ENI
-        self._known: object = None  # the daemon that was there in the last step
+        self._alone = alone  # protects the entries that a concurrent start has just committed
+        self._last_daemon: object = None  # identity of conntrackd in the previous step
         self._was_here = self._answered = False
         self._served_since: float | None = None
         self._silent_since: float | None = None
-        self._asked: Sample | None = None
-        self._before: Sample | None = None
-        self._heard = 0.0
+        self._requested: Sample | None = None
+        self._previous: Sample | None = None
+        self._received_at = 0.0
 
     def start(self) -> None:
         threading.Thread(target=self._follow, daemon=True).start()
 
     def observe(self, here: bool, answers: bool) -> None:
-        """What the watcher saw: the ENI is on this host; it answers from elsewhere. A change is looked into at once."""
+        """Record whether the service is active here and whether the peer answers for it. A change wakes the thread."""
         if (here, answers) != self._seen:
             self._seen = here, answers
             self._changed.set()
@@ -94,38 +101,38 @@ class Follower:
             self.step()
 
     def step(self) -> None:
-        """Look, ask, judge."""
+        """Sample conntrackd, request a resync if needed, and update `whole`."""
         if self._seen is None:
             return
         here, answers = self._seen
         daemon = self._daemon()
-        is_new, self._known = daemon != self._known, daemon
-        # A new holder has its connections in the kernel as soon as it answers, not when the old one loses the ENI.
+        is_new, self._last_daemon = daemon != self._last_daemon, daemon
+        # The new active node has its connections once it answers probes, not when the old one loses the ENI.
         moved = (self._was_here and not here) or (answers and not self._answered)
         is_back = self._is_back(here, answers)
         self._was_here, self._answered = here, answers
         if here:
-            self._hold(is_new)
+            self._step_active(is_new)
         elif daemon is None:
-            self._tell(False, "conntrackd does not run")
-            self._asked = None
+            self._publish(False, "conntrackd is not running")
+            self._requested = None
         else:
             try:
-                self._stand_by(is_new or moved, answers, is_back)
+                self._step_standby(is_new or moved, answers, is_back)
             except ReplicaError as error:
-                self._tell(False, str(error))
-                self._asked = None
+                self._publish(False, str(error))
+                self._requested = None
 
-    def _hold(self, is_new: bool) -> None:
-        """The holder's own kernel is the truth. What a new daemon has missed, the other host has missed, too."""
-        self._served_since = self._asked = self._before = None
-        self._tell(True, "it is here")
-        if is_new and self._known is not None:
-            with contextlib.suppress(ReplicaError):  # the other host asks as well, once it hears nothing
+    def _step_active(self, is_new: bool) -> None:
+        """Treat the local kernel as authoritative. After a conntrackd restart, resend what the peer has missed."""
+        self._served_since = self._requested = self._previous = None
+        self._publish(True, "it is here")
+        if is_new and self._last_daemon is not None:
+            with contextlib.suppress(ReplicaError):  # the peer also requests a resync after a silence
                 self._run([conntrackd.COMMAND, "-B"], conntrackd.REQUEST_SECONDS)
 
     def _is_back(self, here: bool, answers: bool) -> bool:
-        """Whether the ENI answers again after a silence that is long enough for its holder to have booted."""
+        """Return whether the active node answers again after a silence long enough for a reboot."""
         since = self._silent_since
         if here or answers:
             self._silent_since = None
@@ -133,47 +140,50 @@ class Follower:
             self._silent_since = self._now()
         return answers and since is not None and self._now() - since >= BOOT_SECONDS
 
-    def _stand_by(self, ask: bool, answers: bool, is_back: bool) -> None:
+    def _step_standby(self, resync: bool, answers: bool, is_back: bool) -> None:
         self._clear_kernel()
         now = self._sample()
-        if is_back or (answers and self._is_heard_again(now)):
-            # Nobody has told what ended meanwhile. Such a connection would be in the way of a new one with its port.
-            # While nobody serves the ENI this replica is all that is left of them.
+        if is_back or (answers and self._is_receiving_again(now)):
+            # Flush the replica: connections that closed during the silence were not reported and would block new ones
+            # on the same port. Do so only now: while no node is active, the replica is the only copy.
             self._run([conntrackd.COMMAND, "-f", "external"], conntrackd.REQUEST_SECONDS)
-            self._heard, ask = now.at, True
-        if ask or self._asked is None or self._is_lost(now):
+            self._received_at, resync = now.at, True
+        if resync or self._requested is None or self._is_lost(now):
             self._run([conntrackd.COMMAND, "-n"], conntrackd.REQUEST_SECONDS)
-            self._asked = self._before = now
-            self._heard = self._heard or now.at
-            self._tell(False, "the other host was asked for its connections")
-        elif self._before is not None:
-            if now.received > self._before.received:
-                self._heard = now.at
-            if not self.whole and is_whole(self._asked, self._before, now):
-                self._tell(True, f"{now.flows} connections")
-            elif self.whole and now.at - self._heard > SILENT_SECONDS:
-                self._tell(False, f"conntrackd of the other host was not heard for {SILENT_SECONDS:.0f} s")
-            self._before = now
+            self._requested = self._previous = now
+            self._received_at = self._received_at or now.at
+            self._publish(False, "requested a resync from the peer")
+        elif self._previous is not None:
+            if now.received > self._previous.received:
+                self._received_at = now.at
+            if not self.whole and is_whole(self._requested, self._previous, now):
+                self._publish(True, f"{now.flows} connections")
+            elif self.whole and now.at - self._received_at > SILENT_SECONDS:
+                self._publish(False, f"the peer's conntrackd has been silent for {SILENT_SECONDS:.0f} s")
+            self._previous = now
 
-    def _is_heard_again(self, now: Sample) -> bool:
-        is_heard = self._before is not None and now.received > self._before.received
-        return is_heard and now.at - self._heard > SILENT_SECONDS
+    def _is_receiving_again(self, now: Sample) -> bool:
+        has_received = self._previous is not None and now.received > self._previous.received
+        return has_received and now.at - self._received_at > SILENT_SECONDS
 
     def _is_lost(self, now: Sample) -> bool:
-        """Whether a request had no answer, or its answer has become old."""
-        asked = self._asked
-        return asked is not None and not self.whole and now.at - max(asked.at, self._heard) > ASK_AGAIN_SECONDS
+        """Return whether a resync request went unanswered or its result is out of date."""
+        requested = self._requested
+        return (
+            requested is not None and not self.whole and now.at - max(requested.at, self._received_at) > RETRY_SECONDS
+        )
 
     def _clear_kernel(self) -> None:
-        """Connections that were here are the other host's now: one that has ended there must not come back."""
+        """Delete local conntrack entries once the peer is active, so that connections closed there cannot revive."""
         now = self._now()
         if not self._answered:
             self._served_since = None
         elif self._served_since is None:
             self._served_since = now
-        elif now - self._served_since >= SERVED_SECONDS and self._are_over(now, self._served_since):
+        elif now - self._served_since >= PEER_ACTIVE_SECONDS and self._has_stale_entries(now, self._served_since):
             with self._alone() as alone:
-                if alone and self._are_over(now, self._served_since):  # a start may have come and gone meanwhile
+                # Check again under the lock: a start may have run in the meantime.
+                if alone and self._has_stale_entries(now, self._served_since):
                     self._clear()
 
     def _clear(self) -> None:
@@ -181,8 +191,8 @@ class Follower:
             os.unlink(markers.MARK)
         self._run([conntrackd.COMMAND, "-F"], conntrackd.REQUEST_SECONDS)
 
-    def _are_over(self, now: float, served_since: float) -> bool:
-        """Not what a start has only just committed: the other host's last answers may be younger than that."""
+    def _has_stale_entries(self, now: float, served_since: float) -> bool:
+        """Return whether local entries are stale. Spare a fresh commit: the peer's last replies may come after it."""
         try:
             began = markers.marked(self._service)
         except (OSError, ValueError):
@@ -194,9 +204,9 @@ class Follower:
             self._run([conntrackd.COMMAND, "-s"], conntrackd.STATISTICS_SECONDS), self._now()
         )
 
-    def _tell(self, whole: bool, why: str) -> None:
+    def _publish(self, whole: bool, why: str) -> None:
         file = markers.path_for(self._service, markers.STATE)
-        # It may not have been written, for want of room.
+        # An earlier write may have failed because /run was full.
         if whole != markers.read_state(self._service) or not os.path.exists(file):
             with contextlib.suppress(OSError):
                 markers.write(file, "1" if whole else "0")
@@ -204,9 +214,9 @@ class Follower:
 
 
 class MultiServiceFollower(Follower):
-    """For a pair with several services: this host may serve others, whose connections stay.
+    """A follower for one of several services. It keeps the entries of other services, which may be active here.
 
-    public_ip: by which the connections of this service are known. A start of any service brings those of all.
+    `public_ip` identifies this service's connections. A start of any service commits the connections of all.
     """
 
     def __init__(
@@ -217,13 +227,13 @@ class MultiServiceFollower(Follower):
         run: Run | None = None,
         link: int = conntrackd.FIRST,
     ) -> None:
-        """link: the number of the conntrackd that replicates this service's connections."""
+        """Follow `service` through the conntrackd with the number `link`."""
         run = run or conntrackd.runner(link)
         super().__init__(run, lambda: conntrackd.identity(link), alone=alone, service=service)
         self._public_ip = public_ip
         self._cleared_at = 0.0
 
-    def _are_over(self, now: float, served_since: float) -> bool:
+    def _has_stale_entries(self, now: float, served_since: float) -> bool:
         try:
             last = markers.marked()
         except (OSError, ValueError):
@@ -231,9 +241,9 @@ class MultiServiceFollower(Follower):
         if last is None or last < self._cleared_at:
             return False
         is_new_here = not os.path.exists(markers.path_for(self._service, markers.MARK))
-        return is_new_here or super()._are_over(now, served_since)
+        return is_new_here or super()._has_stale_entries(now, served_since)
 
     def _clear(self) -> None:
         self._cleared_at = self._now()
-        with contextlib.suppress(ReplicaError):  # it fails where there is none
+        with contextlib.suppress(ReplicaError):  # conntrack -D fails if nothing matches
             self._run(["conntrack", "-D", "-f", "ipv4", "--reply-dst", self._public_ip], conntrackd.REQUEST_SECONDS)

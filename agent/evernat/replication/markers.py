@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is written down of the replica in /run, for the next start and for the watcher."""
+"""Marker files in /run through which a resource start and the watcher share the state of conntrack replication.
+
+The replica is the standby's copy of the active node's connections. A start (commit.py) records when it loaded the
+replica into the kernel; the watcher (follower.py) records whether the replica is complete.
+"""
 
 from __future__ import annotations
 
@@ -14,19 +18,19 @@ if TYPE_CHECKING:
     Run = Callable[[Sequence[str], float], str]
 
 
-# This kernel may hold connections of the clients, since a start that began at the time within (monotonic seconds).
+# Holds the monotonic time of the last start. While it exists, the kernel may have client connections.
 MARK = "/run/evernat-connections"
-# What the Follower thinks of the replica, for a start to tell.
+# Holds "1" if the replica is complete, otherwise "0". A start logs the value.
 STATE = "/run/evernat-replica"
 
 
 def path_for(service: str, path: str) -> str:
-    """The file of one service, where the pair has several. service: the id of its Elastic IP, or empty."""
+    """Return the per-service variant of a path. `service` is an Elastic IP's allocation ID, or empty for none."""
     return f"{path}-{service}" if service else path
 
 
 def read_state(service: str = "") -> bool:
-    """Whether the Follower takes the replica for whole; False where none has told."""
+    """Return whether the replica is recorded as complete; False if there is no record."""
     try:
         with open(path_for(service, STATE), "rb") as file:
             return file.read().strip() == b"1"
@@ -35,19 +39,22 @@ def read_state(service: str = "") -> bool:
 
 
 def mark(began: float, service: str = "") -> None:
-    """Where /run is full there is none: that connections live on counts for more than that old ones are cleared."""
+    """Record the time of a start.
+
+    If /run is full, leave no marker: keeping live connections matters more than clearing stale ones.
+    """
     for path in dict.fromkeys((MARK, path_for(service, MARK))):
         try:
             write(path, str(began))
         except OSError:
             with contextlib.suppress(OSError):
-                os.unlink(path)  # an empty one would have what is committed now cleared
+                os.unlink(path)  # an empty marker would make the Follower flush the new entries
 
 
 def marked(service: str = "") -> float | None:
-    """When the last start of a service on this host began, of any service without one; None where none did.
+    """Return when the service's last start began here (any service's, if none is given); None without a marker.
 
-    Raises ValueError or OSError for a mark that cannot be read.
+    Raise ValueError or OSError if the marker is unreadable.
     """
     try:
         with open(path_for(service, MARK)) as file:

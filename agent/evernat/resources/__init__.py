@@ -1,3 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every kind of service does on a host, whatever moves: an interface (`eni/`), or an Elastic IP (`eip/`)."""
+"""The OCF resource agents with which Pacemaker starts, stops and monitors NAT on a node.
+
+The unit of failover is called a service: an egress IP and its routes. `eni/` moves it as a floating ENI within one
+Availability Zone, and `eip/` as an Elastic IP across zones. The modules at this level are shared by both agents.
+"""

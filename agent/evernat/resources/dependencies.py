@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What start and stop work with: EC2, the clock, conntrackd and Pacemaker. Tests put their own in its place."""
+"""The external systems that the start and stop actions use: EC2, the clock, conntrackd and Pacemaker.
+
+The resource agents pass them around as one object, which tests replace with fakes.
+"""
 
 from __future__ import annotations
 
@@ -22,23 +25,25 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
     from evernat.util.deadline import Deadline
 
-READ_SECONDS = 3.0  # for a question on which nothing hangs
+READ_SECONDS = 3.0  # timeout of a noncritical query
 
 
 class Client(eni_move.Client, Protocol):
-    """EC2, as `ec2.Ec2` is it."""
+    """The EC2 calls that the agents need, as implemented by `aws.ec2.Ec2`."""
 
     def attached_for(self, attachment_id: str) -> float | None:
-        """The age of an attachment that was described, in seconds; None if EC2 did not tell."""
+        """Return the age in seconds of a previously described attachment; None if EC2 did not report it."""
 
     def may_attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> None:
-        """Attach as a dry run: ApiError unless it would be allowed."""
+        """Attach as a dry run. Raise ApiError unless the call would be allowed."""
 
     def may_detach(self, attachment_id: str, timeout: float) -> None:
-        """Detach as a dry run: ApiError unless it would be allowed."""
+        """Detach as a dry run. Raise ApiError unless the call would be allowed."""
 
 
 class Dependencies:
+    """The real clients and commands. `answers` probes whether the peer is active."""
+
     def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
         self.ec2 = session.ec2_client(
             settings.region, settings.endpoint, private_ip=settings.private_ip or "", is_urgent=True
@@ -46,7 +51,7 @@ class Dependencies:
         self.client: Client = self.ec2
         self.clock: Clock = MonotonicClock()
         self.instance_id: Callable[[float], str] = lambda timeout: (
-            settings.instance_id or find_instance_id(Metadata(), timeout)  # the other one may be in use by a thread
+            settings.instance_id or find_instance_id(Metadata(), timeout)  # a thread may be using EC2's Metadata
         )
         self.answers = answers or (lambda: guard.answers(settings))
         self.is_alone: Callable[[float], bool] = is_alone

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the interface may be taken from the host that has it. Never from one that serves."""
+"""Keep a resource start from taking the floating ENI or Elastic IP away from a node that is still active.
+
+In a network partition Pacemaker may start the resource on both nodes, so a start first pings the current holder.
+"""
 
 from __future__ import annotations
 
@@ -15,11 +18,15 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-PROBES, PROBE_INTERVAL = 16, 0.0125  # enough to hear a host over a link that drops half of its packets
+# Ping count and interval in seconds: enough to detect the peer over a link with 50 % packet loss.
+PROBES, PROBE_INTERVAL = 16, 0.0125
 
 
 def answers(settings: Settings) -> bool:
-    """Whether another host serves. Silence takes PROBES * PROBE_INTERVAL seconds. No, if nobody can be asked."""
+    """Return whether an active peer answers pings; False if none can be sent.
+
+    Without a reply, this takes PROBES * PROBE_INTERVAL seconds.
+    """
     try:
         source = netconfig.read_primary(settings.mac_address)
         return source is not None and icmp.answers(source, settings.ip_elsewhere, PROBES, PROBE_INTERVAL)
@@ -28,10 +35,10 @@ def answers(settings: Settings) -> bool:
 
 
 class HolderGuard:
-    """Asked by the engine before each detach: may this attachment be ended?
+    """The callback that `eni_move` consults before each detach. It returns True or the reason for a refusal.
 
-    Never while its holder answers on the ENI's address, unless EC2 is ending it already. Nor while the attachment is
-    younger than the hold-down: a host that is just bringing the ENI into service does not answer yet.
+    It refuses while the holder answers on the ENI's address, unless the detach is already in progress. It also waits
+    until the attachment is older than the hold-down time: a node that is still configuring the ENI does not answer yet.
     """
 
     def __init__(
@@ -54,12 +61,12 @@ class HolderGuard:
         self._approved: set[str] = set()
 
     def __call__(self, attachment: Attachment) -> bool | str:
-        # One that was approved and still stands was throttled, say: meanwhile its holder may have come back.
+        # Probe again if an approved detach has not begun (throttled, for example): the holder may have recovered.
         is_ending = attachment.attachment_id in self._approved and attachment.status == "detaching"
         if not is_ending and attachment.instance_id != self._own_id and not self._is_dead:
             while True:
                 if self._answers():
-                    return "it answers on the interface's address"
+                    return "it answers on the interface's address"  # tests/faults matches this text in the journal
                 age = self._attached_for(attachment.attachment_id)
                 left = 0.0 if age is None else self._holddown - age
                 if left <= 0:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""monitor and reload-agent: the same for whatever moves."""
+"""The monitor and reload-agent actions, which Pacemaker calls on both the `eni` and the `eip` agent."""
 
 from __future__ import annotations
 
@@ -12,50 +12,52 @@ from evernat.state import findings
 
 
 def monitor(call: Call) -> int:
-    """0, 190 for a lesser fault, 7 on positive evidence that the ENI is out of service here; else raises Failure.
+    """Check the local NAT configuration and return an OCF exit code, or raise Failure if it is broken.
 
-    A probe changes nothing on the host. A recurring monitor that finds anything goes on with repair.py.
+    Return 0 if healthy, 190 (degraded) for warnings, and 7 (not running) only on positive evidence that the resource is
+    stopped here. A probe, Pacemaker's one-time monitor, never changes the network configuration. A recurring monitor
+    hands any problem or change to repair.py.
     """
     config = call.settings.link_config()
-    view = _look(config)
+    view = _read_view(config)
     if netconfig.is_stopped(view, config):
         if not call.is_probe:
             where = "here, but down" if view.link else "on no link of this host"
             call.log("notice", action=call.action, rc=ocf.OCF_NOT_RUNNING, **call.settings.named, mac=where)
         return ocf.OCF_NOT_RUNNING
-    found, lesser = netconfig.faults(view, config), netconfig.warnings(view, config)
+    faults, warnings = netconfig.faults(view, config), netconfig.warnings(view, config)
     path = DataPath(call.settings.data_path, call.settings.service_id)
     if call.is_probe:
         path.forget_repairs()
-    elif found or lesser or not _is_as_it_was(path):
+    elif faults or warnings or not _is_unchanged(path):
         from evernat.resources import repair
 
         return repair.monitor(call, path)
     else:
-        lesser = [
+        warnings = [
             *findings.worst_first(call.settings.service_id),
             *path.repair_warnings(),
             *conntrack_stats.capacity_warnings(),
         ]
-    if found:
-        raise Failure("; ".join(found))
-    return ocf.degraded(lesser)
+    if faults:
+        raise Failure("; ".join(faults))
+    return ocf.degraded(warnings)
 
 
 def reload_agent(call: Call) -> int:
-    """Each action is a fresh process, so that the next one has the new values: nothing is left to do."""
+    """Log the reload. Nothing else is needed: every action is a new process and reads the current parameters."""
     call.log("notice", action=call.action, rc=0, **call.settings.named)
     return ocf.OCF_SUCCESS
 
 
-def _is_as_it_was(path: data_path.DataPath) -> bool:
+def _is_unchanged(path: data_path.DataPath) -> bool:
     try:
         return path.is_unchanged()
     except data_path.PathError:
         return False
 
 
-def _look(config: netconfig.LinkConfig) -> netconfig.View:
+def _read_view(config: netconfig.LinkConfig) -> netconfig.View:
     try:
         return netconfig.read_view(config)
     except netconfig.HostError as error:

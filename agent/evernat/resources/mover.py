@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has AWS move a service between the hosts. There is a mover for an interface, and one for an Elastic IP."""
+"""The interface through which the start action moves a service (an egress IP and its routes) to this node in AWS.
+
+eni/mover.py implements it for a floating ENI, and eip/mover.py for an Elastic IP.
+"""
 
 from __future__ import annotations
 
@@ -22,75 +25,78 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-REFUSED_PAUSES = (0.05, 0.1, 0.2)  # before EC2 is asked again for what it has refused
-OWN_CODES = ("Timeout", "LostRace", "NotHeldBy", "HolderAlive", "IndexTaken")  # of a MoveError: no refusal of EC2's
+REFUSED_PAUSES = (0.05, 0.1, 0.2)  # seconds before each retry of a move that EC2 rejected
+# MoveError codes that come from our own logic rather than from EC2. They are not retried.
+OWN_CODES = ("Timeout", "LostRace", "NotHeldBy", "HolderAlive", "IndexTaken")
 
 
 class Outcome(Protocol):
-    """What a move came to, in seconds and by the ids of instances; None if there was none."""
+    """The result of a successful move."""
 
     @property
     def previous_instance_id(self) -> str | None:
-        """Who had it before."""
+        """The instance that had the service before, or None."""
 
     @property
     def forced(self) -> bool:
-        """Whether it was taken by force."""
+        """Whether the detach was forced."""
 
     @property
     def phases(self) -> Mapping[str, float]:
-        """What each step took."""
+        """The duration of each step, in seconds."""
 
 
 class Mover(ABC):
-    """One host has the service at a time. AWS says which.
+    """Base class for moving a service. AWS guarantees that only one node has it at a time.
 
-    failed: starts in a row that have failed on this host before this one. instance_id: this host's, once it was needed.
-    phases: the names of a move's steps. moved, undone: what AWS has done to the service, in messages.
+    failed: the number of consecutive failed starts on this node before this one.
+    instance_id: this node's instance ID; empty until first needed.
+    phases: the names of the steps of a move.
+    moved, undone: the words for a move and its rollback in messages, such as "attached".
     """
 
     phases: Sequence[str]
     moved: str
     undone: str
 
-    def __init__(self, call: Call, tools: Dependencies) -> None:
+    def __init__(self, call: Call, deps: Dependencies) -> None:
         self.failed = 0
         self.instance_id = ""
         self._call = call
-        self._tools: Any = tools  # each kind has its own
+        self._deps: Any = deps  # the type depends on the subclass
 
     @abstractmethod
     def is_ours(self) -> bool:
-        """Whether AWS has the service at this host, and it stays. True if AWS cannot be asked."""
+        """Return whether AWS has the service on this node and is not removing it; True if AWS is unreachable."""
 
     @abstractmethod
     def take(self, fenced: bool, until: Deadline) -> Outcome:
-        """Have AWS move the service here. Raises Failure where another host serves it, or where AWS refuses.
+        """Move the service to this node. Raise Failure if another node is active or AWS rejects the move.
 
-        fenced: the cluster has fenced its host.
+        fenced: whether the cluster has fenced the previous holder.
         """
 
     @abstractmethod
     def wait_until_here(self, until: Deadline) -> bool:
-        """Whether it has arrived in this kernel, at the deadline at the latest."""
+        """Wait for the service's link to appear in the kernel. Return whether it did so before the deadline."""
 
     @abstractmethod
     def give_back(self, deadline: Deadline) -> None:
-        """Have AWS end it here, if it is here, for the other host to take. Raises MoveError, ApiError or Failure."""
+        """Release the service, if it is here, for the peer to take. Raise MoveError, ApiError or Failure."""
 
     @abstractmethod
     def log_fields(self) -> Mapping[str, object]:
-        """What the log line of a start that succeeded has of this kind alone."""
+        """Return the subclass's extra fields for the log line of a successful start."""
 
     def _find_own_id(self, until: Deadline) -> str:
-        """This host's instance id, asked for until the time is up. Raises Failure."""
+        """Return this node's instance ID, retrying until the deadline. Raise Failure if it cannot be read."""
         while not self.instance_id:
             try:
-                self.instance_id = self._tools.instance_id(min(READ_SECONDS, max(until.left(), 0.1)))
+                self.instance_id = self._deps.instance_id(min(READ_SECONDS, max(until.left(), 0.1)))
             except ApiError as error:
                 if until.left() <= 1.0:
-                    raise Failure(f"this host's instance id could not be found out: {error}") from error
-                self._tools.clock.sleep(0.5)
+                    raise Failure(f"could not determine this node's instance id: {error}") from error
+                self._deps.clock.sleep(0.5)
         return self.instance_id
 
     def _log(self, level: str, **fields: Any) -> None:
@@ -104,9 +110,10 @@ def retry_refused(
     clock: Clock,
     explain: Callable[[MoveError], str] = str,
 ) -> Result:
-    """Ask again for what EC2 refuses, because a refusal may pass. Another start would take longer. Raises Failure.
+    """Run a move, and retry briefly if EC2 rejects it. Raise Failure if it does not succeed.
 
-    Not after a start that failed: by then it is more than a moment, and EC2 is not to be asked without end.
+    A rejection may be transient, and a retry is faster than another start. After a failed start there are no retries:
+    the error has then lasted too long to be transient, and the load on EC2 must stay bounded.
     """
     for pause in (*(() if failed else REFUSED_PAUSES), None):
         try:

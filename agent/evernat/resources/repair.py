@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Repair in place: a monitor puts right what is damaged on the host that serves, and nothing is moved.
+"""Repair a node's NAT configuration in place, so that a deleted route or rule does not cause a failover.
 
-`next_step()` decides, without I/O. Loaded only where something is wrong, or where the kernel is not as it was.
+A monitor imports this module only if it finds a problem or a change in the kernel. Links, addresses and routes are
+restored directly; firewall rules and sysctl settings by the data path command (the OCF parameter `data_path`).
+`next_step()` makes the decision, without I/O.
 """
 
 from __future__ import annotations
@@ -17,18 +19,22 @@ from evernat.state import findings
 from evernat.util.deadline import Deadline
 from evernat.util.lock import Lock
 
-REPAIR_SECONDS = 10.0
-VERIFY_SECONDS, VERIFY_INTERVAL = 3.0, 0.1  # a link that was set up takes a moment to have its carrier
+REPAIR_SECONDS = 10.0  # timeout for inspection and repair together
+VERIFY_SECONDS, VERIFY_INTERVAL = 3.0, 0.1  # a link needs a moment to get its carrier after it is set up
 
-GONE, FINE, TELL, FAIL, REPAIR, GIVE_WAY = "gone", "fine", "tell", "fail", "repair", "give way"
+# Results of next_step(): not running, healthy, degraded, failed, repairable, repairable but locked by another action.
+GONE, FINE, REPORT, FAIL, REPAIR, BUSY = "gone", "fine", "tell", "fail", "repair", "give way"
 
 
 class Findings:
-    """What one look found.
+    """The result of one inspection.
 
-    gone: the ENI is out of service here. faults: why it does not forward as it should. lesser: what makes a later fault
-    likelier. unknown: why the data path's command could not say. has_carrier: False where no cable is plugged in, so to
-    speak: nothing on this host mends that. path_is_wrong: the command named something.
+    gone: the resource is stopped on this node.
+    faults: problems that break forwarding.
+    lesser: warnings, which make a later fault more likely.
+    unknown: the error of the data path command, if its check failed.
+    has_carrier: False if the link has no carrier, which cannot be fixed locally.
+    path_is_wrong: the data path command reported something missing.
     """
 
     def __init__(
@@ -49,20 +55,20 @@ class Findings:
 
 
 def next_step(found: Findings, may_repair: bool, locked: bool) -> str:
-    """What a monitor makes of its findings. locked: no start, stop or other repair is under way."""
+    """Choose the monitor's response. `locked` means that we hold the lock: no start, stop or repair is running."""
     if found.gone:
         return GONE
     if not found.faults and not found.lesser:
-        return TELL if found.unknown else FINE
+        return REPORT if found.unknown else FINE
     if may_repair and found.has_carrier:
         if locked:
             return REPAIR
-        return GIVE_WAY if found.faults else TELL
-    return FAIL if found.faults else TELL
+        return BUSY if found.faults else REPORT
+    return FAIL if found.faults else REPORT
 
 
 def monitor(call: Call, path: DataPath) -> int:
-    """Look again, this time at all of it, and repair what is missing. Raises Failure as agent.monitor does."""
+    """Inspect everything and repair what is missing. Return an exit code or raise Failure, like `monitor.monitor`."""
     config = call.settings.link_config()
     deadline = call.deadline.part(REPAIR_SECONDS)
     with Lock(call.settings.service_id, Deadline(0.0)) as locked:
@@ -71,20 +77,20 @@ def monitor(call: Call, path: DataPath) -> int:
         if step == REPAIR:
             left, error = _repair(config, path, found, deadline)
             return _after_repair(call, path, found, left, error)
-    if step == GIVE_WAY:
+    if step == BUSY:
         raise Failure("; ".join([*found.faults, "not repaired: a start, a stop or another repair is under way"]))
     return _conclude(call, path, found, step)
 
 
 def inspect_path(config: netconfig.LinkConfig, path: DataPath, deadline: Deadline) -> Findings:
-    """All that can be known of the data path. Raises Failure if the kernel does not tell."""
+    """Inspect the link and the whole data path. Raise Failure if the kernel state cannot be read."""
     try:
         view = netconfig.read_view(config)
     except netconfig.HostError as error:
         raise Failure(str(error)) from error
     if netconfig.is_stopped(view, config):
         return Findings(gone=True)
-    missing, unknown = _ask_command(path, deadline)
+    missing, unknown = _run_check(path, deadline)
     faults = [*netconfig.faults(view, config), *missing]
     return Findings(
         False, faults, netconfig.warnings(view, config), unknown, netconfig.has_carrier(view), bool(missing)
@@ -92,36 +98,36 @@ def inspect_path(config: netconfig.LinkConfig, path: DataPath, deadline: Deadlin
 
 
 def monitor_standby(call: Call, path: DataPath) -> int:
-    """A monitor's part on the host without the ENI, which may have to take it at any moment. Never a failure."""
+    """Check and repair the data path on the standby, which may have to take over at any time. Never fail."""
     deadline = call.deadline.part(REPAIR_SECONDS)
-    missing, unknown = _ask_command(path, deadline)  # not under the lock: a start is not to wait for it
+    missing, unknown = _run_check(path, deadline)  # outside the lock, so that it cannot delay a start
     with Lock(call.settings.service_id, Deadline(0.0)) as locked:
         if next_step(Findings(lesser=missing, unknown=unknown), call.settings.repair, locked) == REPAIR:
-            missing, unknown = _repair_in_reserve(call, path, missing, deadline)
+            missing, unknown = _repair_standby(call, path, missing, deadline)
     return ocf.degraded([*missing, unknown, *path.repair_warnings()])
 
 
 def apply_for_start(call: Call, path: DataPath, missing: list[str]) -> None:
-    """Put right what keeps this host from forwarding, if that is allowed and known how. Raises Failure."""
+    """Restore the data path before a start, if repair is enabled and has a command. Raise Failure on an error."""
     if not path.command or not call.settings.repair:
         return
     try:
         path.apply(call.deadline.part(REPAIR_SECONDS))
     except PathError as error:
-        raise Failure(f"this host cannot forward: {'; '.join(missing)}; {error}") from error
-    _tell_repair(call, path, missing)
+        raise Failure(f"this node cannot forward: {'; '.join(missing)}; {error}") from error
+    _report_repair(call, path, missing)
 
 
-def _repair_in_reserve(call: Call, path: DataPath, missing: list[str], deadline: Deadline) -> tuple[list[str], str]:
-    """Returns what is missing still, and what is not known or went wrong."""
+def _repair_standby(call: Call, path: DataPath, missing: list[str], deadline: Deadline) -> tuple[list[str], str]:
+    """Repair the standby's data path. Return what is still missing, and any error."""
     error = _apply(path, deadline)
-    left, unknown = _ask_command(path, deadline)
-    _tell_repair(call, path, [each for each in missing if each not in left], error)
+    left, unknown = _run_check(path, deadline)
+    _report_repair(call, path, [each for each in missing if each not in left], error)
     return left, (error if left else "") or unknown
 
 
 def _apply(path: DataPath, deadline: Deadline) -> str:
-    """Have the command put it right. Returns why it could not."""
+    """Run `apply` of the data path command. Return the error, or "" on success."""
     try:
         path.apply(deadline)
     except PathError as error:
@@ -129,8 +135,8 @@ def _apply(path: DataPath, deadline: Deadline) -> str:
     return ""
 
 
-def _ask_command(path: DataPath, deadline: Deadline) -> tuple[list[str], str]:
-    """What is missing, and why that is not known."""
+def _run_check(path: DataPath, deadline: Deadline) -> tuple[list[str], str]:
+    """Return what is missing from the data path, and the error if the check failed."""
     try:
         return ([] if path.is_unchanged() else path.missing(deadline)), ""
     except PathError as error:
@@ -138,13 +144,13 @@ def _ask_command(path: DataPath, deadline: Deadline) -> tuple[list[str], str]:
 
 
 def _repair(config: netconfig.LinkConfig, path: DataPath, found: Findings, deadline: Deadline) -> tuple[Findings, str]:
-    """Put everything right, as a start does, and look until it is. Returns what is left, and what went wrong."""
+    """Configure everything as a start does and poll until it is healthy. Return the last findings and any error."""
     error = _apply(path, deadline) if found.path_is_wrong or found.unknown else ""
     try:
         netconfig.prepare(config)
         netconfig.configure(config)
     except netconfig.HostError as caught:
-        error = error or str(caught)  # another host may have taken the ENI at this moment: the look tells
+        error = error or str(caught)  # the peer may just have taken the ENI; the inspection shows that
     until = deadline.part(VERIFY_SECONDS)
     while True:
         left = inspect_path(config, path, deadline)
@@ -157,14 +163,14 @@ def _after_repair(call: Call, path: DataPath, found: Findings, left: Findings, e
     if left.gone:
         return _conclude(call, path, left, GONE)
     remains = [*left.faults, *left.lesser]
-    _tell_repair(call, path, [each for each in [*found.faults, *found.lesser] if each not in remains], error)
+    _report_repair(call, path, [each for each in [*found.faults, *found.lesser] if each not in remains], error)
     if left.faults:
         raise Failure("; ".join([*left.faults, error or "it could not be repaired"]))
-    return _conclude(call, path, left, TELL)
+    return _conclude(call, path, left, REPORT)
 
 
-def _tell_repair(call: Call, path: DataPath, repaired: list[str], error: str = "") -> None:
-    """One line for each repair; and the operator is told where they do not last, see DataPath.complaints."""
+def _report_repair(call: Call, path: DataPath, repaired: list[str], error: str = "") -> None:
+    """Log and count a repair. `DataPath.repair_warnings` warns the operator if repairs keep recurring."""
     if not repaired:
         return
     path.record_repair()

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parameters that an agent has whatever it moves, and their values with types."""
+"""Declare the parameters that the OCF agents `eni` and `eip` share. The descriptions appear in their meta-data."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ if TYPE_CHECKING:
 
 
 class Settings(ocf.Settings):
-    """Each kind of service adds what it moves, and says by which names it is known.
+    """The parsed parameters common to both agents. Subclasses add those of the floating ENI or the Elastic IP.
 
-    A parameter that was not given is None. A stop takes what it gets: there any other may be None, too.
+    An omitted parameter without a default is None. A stop tolerates invalid parameters, so there any may be None.
     """
 
     interface_id: str
@@ -30,64 +30,64 @@ class Settings(ocf.Settings):
         "Router of the subnet. Empty: the first address of the subnet.", parsers.ipv4, reloadable=False
     )
     endpoint: str | None = parameter(
-        "URL of the EC2 API. Empty: the region's own, https://ec2.REGION.amazonaws.com", parsers.http_url
+        "URL of the EC2 API. Empty: the regional endpoint, https://ec2.REGION.amazonaws.com", parsers.http_url
     )
     instance_id: str | None = parameter(
-        "EC2 instance id of this host. Empty: read by DMI, or from the instance metadata service (version 2).",
+        "EC2 instance id of this node. Empty: read from DMI or from the instance metadata service (version 2).",
         parsers.aws_id("i"),
     )
     route_table: int = parameter(
         "Number of the ENI's own routing table.", parsers.integer(1, 2**31 - 1), default="100", reloadable=False
     )
     rule_priority: int = parameter(
-        "Priority of the routing rules that lead to the ENI's table.",
+        "Priority of the routing rules that select the ENI's table.",
         parsers.integer(1, 32765),
         default="100",
         reloadable=False,
     )
     fencing: bool = parameter(
-        "True if the cluster fences (stonith-enabled=true). A holder outside of this partition is then certainly off."
-        " So a start forces the detach at once, without a probe, hold-down or grace.",
+        "True if the cluster fences (stonith-enabled=true). A node outside this partition is then known to be off."
+        " A start therefore forces the detach at once, without a probe, hold-down or grace period.",
         parsers.boolean,
         default="false",
     )
     replication: bool = parameter(
-        "True if conntrackd runs on both hosts. A start then writes the replica of the other host's connections to"
+        "True if conntrackd runs on both nodes. A start then writes the replica of the peer's connections to"
         " the kernel before the link comes up, so that they survive.",
         parsers.boolean,
         default="false",
     )
     data_path: str | None = parameter(
-        "Absolute path of a command for all rules and kernel switches of this host. With the argument check it lists"
-        " what is missing and exits with 1, with apply it restores that. It is run if the kernel's rules or switches"
-        " have changed since its last good answer. Empty: only IP forwarding and a SNAT rule are checked.",
+        "Absolute path of the command that manages firewall rules and sysctl settings. Its check subcommand lists"
+        " what is missing and exits with 1; apply restores it. The command runs if the rules or settings"
+        " have changed since its last successful check. Empty: only IP forwarding and a SNAT rule are checked.",
         parsers.command,
     )
     repair: bool = parameter(
-        "Whether a recurring monitor on the active host restores what is missing: the ENI's link, address, routes and"
-        " routing rules, and what the command of the data path lists. False: each fault is a failure.",
+        "Whether a recurring monitor on the active node restores what is missing: the ENI's link, address, routes and"
+        " routing rules, and what the data_path command lists. False: every fault fails the monitor.",
         parsers.boolean,
         default="true",
     )
 
     @property
     def service_id(self) -> str:
-        """By which AWS knows what moves between the hosts; locks and notes have it in their names."""
+        """The AWS ID of the floating ENI or the Elastic IP, used in the names of lock and state files."""
         raise NotImplementedError
 
     @property
     def named(self) -> dict[str, str]:
-        """The same for a log line."""
+        """The service ID as a log field."""
         raise NotImplementedError
 
     @property
     def addresses(self) -> list[str]:
-        """By which people know it, beside the Elastic IP."""
+        """The identifiers to show to users in addition to the Elastic IP."""
         return []
 
     @property
     def ip_elsewhere(self) -> str:
-        """The address that answers while another host serves."""
+        """The address that answers pings while the peer is active."""
         raise NotImplementedError
 
     @property
@@ -95,5 +95,5 @@ class Settings(ocf.Settings):
         return self.mac_address, self.private_ip, self.subnet, self.gateway, self.route_table, self.rule_priority
 
     def link_config(self) -> LinkConfig:
-        """What this host's kernel is to have while it serves."""
+        """Return the network configuration that this node needs while it is active."""
         return LinkConfig(*self._link)

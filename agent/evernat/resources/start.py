@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""start: brings the service here.
+"""The start action of the `eni` and `eip` agents, which makes this node the active one. A failover is a start.
 
-Guard against a leak, have AWS move it, wait until it has arrived in this kernel, configure, verify. Meanwhile the
-replica of the other host's connections is committed to the kernel, so that the link finds them there. A step that
-fails is tried again for some seconds; then the start fails, and Pacemaker makes another one, here or on the other host.
+The steps are: prepare routing so that no client packet leaks, move the floating ENI or Elastic IP in AWS, wait for the
+link, configure it and verify it. Meanwhile the replica of the peer's connections is committed to the kernel, so that it
+is there before the first packet. A failing step is retried for a few seconds. Then the start fails, and Pacemaker tries
+again on this node or the peer.
 """
 
 from __future__ import annotations
@@ -31,37 +32,39 @@ if TYPE_CHECKING:
     from evernat.resources.mover import Mover, Outcome
     from evernat.resources.settings import Settings
 
-GIVE_BACK_SHARE, GIVE_BACK_MAX = 0.2, 10.0  # what a start keeps of its time to undo its own attach
-CONFIGURE_SECONDS = 5.0  # of the first start; see failed_starts.step_timeout
+ROLLBACK_SHARE, ROLLBACK_MAX_SECONDS = 0.2, 10.0  # the part of the timeout reserved for undoing the attach
+CONFIGURE_SECONDS = 5.0  # grows after failed starts; see failed_starts.step_timeout
 VERIFY_INTERVAL = 0.05
 
 
-def start(call: Call, tools: Dependencies, mover: Callable[[Call, Any], Mover]) -> int:
-    """Returns 0, or raises Failure with code 1. mover: made of the call and the tools."""
+def start(call: Call, deps: Dependencies, mover: Callable[[Call, Any], Mover]) -> int:
+    """Start the resource. Return 0 or raise Failure with code 1. `mover` builds the agent's Mover."""
     until = call.deadline.part(call.deadline.left() / 2)
     with Lock(call.settings.service_id, until, "start") as locked:
         if not locked:
             call.log("warning", action="start", reason="no lock: another start or stop may be under way")
         try:
-            return _Start(call, tools, mover(call, tools)).run()
+            return _Start(call, deps, mover(call, deps)).run()
         except netconfig.HostError as error:
             raise Failure(str(error)) from error
 
 
 class _Start:
-    def __init__(self, call: Call, tools: Dependencies, mover: Mover) -> None:
+    """The steps and the state of one start."""
+
+    def __init__(self, call: Call, deps: Dependencies, mover: Mover) -> None:
         self.call = call
         self.settings: Settings = call.settings
-        self.tools = tools
+        self.deps = deps
         self.config = call.settings.link_config()
-        self.began = tools.clock.now()
+        self.began = deps.clock.now()
         left = call.deadline.left()
-        self.until = call.deadline.part(left - min(GIVE_BACK_MAX, left * GIVE_BACK_SHARE))
+        self.until = call.deadline.part(left - min(ROLLBACK_MAX_SECONDS, left * ROLLBACK_SHARE))
         self.mover = mover
         self.outcome: Outcome | None = None
         self.commit: Commit | None = None
         self.phases: dict[str, float] = {}
-        self.failed = 0  # starts before this one
+        self.failed = 0  # consecutive failed starts before this one
 
     def run(self) -> int:
         view = netconfig.read_view(self.config)
@@ -74,7 +77,7 @@ class _Start:
         self._prepare_host()
         self._pause_after_failures()
         if self.settings.replication:
-            self.commit = self.tools.commit()
+            self.commit = self.deps.commit()
         if view.link is None or not self.mover.is_ours():
             self._take()
         self._wait_until_here()
@@ -83,55 +86,56 @@ class _Start:
         self._log_success()
         self._tidy_up_replica()
         self._forget_failures()
-        self._remember()
+        self._record_move()
         return ocf.OCF_SUCCESS
 
     def _prepare_host(self) -> None:
-        """A host that cannot forward must not have the interface. Raises Failure."""
+        """Make sure that this node can forward before it takes the service. Raise Failure if it cannot."""
         missing = netconfig.missing_for_start(self.config)
         if missing:
             repair.apply_for_start(self.call, DataPath(self.settings.data_path, self.settings.service_id), missing)
             missing = netconfig.missing_for_start(self.config)
         if missing:
-            raise Failure(f"this host cannot forward: {'; '.join(missing)}")
+            raise Failure(f"this node cannot forward: {'; '.join(missing)}")
         netconfig.prepare(self.config)
 
     def _pause_after_failures(self) -> None:
         seconds = min(failed_starts.pause(self.failed), self.until.left() / 2)
         if seconds > 0:
             self.call.log("warning", action="start", failed_before=self.failed, pause=seconds)
-            self.tools.clock.sleep(seconds)
+            self.deps.clock.sleep(seconds)
 
     def _forget_failures(self) -> None:
-        """Pacemaker prefers the host with fewer starts that failed: those from before this one count no more."""
+        """Reset the count of failed starts, because Pacemaker prefers the node with fewer of them."""
         failed_starts.forget(self.settings.service_id)
         if self.failed:
             name = f"fail-count-{self.call.environ.get('OCF_RESOURCE_INSTANCE', 'eni')}#start_0"
-            self.tools.attrd(["--name", name, "--delete"], self.call.deadline.part(READ_SECONDS))
+            self.deps.attrd(["--name", name, "--delete"], self.call.deadline.part(READ_SECONDS))
 
     def _take(self) -> None:
-        fenced = self.settings.fencing and self.tools.is_alone(self.until.left())
+        fenced = self.settings.fencing and self.deps.is_alone(self.until.left())
         self.outcome = self.mover.take(fenced, self.until)
         self.phases.update(self.outcome.phases)
 
     def _wait_until_here(self) -> None:
-        began = self.tools.clock.now()
+        began = self.deps.clock.now()
         is_here = self.mover.wait_until_here(self.until)
-        self.phases["link"] = waited = self.tools.clock.now() - began
+        self.phases["link"] = waited = self.deps.clock.now() - began
         if not is_here:
             given_back = self._give_back()
+            # tests/faults matches this text in the journal.
             raise Failure(
                 f"{self.settings.service_id} is {self.mover.moved}, but no link with the MAC {self.config.mac} came"
                 f" within {waited:.1f} s; {given_back}"
             )
 
     def _wait_for_connections(self) -> None:
-        """A packet that came before its connection is there would begin another one, from another port."""
+        """Wait for the commit. A packet without its conntrack entry would open a new connection from another port."""
         if self.commit is None:
             return
-        began = self.tools.clock.now()
+        began = self.deps.clock.now()
         self.commit.join(self.until.part(self.until.left() / 2))
-        self.phases["connections"] = self.tools.clock.now() - began
+        self.phases["connections"] = self.deps.clock.now() - began
         if self.commit.error:
             self.call.log("warning", action="start", commit="failed", reason=self.commit.error)
 
@@ -139,12 +143,12 @@ class _Start:
         if self.commit is None:
             return
         try:
-            self.tools.ask_conntrackd(self.commit.afterwards())
+            self.deps.ask_conntrackd(self.commit.afterwards())
         except ReplicaError as error:
             self.call.log("warning", action="start", reason=str(error))
 
     def _give_back(self) -> str:
-        """The interface is no use here, and must not be kept from others. Returns what came of it."""
+        """Release a service that does not work here, so that the peer can take it. Return the result as a message."""
         try:
             self.mover.give_back(self.call.deadline)
         except (MoveError, ApiError, Failure) as error:
@@ -152,8 +156,8 @@ class _Start:
         return f"it was {self.mover.undone}"
 
     def _configure(self) -> None:
-        """Configure and verify, again if another tool came between. Never leaves half of it up."""
-        began = self.tools.clock.now()
+        """Configure and verify the link, retrying if another tool interferes. On failure, remove all of it."""
+        began = self.deps.clock.now()
         deadline = self.call.deadline.part(failed_starts.step_timeout(CONFIGURE_SECONDS, self.failed))
         try:
             while True:
@@ -169,10 +173,10 @@ class _Start:
         if found:
             netconfig.tear_down(self.config)
             raise Failure(f"{'; '.join(found)}; {self._give_back()}")
-        self.phases["configure"] = self.tools.clock.now() - began
+        self.phases["configure"] = self.deps.clock.now() - began
 
     def _try_to_configure(self) -> list[str]:
-        """Returns what keeps the interface from serving."""
+        """Configure the link once and return the remaining faults."""
         try:
             netconfig.configure(self.config)
             return netconfig.faults(netconfig.read_view(self.config), self.config)
@@ -193,11 +197,11 @@ class _Start:
             flows=self.commit and self.commit.flows,
             commit=self.commit and self.commit.seconds,
             whole=self.commit and str(self.commit.whole).lower(),
-            seconds=self.tools.clock.now() - self.began,
+            seconds=self.deps.clock.now() - self.began,
         )
 
-    def _remember(self) -> None:
-        """For `evernat status`, once the interface is in service. A start in place is no move."""
+    def _record_move(self) -> None:
+        """Record the completed move for `evernat status`. A restart in place is not a move."""
         outcome = self.outcome
         if outcome is None:
             return
@@ -207,8 +211,8 @@ class _Start:
                 **self.settings.named,
                 "previous": outcome.previous_instance_id,
                 "forced": outcome.forced,
-                "seconds": round(self.tools.clock.now() - self.began, 3),
-                "why": why_moved(outcome.previous_instance_id, self.tools.has_lost_a_host(READ_SECONDS)),
+                "seconds": round(self.deps.clock.now() - self.began, 3),
+                "why": why_moved(outcome.previous_instance_id, self.deps.has_lost_a_host(READ_SECONDS)),
                 "phases": {phase: round(self.phases.get(phase, 0.0), 3) for phase in self.mover.phases},
                 "connections": self.commit and self.commit.flows,
             }
@@ -216,7 +220,11 @@ class _Start:
 
 
 def why_moved(previous: str | None, is_lost: bool) -> str:
-    """previous: the instance that had the interface. is_lost: a host is not in this one's partition."""
+    """Return the cause of a move, which is stored in the move history and appears in the JSON status.
+
+    previous: the instance that had the service.
+    is_lost: whether a node is missing from this node's partition.
+    """
     if is_lost:
         return "the other host was lost"
     return "the other host had lost it" if previous else "the other host had given it up, or nobody had it"

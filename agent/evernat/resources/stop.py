@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""stop: takes the service out of service here, whatever moves."""
+"""The shared part of the stop action of the `eni` and `eip` agents: remove the NAT address from this node."""
 
 from __future__ import annotations
 
@@ -14,11 +14,15 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-LOCK_SECONDS = 5.0  # for a start or repair that is under way
+LOCK_SECONDS = 5.0  # the longest wait for a running start or repair
 
 
 def stop(call: Call, after: Callable[[bool], None], before: Callable[[bool], None] | None = None) -> int:
-    """before, after: what this kind of service does then. Each is told whether this host has really served."""
+    """Stop the resource under its lock. Return 0 or raise Failure.
+
+    `before` and `after` are the agent's hooks around the local stop. Their argument is True if this node was really
+    active, and False if the stop follows a failed start.
+    """
     with Lock(call.settings.service_id, call.deadline.part(LOCK_SECONDS), "stop") as locked:
         if not locked:
             call.log("warning", action="stop", reason="no lock: another start or stop may be under way")
@@ -32,10 +36,10 @@ def stop(call: Call, after: Callable[[bool], None], before: Callable[[bool], Non
 
 
 def stop_locally(call: Call) -> None:
-    """Out of service in this kernel, as it shows. Never asks AWS. Raises Failure."""
+    """Tear down the kernel configuration and verify the result, without calling AWS. Raise Failure on an error."""
     config = call.settings.link_config()
     if config.mac is None and config.ip is None:
-        return  # nothing that could be found was ever started with such parameters
+        return  # no start can have succeeded with these parameters
     try:
         netconfig.tear_down(config)
         with netconfig.Netlink() as kernel:

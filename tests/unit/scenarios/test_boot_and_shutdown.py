@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What an instance does of itself as it boots and ends."""
+"""Test an instance's boot and shutdown hooks: ENI attachment and Auto Scaling Standby."""
 
 from __future__ import annotations
 
@@ -72,10 +72,10 @@ def test_the_former_instances_interface_is_attached_once_that_one_is_gone() -> N
 
 def test_the_interface_of_a_running_instance_is_left_there() -> None:
     model, clock = Model(holder="i-old"), VirtualClock()
-    with pytest.raises(MoveError, match=r"i-old.*it is not taken from a running instance"):
+    with pytest.raises(MoveError, match=r"i-old.*it is never detached from a running instance"):
         attach.attach(model.client(clock), clock, ENI, OWN, clock.now() + 60)
     assert 1050 <= clock.now() <= 1060
-    assert len(model.calls) <= 2 * 60 / attach.AGAIN_SECONDS
+    assert len(model.calls) <= 2 * 60 / attach.RETRY_SECONDS
     assert not model.writes()
 
 
@@ -271,7 +271,7 @@ def test_a_host_says_which_instance_it_is_only_to_a_whole_cluster_at_rest(
     monkeypatch.setattr(autoscaling, "sees_others", lambda: sees_others)
     monkeypatch.setattr(autoscaling, "is_idle", lambda: is_idle)
     monkeypatch.setattr(autoscaling, "run", run)
-    assert autoscaling.introduce(Mock(**{"own_id.side_effect": [own_id]})) is writes
+    assert autoscaling.publish_instance_id(Mock(**{"own_id.side_effect": [own_id]})) is writes
     note = f"crm_attribute --lifetime forever --name instance --update {OWN}"
     assert [" ".join(call.args[0]) for call in run.call_args_list] == [note] * writes
 
@@ -348,6 +348,6 @@ def test_a_new_host_waits_for_its_cluster_and_then_listens_for_notices(monkeypat
     assert autoscaling.main([]) == 0
     # Without the join, the end of the program would end the listening.
     assert [each[0] for each in steps.mock_calls] == ["sleep", "Thread", "Thread().start", "boot", "Thread().join"]
-    steps.sleep.assert_called_once_with(min(autoscaling.AGAIN_SECONDS))
+    steps.sleep.assert_called_once_with(min(autoscaling.RETRY_SECONDS))
     listens = steps.Thread.call_args.kwargs
     assert (listens["target"], [type(each) for each in listens["args"]]) == (spot.follow, [imds.Metadata, Log])

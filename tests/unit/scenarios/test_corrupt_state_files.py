@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files in /run hold whatever they hold: who reads one never fails for it."""
+"""Test that no reader of a state file in /run fails on corrupt content."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The zones are cut from each other while EC2 has trouble: when zones lose each other, all its customers ask at once.
+"""Test a partition between AZs during EC2 API errors, which are likely then because all customers call at once.
 
-No host takes a service from one that serves, whatever share of the calls goes wrong. Before there was a rule for it,
-that happened in 6 of 10 cuts of 40 s with 7 of 10 calls throttled.
+No node may take a service from an active peer, at any error rate. Without the rule that prevents it, this happened in 6
+of 10 partitions of 40 s with 7 of 10 calls throttled.
 """
 
 from __future__ import annotations

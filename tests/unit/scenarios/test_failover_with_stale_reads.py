@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two zones, while EC2 tells how things were some seconds ago: nobody takes from a host that serves, nor gives up."""
+"""Test two AZs with EC2 reads that lag by seconds: no node takes over from an active peer or gives up."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_a_start_sees_a_claim_that_was_written_a_second_ago(time: VirtualClock, 
     time.sleep(60)
     Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
     time.sleep(1)
-    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+    with pytest.raises(ocf.Failure, match="has claimed it, so it is active"):
         start_on(B, ec2, time, log).take(False, Deadline(60, time.now))
     assert ec2.state["place"] == PLACES[A]
 
@@ -105,7 +105,7 @@ def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, 
     time.sleep(60)
     ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
     time.sleep(1)
-    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+    with pytest.raises(ocf.Failure, match="outside this cluster"):
         start_on(B, ec2, time, log, answers=True).take_planned(Deadline(60, time.now))
     assert ec2.state["place"][1] == "10.0.9.9"
 
@@ -196,7 +196,7 @@ def test_a_witness_hides_ec2s_trouble_only_if_it_is_patient(
 def test_answers_that_stay_old_are_no_answers(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, 50)
     time.sleep(60)
-    with pytest.raises(ApiError, match="did not show what was written before"):
+    with pytest.raises(ApiError, match="returned only stale data"):
         witness_on(B, ec2, monkeypatch).claimed_for(True)
     assert len(ec2.calls) < 20
 
@@ -358,7 +358,7 @@ def test_a_free_address_is_no_trouble_and_the_check_is_bounded(
 def test_a_new_instance_without_its_interface_could_not_take_over(
     time: VirtualClock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert "is not here" in regular_check(StaleEc2(time, 0), monkeypatch, is_attached=False).trouble
+    assert "is not attached" in regular_check(StaleEc2(time, 0), monkeypatch, is_attached=False).trouble
 
 
 @pytest.mark.parametrize("code", ["OperationNotPermitted", "InvalidRouteTableID.NotFound", "SomethingNew"])
@@ -389,7 +389,7 @@ def test_a_host_that_may_write_no_tags_can_take_over(time: VirtualClock, monkeyp
 def test_no_service_goes_home_without_its_elastic_ip(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, 0)
     ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
-    assert "none of this pair's hosts" in regular_check(ec2, monkeypatch).trouble
+    assert "outside this cluster" in regular_check(ec2, monkeypatch).trouble
 
 
 # --- a planned move
@@ -419,7 +419,7 @@ def test_a_move_to_the_host_that_serves_already_is_done(
     settings = SimpleNamespace(**{**vars(settings_of(B)), **vars(config)})
     for module, name, stand_in in (
         (migrate, "Lock", lambda *_unused: contextlib.nullcontext()),
-        (migrate, "_remember", ended.append),
+        (migrate, "_record_success", ended.append),
         (migrate, "_want_no_more", lambda *_unused: None),
         (migrate.netconfig, "read_view", lambda _config: SimpleNamespace(link=1)),
         (migrate.netconfig, "faults", lambda *_unused: []),

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts in two zones, with their real watchers and starts, on a clock of their own. EC2 is that of stale_ec2.py."""
+"""Simulate two nodes in two AZs with the real watcher and start code, a fake clock and the EC2 of stale_ec2.py."""
 
 from __future__ import annotations
 

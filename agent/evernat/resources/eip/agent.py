@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF agent ocf:evernat:eip: keeps one Elastic IP and its clients' routes on one host of a cluster.
+"""The OCF agent ocf:evernat:eip, which keeps an Elastic IP and its clients' routes on one node of a cluster.
 
-Running means, by the kernel of this host alone: the Elastic IP's private address is here, and the clients' packets are
-led to it. monitor and stop never ask EC2.
+Pacemaker runs each action in a new process, so actions import only what they need. The resource counts as running if
+the local kernel has the private address behind the Elastic IP and routes client traffic through it. The monitor and
+stop actions never call EC2.
 """
 
 from __future__ import annotations
@@ -22,16 +23,16 @@ def start(call: Call) -> int:
     answers = Prefetch(lambda: guard.answers(call.settings))
     from evernat.resources.eip.dependencies import Dependencies
 
-    tools = Dependencies(call.settings, answers)
-    tools.elastic_ip.prefetch_description()
-    from evernat.resources import start as common_start  # takes a while to load
+    deps = Dependencies(call.settings, answers)
+    deps.elastic_ip.prefetch_description()
+    from evernat.resources import start as common_start  # slow import, overlaps with the prefetches
     from evernat.resources.eip.mover import EipMover
 
-    return common_start.start(call, tools, EipMover)
+    return common_start.start(call, deps, EipMover)
 
 
 def monitor(call: Call) -> int:
-    """As the agent eni does. After a planned move, what is left of it is cleared away."""
+    """Clean up after a recent switchover, then run the monitor shared with the `eni` agent."""
     if not call.is_probe:
         from evernat.resources.eip import cleanup
 
@@ -40,7 +41,7 @@ def monitor(call: Call) -> int:
 
 
 def stop(call: Call) -> int:
-    """Out of service here. The other host takes the Elastic IP from wherever it leads to."""
+    """Stop NAT locally. The Elastic IP stays associated until the peer's start takes it."""
     from evernat.resources import stop as common_stop
     from evernat.resources.eip import mirror
 
@@ -60,7 +61,7 @@ def migrate_from(call: Call) -> int:
 
 
 def validate_all(call: Call) -> int:
-    """Level 0: the parameters' syntax, checked before any action. Level 10: this host, and the role's rights."""
+    """Check this node and its IAM permissions at level 10. Level 0, the parameter syntax, precedes every action."""
     if call.check_level >= 10:
         from evernat.resources.eip import validate
 
@@ -70,12 +71,12 @@ def validate_all(call: Call) -> int:
 
 AGENT = Agent(
     name="eip",
-    shortdesc="Moves an AWS Elastic IP and its clients' default routes to the host that runs it",
-    longdesc="""Keeps an Elastic IP, and the default routes of its clients' route tables, on exactly one host of a
-cluster. The hosts may stand in two availability zones, each with a network interface of its own for this. EC2's
-association decides which host has the Elastic IP. The agent ends only the association that it has read, takes only a
-free Elastic IP, and writes routes only while it has it. It never takes the Elastic IP from a host that still answers,
-or that tells EC2 that it serves. A monitor reads this host only, and does not call AWS.""",
+    shortdesc="Moves an AWS Elastic IP and its clients' default routes to the active node",
+    longdesc="""Keeps an Elastic IP, and the default routes of its clients' route tables, on exactly one node of a
+cluster. The nodes may be in two Availability Zones, each with its own network interface. The association in EC2 decides
+which node has the Elastic IP. The agent removes only the association that it has read, associates only a free Elastic
+IP, and writes routes only while it holds the association. It never takes the Elastic IP from a node that still answers
+pings or has claimed it with a tag. A monitor checks only the local node and does not call AWS.""",
     settings=Settings,
     actions=[
         Action("start", 180, start),

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who has the Elastic IP, and the next step to have it here. No I/O.
+"""Model an Elastic IP's association and choose the next step of a failover, for mover.py. No I/O.
 
-EC2's association is the arbiter. Disassociate names an association id, and associate is refused while the address is in
-use. So "end the association I read, take only what is free" is a compare-and-swap: of two hosts exactly one wins.
+The association in EC2 decides which node is active. DisassociateAddress takes a specific association ID, and
+AssociateAddress fails while the address is in use. Removing only the association that was read and then associating
+only a free address is therefore a compare-and-swap: if two nodes race, exactly one wins.
 """
 
 from __future__ import annotations
@@ -13,14 +14,18 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
 
 
-STRANGER = "that is none of this pair's hosts, so somebody has moved it there"
-HERE, TAKE, POLL_INTERVAL, LOST = "here", "take", "look again", "lost"
+# Error text for an Elastic IP that is associated outside the cluster.
+STRANGER = "it was moved to an address outside this cluster"
+# Results of next_step(): already associated here, take it over, read it again, lost the race.
+# The values appear in the debug log as the field `step`.
+HERE, TAKE, REREAD, LOST = "here", "take", "look again", "lost"
 
 
 class Association:
-    """One read of the Elastic IP. association_id: empty where it leads to nobody.
+    """The state of the Elastic IP in one DescribeAddresses response.
 
-    claim, mark: what the hosts have written on the address, see claim.py.
+    association_id: empty if the address is not associated.
+    claim, mark: the values of the tags through which nodes coordinate in a network partition; see claim_tags.py.
     """
 
     def __init__(
@@ -45,28 +50,33 @@ class Association:
         return bool(self.association_id) and (self.interface_id, self.private_ip) == (interface_id, private_ip)
 
     def is_elsewhere(self, addresses: Collection[str]) -> bool:
-        """Whether it leads to none of these private addresses. Then somebody has moved it there, and it stays."""
+        """Return whether it is associated with a private IP outside `addresses`. Such a move is never undone."""
         return bool(self.association_id) and self.private_ip not in addresses
 
     def __str__(self) -> str:
-        where = f"leads to {self.private_ip} of {self.interface_id}" if self.association_id else "leads to nobody"
+        where = (
+            f"is associated with {self.private_ip} of {self.interface_id}"
+            if self.association_id
+            else "is not associated"
+        )
         return f"{self.allocation_id} {where}"
 
 
-def next_step(seen: Association, is_here: bool, aimed: str | None, reads: int) -> str:
-    """What to do after a read. aimed: the association of the first read, None before it: only this one is ever ended.
+def next_step(seen: Association, is_here: bool, first_id: str | None, reads: int) -> str:
+    """Choose the next step after a read of the association.
 
-    reads: how often in a row this association was read. One read may be old, and show a holder of long ago.
+    first_id: the association ID of the first read, the only one that is ever removed; None on the first read.
+    reads: consecutive reads that showed this association. A single read may be stale and show an earlier holder.
     """
     if is_here:
         return HERE
-    if aimed is None or seen.association_id in ("", aimed):
+    if first_id is None or seen.association_id in ("", first_id):
         return TAKE
-    return POLL_INTERVAL if reads < 2 else LOST
+    return REREAD if reads < 2 else LOST
 
 
 def associate(allocation_id: str, interface_id: str, private_ip: str, from_other: bool = False) -> Mapping[str, str]:
-    """The call that takes the address if it is free; also from another host, if that one gives it up by plan."""
+    """Build an AssociateAddress call. It takes only a free address, unless `from_other` is set for a switchover."""
     return {
         "Action": "AssociateAddress",
         "AllocationId": allocation_id,
@@ -77,7 +87,7 @@ def associate(allocation_id: str, interface_id: str, private_ip: str, from_other
 
 
 def default_route(action: str, table: str, interface_id: str) -> Mapping[str, str]:
-    """The call that has a table's default route lead to an interface. action: ReplaceRoute or CreateRoute."""
+    """Build the ReplaceRoute or CreateRoute call that points a table's default route at an ENI."""
     return {
         "Action": action,
         "RouteTableId": table,

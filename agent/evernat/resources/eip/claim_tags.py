@@ -1,12 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hosts write on the Elastic IP while they cannot hear each other. No I/O.
+"""Build and parse the Elastic IP tags through which nodes coordinate in a network partition. No I/O.
 
-A cut between two availability zones makes each host believe that the other one is lost. EC2 answers both, so it carries
-the word. The host that serves claims the Elastic IP. A claim holds for a while: a host that is lost does not renew it.
+In a partition between two Availability Zones, each node considers the other lost, but both still reach EC2. The active
+node's watcher writes a claim: a tag with its instance ID and an expiry time. A claim is a lease that keeps the peer
+from taking over; a failed node stops renewing it.
 
-EC2's answers may be seconds old. So a host that wants to know writes a mark first, and believes the answer that shows
-it: that one shows the claims, too, that were written before.
+EC2 reads can be seconds out of date. A reader therefore first writes a mark, a timestamp tag, and trusts only a
+response that contains it. That response also contains every claim written before the mark.
 """
 
 from __future__ import annotations
@@ -18,33 +19,33 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 
-TAG = "evernat:serves"
-MARK = "evernat:asked"  # a tag of its own: two writers of one would erase each other's word
-LONGEST = 120  # seconds that a claim can hold: a later end is no claim, but a clock that was wrong
-MARK_HOLDS = 15.0  # seconds for which an answer that shows a mark of this host's is new enough for a start
+TAG = "evernat:serves"  # key of the claim tag
+MARK = "evernat:asked"  # a separate key, so that marks and claims do not overwrite each other
+MAX_CLAIM_SECONDS = 120  # an expiry further ahead comes from a wrong clock and is ignored
+MARK_VALID_SECONDS = 15.0  # a response with a mark that this node wrote so recently is fresh enough for a start
 
 
 def write(allocation_id: str, instance_id: str, until: float) -> Mapping[str, str]:
-    """The call that claims the Elastic IP. until: seconds since the epoch by EC2's clock; 0 ends a claim."""
+    """Build the call that writes a claim. `until` is its expiry in epoch seconds by EC2's clock; 0 releases it."""
     return _tag(allocation_id, TAG, f"{instance_id} {until:.0f}")
 
 
 def seconds_left(claim: str, own_id: str, now: float) -> float:
-    """For how long another host still claims it; 0 if none does. now: the moment of which EC2's answer tells."""
+    """Return the seconds left of another node's claim, or 0. `now` is the time that EC2's response reflects."""
     instance_id, _unused, end = claim.partition(" ")
     until = number(end)
-    if not instance_id or instance_id == own_id or until is None or not now < until <= now + LONGEST:
+    if not instance_id or instance_id == own_id or until is None or not now < until <= now + MAX_CLAIM_SECONDS:
         return 0.0
     return until - now
 
 
 def mark(allocation_id: str, own_id: str, now: float) -> Mapping[str, str]:
-    """The call that writes a mark. now: seconds since the epoch by this host's clock."""
+    """Build the call that writes a mark. `now` is in epoch seconds by the local clock."""
     return _tag(allocation_id, MARK, f"{own_id} {int(now * 1000)}")
 
 
 def age(mark: str, own_id: str, now: float) -> float | None:
-    """Seconds since this host has written a mark; None if it is another one's."""
+    """Return the seconds since this node wrote the mark, or None if the mark is not this node's."""
     instance_id, _unused, written = mark.partition(" ")
     milliseconds = number(written)
     return None if instance_id != own_id or milliseconds is None else now - milliseconds / 1000

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The old host's part in a planned move, which Pacemaker is to forget once the move is over.
+"""Remove the source node's `migrate_to` operation from Pacemaker's history after a switchover.
 
-While it stands in the CIB, a cleanup of the new host makes Pacemaker take the service for one that has not arrived.
-It would restart it, and the clients would lose the internet for a second.
+While that entry is in the CIB, a resource cleanup on the target node makes Pacemaker treat the migration as unfinished.
+Pacemaker would restart the resource, causing a second of downtime. `migrate_from` records the switchover, and a later
+monitor removes the entry.
 """
 
 from __future__ import annotations
@@ -17,17 +18,17 @@ if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
 
 
-FILE = "/run/evernat-{}.moved"  # the name of the host that the service came from
-STOPPED_SECONDS = 10.0  # by then the old host has long stopped, and Pacemaker knows it
-# Only after a stop that came later: until then the move is under way.
-PART = (
+FILE = "/run/evernat-{}.moved"  # one per Elastic IP; holds the name of the source node
+STOPPED_SECONDS = 10.0  # by then Pacemaker has long recorded the stop on the source node
+# Matches only if a successful stop followed; until then the switchover is still in progress.
+MIGRATE_TO_XPATH = (
     "//node_state[@uname='{host}']//lrm_resource[@id='{resource}']/lrm_rsc_op[@operation='migrate_to']"
     "[@call-id < ../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id]"
 )
 
 
 def record_switchover(call: Call) -> None:
-    """The service has come here by plan. Where /run is full, that is not known later."""
+    """Record the source node of a switchover for `clear`. If /run is full, the cleanup is skipped."""
     source = call.environ.get("OCF_RESKEY_CRM_meta_migrate_source")
     if source:
         with contextlib.suppress(OSError), open(FILE.format(call.settings.service_id), "w") as file:
@@ -35,10 +36,10 @@ def record_switchover(call: Call) -> None:
 
 
 def clear(call: Call) -> None:
-    """Some seconds after a planned move, have Pacemaker forget the old host's part. It is tried once.
+    """Refresh the source node's resource history, once, STOPPED_SECONDS after a switchover.
 
-    Pacemaker asks that host's agent anew. Who changes the history by `cibadmin` begins an election of its hosts, and a
-    takeover would have to wait for that.
+    The refresh makes Pacemaker probe the resource on that node again. Editing the history with `cibadmin` instead would
+    trigger a DC election, which would delay a failover.
     """
     path = FILE.format(call.settings.service_id)
     try:
@@ -52,13 +53,13 @@ def clear(call: Call) -> None:
     from evernat.pacemaker import commands
 
     resource = str(call.environ.get("OCF_RESOURCE_INSTANCE"))
-    is_there = [*commands.CIB, "--xpath", PART.format(host=source, resource=resource)]
-    forget = ["crm_resource", "--refresh", "--resource", resource, "--node", source]
+    query = [*commands.CIB, "--xpath", MIGRATE_TO_XPATH.format(host=source, resource=resource)]
+    refresh = ["crm_resource", "--refresh", "--resource", resource, "--node", source]
 
     def run(argv: list[str]) -> int:
         return commands.end(commands.begin(argv), call.deadline.part(commands.ATTRD_SECONDS))[0]
 
-    code = run(is_there) or run(forget)
+    code = run(query) or run(refresh)
     if code not in (0, commands.NONE_THERE):
-        why = f"Pacemaker's command ended with {code}, so the move from {source} stays in the CIB"
+        why = f"a Pacemaker command exited with {code}, so the switchover from {source} stays in the CIB"
         call.log("warning", action=call.action, reason=why)

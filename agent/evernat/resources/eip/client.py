@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Elastic IP and the clients' routes in EC2: a call for each thing that a move needs. Raises ApiError."""
+"""The EC2 calls that move an Elastic IP and its clients' routes, for the `eip` agent and the watcher.
+
+The client also writes two tags (see claim_tags.py): the claim, a lease held by the active node in a network partition,
+and the mark, a timestamp that proves a later read to be fresh. Failed calls raise ApiError.
+"""
 
 from __future__ import annotations
 
@@ -23,67 +27,71 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-NO_ROUTE = "no route defined"  # in EC2's refusal to replace a route that is not there
-EARLY_SECONDS = CALL_SECONDS = 3.0
-CLOCK_SECONDS = 2.0  # by which a claim may end too soon or too late. EC2's clock is known once it has answered
+NO_ROUTE = "no route defined"  # part of EC2's error message for replacing a missing route
+PREFETCH_SECONDS = CALL_SECONDS = 3.0  # request timeouts
+MAX_SKEW_SECONDS = 2.0  # tolerated clock error in a claim's expiry; EC2's time is known after its first response
 MILLISECOND = 0.001
-FIRST_PAUSE, PAUSE_SHARE = 0.2, 0.2  # between two looks for a mark: seconds, then of the time that was waited
-TRY_SECONDS = 1.5  # for a call that does no harm twice
-SOONEST, LATEST = 0.05, 0.7  # seconds between two tries, while clients may have no NAT
-EAGER_TRIES = 8  # of a claim, with the shortest pauses: the other host may ask for it in a moment
+# Pause between polls for a mark: the minimum in seconds, and the share of the time waited so far.
+FIRST_PAUSE, PAUSE_SHARE = 0.2, 0.2
+TRY_SECONDS = 1.5  # initial timeout for one attempt at an idempotent call
+SOONEST, LATEST = 0.05, 0.7  # backoff range in seconds; short, because NAT may be down
+EAGER_TRIES = 8  # retries of a claim with the minimum backoff, since the peer may be about to read it
 
 
 def retry_delay(times: int, rng: random.Random) -> float:
-    """Seconds before a call is made again that has failed so many times in a row.
+    """Return the seconds to wait after `times` consecutive failures of a call.
 
-    An account has a bucket for the calls of each action, which EC2 fills by some a second. Two hosts that try for the
-    same make about four calls a second.
+    EC2 throttles with a token bucket per account and action, refilled by a few tokens a second. Two nodes that retry
+    the same action make about four calls a second.
     """
     return backoff(times, rng, SOONEST, LATEST)
 
 
-def eagerly(times: int, rng: random.Random) -> float:
-    """As `retry_delay`, and sooner at first."""
+def eager_retry_delay(times: int, rng: random.Random) -> float:
+    """Return a delay like `retry_delay`, but postpone its growth by EAGER_TRIES attempts."""
     return retry_delay(max(1, times - EAGER_TRIES), rng)
 
 
 class Client:
-    """One connection to EC2, for one thread."""
+    """A connection to EC2 for one Elastic IP. Not thread-safe."""
 
     def __init__(self, ec2: Ec2, allocation_id: str, call_time: CallTime | None = None) -> None:
-        """call_time: what an earlier connection has learnt of EC2's speed."""
+        """Wrap an EC2 client. `call_time` carries over the adaptive timeout of an earlier connection."""
         self.ec2 = ec2
         self.allocation_id = allocation_id
-        self._early: Prefetch[Association] | None = None
+        self._prefetch: Prefetch[Association] | None = None
         self._call_time = call_time or CallTime(TRY_SECONDS)
         self._random = random.Random()
 
     def prefetch_description(self) -> None:
-        """In the background, ahead of the first `describe`: until that returns, the connection is in use."""
-        self._early = Prefetch(lambda: self._describe(EARLY_SECONDS))
+        """Start the first `describe` in the background. The connection is busy until `describe` has returned."""
+        self._prefetch = Prefetch(lambda: self._describe(PREFETCH_SECONDS))
 
     def describe(self, timeout: float) -> Association:
-        early, self._early = self._early, None
-        return early() if early else self._describe(timeout)
+        prefetch, self._prefetch = self._prefetch, None
+        return prefetch() if prefetch else self._describe(timeout)
 
     def describe_consistent(self, instance_id: str, timeout: float, is_patient: bool = True) -> Association:
-        """An answer that shows all that was written on the Elastic IP before this call. instance_id: this host's.
+        """Return a read that reflects every earlier write to the Elastic IP.
 
-        It takes as long as EC2's answers are old. Where this host may not write marks, EC2 says so (DENIED).
-        is_patient: False to end with the first error.
+        Write a mark and poll until it appears, which takes as long as EC2's reads lag. Raise ApiError with the code
+        DENIED if this node may not write the mark.
+
+        instance_id: this node's.
+        is_patient: False to fail on the first error instead of retrying.
         """
-        insist = self.call_with_retries if is_patient else self._try
-        began, asked = time.monotonic(), time.time()
-        insist(partial(self.ec2.ask, claim_tags.mark(self.allocation_id, instance_id, asked)), timeout)
+        attempt = self.call_with_retries if is_patient else self._try
+        began, marked_at = time.monotonic(), time.time()
+        attempt(partial(self.ec2.ask, claim_tags.mark(self.allocation_id, instance_id, marked_at)), timeout)
         while True:
-            seen = insist(self._describe, began + timeout - time.monotonic())
-            age = claim_tags.age(seen.mark, instance_id, asked)
-            if age is not None and age < MILLISECOND:  # or a later one: another process of this host asks, too
+            seen = attempt(self._describe, began + timeout - time.monotonic())
+            age = claim_tags.age(seen.mark, instance_id, marked_at)
+            if age is not None and age < MILLISECOND:  # our mark, or a newer one by another local process
                 return seen
             waited = time.monotonic() - began
             until_next = max(FIRST_PAUSE, waited * PAUSE_SHARE)
             if waited + until_next >= timeout:
-                raise ApiError("Timeout", f"for {timeout:.0f} s, EC2 did not show what was written before")
+                raise ApiError("Timeout", f"for {timeout:.0f} s, EC2 returned only stale data")
             time.sleep(until_next)
 
     def call_with_retries(
@@ -92,7 +100,7 @@ class Client:
         timeout: float,
         pause: Callable[[int, random.Random], float] = retry_delay,
     ) -> Result:
-        """Make a call until EC2 has answered it: one that does no harm twice. It is given the seconds it may take."""
+        """Retry an idempotent call until EC2 responds or time runs out. `call` receives the timeout of one attempt."""
         until = time.monotonic() + timeout
         return ask_again(
             lambda: self._try(call, until - time.monotonic()),
@@ -104,17 +112,18 @@ class Client:
     def _try(self, call: Callable[[float], Result], timeout: float) -> Result:
         began = time.monotonic()
         try:
-            answer = call(min(self._call_time.seconds, timeout))
+            result = call(min(self._call_time.seconds, timeout))
         except ApiError as error:
             self._call_time.failed(error)
             raise
         self._call_time.answered(time.monotonic() - began)
-        return answer
+        return result
 
     def keep(self, interface_id: str, private_ip: str, timeout: float) -> bool:
-        """Whether it leads there still. A write is never old: EC2 refuses it once the address leads elsewhere.
+        """Return whether the Elastic IP is still associated with this address, by associating it again.
 
-        An address that leads to nobody does so again.
+        Unlike a read, a write is never stale: EC2 rejects it if the Elastic IP is associated elsewhere. An unassociated
+        Elastic IP becomes associated here again.
         """
         try:
             self.call_with_retries(partial(self.associate, interface_id, private_ip), timeout)
@@ -125,7 +134,7 @@ class Client:
         return True
 
     def _describe(self, timeout: float) -> Association:
-        """By filter: unfiltered calls share a smaller budget (EC2 developer guide, request throttling)."""
+        """Read by filter: unfiltered calls share a smaller rate limit (EC2 developer guide, request throttling)."""
         wanted = {
             "Action": "DescribeAddresses",
             "Filter.1.Name": "allocation-id",
@@ -140,13 +149,13 @@ class Client:
         self.ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, timeout)
 
     def associate(self, interface_id: str, private_ip: str, timeout: float, from_other: bool = False) -> str:
-        """Take the address, if it is free or from_other is set; returns the association's id."""
+        """Associate the Elastic IP if it is free or `from_other` is set. Return the association ID."""
         return responses.required(
             self.ec2.ask(associate(self.allocation_id, interface_id, private_ip, from_other), timeout), "associationId"
         )
 
     def put_route(self, table: str, interface_id: str, timeout: float) -> None:
-        """Have a table's default route lead to an interface. Create a missing route unless Terraform owns it."""
+        """Point a table's default route at an ENI. Create a missing route unless Terraform owns it."""
         end = time.monotonic() + timeout
         try:
             self.ec2.ask(default_route("ReplaceRoute", table, interface_id), timeout)
@@ -156,9 +165,9 @@ class Client:
             self.ec2.ask(default_route("CreateRoute", table, interface_id), end - time.monotonic())
 
     def claim(self, instance_id: str, seconds: float, timeout: float, each: float = CALL_SECONDS) -> None:
-        """Tell the other host that this one serves; with 0 seconds, that it need not be told any more.
+        """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 releases the claim.
 
-        each: the seconds that one try may take.
+        each: the timeout of one attempt, in seconds.
         """
 
         def write(left: float) -> None:
@@ -168,12 +177,12 @@ class Client:
         end = time.monotonic() + timeout
         while True:
             assumed = self.ec2.clock_error
-            self.call_with_retries(write, end - time.monotonic(), eagerly)
-            if not seconds or abs(self.ec2.clock_error - assumed) <= CLOCK_SECONDS:
+            self.call_with_retries(write, end - time.monotonic(), eager_retry_delay)
+            if not seconds or abs(self.ec2.clock_error - assumed) <= MAX_SKEW_SECONDS:
                 return
 
     def now(self) -> float:
-        """Seconds since the epoch by EC2's clock, once it has answered."""
+        """Return the epoch time, corrected to EC2's clock once EC2 has responded."""
         return time.time() + self.ec2.clock_error
 
 

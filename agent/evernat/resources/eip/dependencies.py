@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What start works with, beside what the agent eni has: the Elastic IP in EC2. Tests put their own in its place."""
+"""The external systems that the actions of the `eip` agent use, in one object that tests replace with fakes."""
 
 from __future__ import annotations
 
@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
 
 class Dependencies(common_dependencies.Dependencies):
+    """The shared dependencies, plus a client for the Elastic IP and the conntrackd that replicates its connections."""
+
     def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
         super().__init__(settings, answers)
         self.elastic_ip = Client(self.ec2, settings.allocation_id)
@@ -29,5 +31,5 @@ class Dependencies(common_dependencies.Dependencies):
 
 
 def connect(region: str, endpoint: str | None, allocation_id: str, call_time: CallTime | None = None) -> Client:
-    """A connection of its own: one is for one thread. call_time: as the client has it."""
+    """Create a client with its own connection, as each thread needs. See `Client` for `call_time`."""
     return Client(session.ec2_client(region, endpoint, is_urgent=True), allocation_id, call_time)

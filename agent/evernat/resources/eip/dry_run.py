@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Would EC2 let this host take over? Each call of a takeover that changes something, as DryRun."""
+"""Check that EC2 would allow this node to take over an Elastic IP, by sending each write with DryRun.
+
+The `validate-all` action and the watcher's drift check use this to find missing IAM permissions before a failover.
+"""
 
 from __future__ import annotations
 
@@ -18,16 +21,20 @@ if TYPE_CHECKING:
     from evernat.aws.ec2 import Ec2
     from evernat.resources.eip.association import Association
 
+# A failover works without this action, so the watcher reports its denial separately, with the text below.
 TAGS = "CreateTags"
-NO_TAGS = "if the hosts lose contact, a host learns late or never that the other one is serving"
+NO_TAGS = "in a network partition, a node may detect late or never that its peer is active"
 
 
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:
-    """What a takeover, or a cut between the zones, may need. EC2 has no DryRun of DescribeAddresses: that is asked."""
-    ends = {"Action": "DisassociateAddress", "AssociationId": seen.association_id}
+    """Return the writes that a failover or a network partition may need.
+
+    DescribeAddresses is not included: the caller has made that call for real, and passes the result as `seen`.
+    """
+    disassociate = {"Action": "DisassociateAddress", "AssociationId": seen.association_id}
     actions = ("ReplaceRoute", "CreateRoute") if managed.may_create_routes() else ("ReplaceRoute",)
     return [
-        *([ends] if seen.association_id else []),
+        *([disassociate] if seen.association_id else []),
         associate(seen.allocation_id, interface_id, private_ip),
         *(default_route(action, table, interface_id) for table in tables for action in actions),
         claim_tags.write(seen.allocation_id, "", 0),
@@ -36,28 +43,28 @@ def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequenc
 
 
 def refused(ec2: Ec2, wanted: Sequence[Mapping[str, str]], timeout: float) -> dict[str, ApiError]:
-    """The calls that EC2 would refuse, each with its answer. Raises ApiError if EC2 can't be asked."""
+    """Return the errors of the calls that EC2 would reject, by name. Raise ApiError if EC2 is unreachable or busy."""
     end = time.monotonic() + timeout
-    answers: dict[str, ApiError] = {}
+    errors: dict[str, ApiError] = {}
     for parameters in wanted:
         try:
             ec2.dry_run(parameters, end - time.monotonic())
         except ApiError as error:
             if error.lost or error.busy:
                 raise
-            answers.setdefault(_name(parameters), error)
-    return answers
+            errors.setdefault(_name(parameters), error)
+    return errors
 
 
-def format_refusals(answers: Mapping[str, ApiError]) -> str:
-    """Missing rights have one cause, and any other refusal has its own."""
-    denied = {name: error for name, error in answers.items() if error.code == DENIED}
-    rights = f"its role may not call {', '.join(denied)}: {next(iter(denied.values())).message}" if denied else ""
-    others = (f"EC2 would refuse {name}: {error}" for name, error in answers.items() if name not in denied)
-    return "; ".join(filter(None, (rights, *others)))
+def format_refusals(errors: Mapping[str, ApiError]) -> str:
+    """Format the errors as one message. Missing IAM permissions share a cause and are grouped."""
+    denied = {name: error for name, error in errors.items() if error.code == DENIED}
+    permissions = f"its role may not call {', '.join(denied)}: {next(iter(denied.values())).message}" if denied else ""
+    others = (f"EC2 would refuse {name}: {error}" for name, error in errors.items() if name not in denied)
+    return "; ".join(filter(None, (permissions, *others)))
 
 
 def _name(parameters: Mapping[str, str]) -> str:
-    """The action, and the tag that it writes: a policy may allow one, and not the other."""
+    """Return the action name and the tag key, if any: a policy may allow one tag but not the other."""
     tag = parameters.get("Tag.1.Key")
     return f"{parameters['Action']} ({tag})" if tag else parameters["Action"]

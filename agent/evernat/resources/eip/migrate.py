@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A planned move without a gap: both hosts serve while EC2 moves the Elastic IP and the routes.
+"""Switch an Elastic IP over without downtime: both nodes forward while EC2 moves the address and the routes.
 
-Pacemaker asks the old host (migrate_to), then the new one (migrate_from), then it stops the old one. From the first to
-the last each host sends the other one a copy of what the clients send (the set `moving` of the data path's rules), so
-both know each connection. Only the packets of the host to which the Elastic IP leads reach the internet.
+Pacemaker runs `migrate_to` on the source node, `migrate_from` on the target node, and then `stop` on the source.
+Meanwhile each node mirrors the clients' packets to the other (mirror.py), so that both track every connection. Only the
+packets of the node that has the Elastic IP reach the internet.
 """
 
 from __future__ import annotations
@@ -31,54 +31,58 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
     from evernat.util.deadline import Deadline
 
-EFFECT_SECONDS = 3.0  # at least, from EC2's answer until the old host may stop; no call tells when packets follow
-EFFECT_UNSEEN = 15.0  # the same where EC2 is reached inside the VPC: that shows nothing of the way from the internet
-EFFECT_MAX = 30.0
-RESERVE = EFFECT_MAX + 10.0  # seconds that are left once EC2 has answered: for the effect, or to undo all
+# Minimum wait between EC2's response and the stop on the source node. No API reports when a change takes effect.
+EFFECT_SECONDS = 3.0
+EFFECT_VPC_SECONDS = 15.0  # the minimum with a VPC endpoint for EC2, which cannot confirm the internet path
+EFFECT_MAX_SECONDS = 30.0
+RESERVE_SECONDS = EFFECT_MAX_SECONDS + 10.0  # kept from the action's timeout for that wait or a rollback
 CONNECT_SECONDS, POLL_INTERVAL = 0.5, 0.1
 LOCK_SECONDS = 5.0
 CALL_SECONDS = 2.0
 
 
 def migrate_to(call: Call) -> int:
-    """On the old host: go on serving, and let the other one see what the clients send."""
+    """Start mirroring on the source node, which keeps forwarding."""
     mirror.enable(call.settings.mark)
     call.log("notice", action=call.action, rc=0, **call.settings.named, to=_target(call))
     return ocf.OCF_SUCCESS
 
 
-def migrate_from(call: Call, tools: Dependencies | None = None) -> int:
-    """On the new host: serve as well, and have EC2 lead the clients here. Raises Failure: a stop and a start follow."""
+def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
+    """Start forwarding on the target node, then move the Elastic IP and the routes here.
+
+    Raise Failure on an error; Pacemaker then recovers with a stop and a start.
+    """
     settings: Settings = call.settings
-    tools = tools or Dependencies(settings)
-    began = tools.clock.now()
+    deps = deps or Dependencies(settings)
+    began = deps.clock.now()
     config = settings.link_config()
-    service = EipMover(call, tools)
+    mover = EipMover(call, deps)
     with Lock(settings.service_id, call.deadline.part(LOCK_SECONDS), "start"):
-        if _is_here(settings, tools):
+        if _is_here(settings, deps):
             mirror.disable(settings.mark)
-            _remember(call)
+            _record_success(call)
             call.log("notice", action=call.action, rc=0, **settings.named, already="running")
             return ocf.OCF_SUCCESS
-        commit = tools.commit() if settings.replication else None
+        commit = deps.commit() if settings.replication else None
         try:
             mirror.enable(settings.mark)
             netconfig.prepare(config)
             if commit is not None:
                 commit.join(call.deadline.part(call.deadline.left() / 2))
-                tools.ask_conntrackd(["-f external"])  # what comes from now on is new, and committed in the end
+                deps.ask_conntrackd(["-f external"])  # entries that arrive later are committed at the end
             netconfig.configure(config)
-            outcome = service.take_planned(call.deadline.part(call.deadline.left() - RESERVE))
+            outcome = mover.take_planned(call.deadline.part(call.deadline.left() - RESERVE_SECONDS))
             settled = _wait_for_effect(settings, call.deadline)
             if commit is not None:
-                _commit_the_rest(call, tools, commit)
+                _commit_the_rest(call, deps, commit)
             mirror.disable(settings.mark)
         except (ApiError, netconfig.HostError, ReplicaError, Failure) as error:
             netconfig.tear_down(config)
-            _want_no_more(call, tools)
+            _want_no_more(call, deps)
             raise Failure(str(error)) from error
-        _remember(call)
-    seconds = tools.clock.now() - began
+        _record_success(call)
+    seconds = deps.clock.now() - began
     phases = {name: outcome.phases.get(name, 0.0) for name in ("describe", "associate", "routes")}
     call.log(
         "notice", action=call.action, rc=0, **settings.named, previous=outcome.previous_instance_id, **phases,
@@ -99,38 +103,38 @@ def migrate_from(call: Call, tools: Dependencies | None = None) -> int:
     return ocf.OCF_SUCCESS
 
 
-def _is_here(settings: Settings, tools: Dependencies) -> bool:
-    """Whether this host serves. Pacemaker also calls it a move if a lost host is back, and is to stop there."""
+def _is_here(settings: Settings, deps: Dependencies) -> bool:
+    """Return whether this node is already active. Pacemaker also migrates when a lost node rejoins and must stop."""
     config = settings.link_config()
     try:
         view = netconfig.read_view(config)
         if view.link is None or netconfig.faults(view, config):
             return False
-        return tools.elastic_ip.keep(settings.interface_id, settings.private_ip, CALL_SECONDS)
+        return deps.elastic_ip.keep(settings.interface_id, settings.private_ip, CALL_SECONDS)
     except netconfig.HostError:
         return False
     except ApiError:
-        return True  # EC2's silence ends no service
+        return True  # an EC2 outage must not stop a working service
 
 
-def _commit_the_rest(call: Call, tools: Dependencies, commit: Commit) -> None:
-    """The connections that began meanwhile. This host serves by now, and a failure would have Pacemaker stop both."""
+def _commit_the_rest(call: Call, deps: Dependencies, commit: Commit) -> None:
+    """Commit the connections opened during the switchover. Only log errors: a failure would stop both nodes."""
     try:
-        tools.ask_conntrackd(["-c", *commit.afterwards()])
+        deps.ask_conntrackd(["-c", *commit.afterwards()])
     except ReplicaError as error:
-        call.log("warning", action=call.action, reason=f"connections that are a few seconds old may end: {error}")
+        call.log("warning", action=call.action, reason=f"connections opened in the last few seconds may break: {error}")
 
 
-def _remember(call: Call) -> None:
-    """What later actions need to know of a move."""
+def _record_success(call: Call) -> None:
+    """Update the state files that later actions read."""
     failed_starts.forget(call.settings.service_id)
     cleanup.record_switchover(call)
 
 
-def _want_no_more(call: Call, tools: Dependencies) -> None:
-    """While this host wants the service, Pacemaker would stop it on the old host as well, and start it here."""
+def _want_no_more(call: Call, deps: Dependencies) -> None:
+    """Withdraw this node's move request, or Pacemaker would stop the service on the source and start it here."""
     name = call.environ.get("OCF_RESOURCE_INSTANCE", "").replace("eip", WANTED, 1)
-    tools.attrd(["--name", name, "--delete"], call.deadline)
+    deps.attrd(["--name", name, "--delete"], call.deadline)
 
 
 def _target(call: Call) -> str | None:
@@ -138,20 +142,23 @@ def _target(call: Call) -> str | None:
 
 
 def _wait_for_effect(settings: Settings, deadline: Deadline) -> float:
-    """Wait until packets to the Elastic IP come here, as far as that can be seen: EC2 answers its private address."""
+    """Wait until the Elastic IP's traffic arrives here, and return the seconds waited.
+
+    The only available test is a TCP connection to EC2 from the private address behind the Elastic IP.
+    """
     name, port = address_of(ec2_endpoint(settings.endpoint, settings.region))
-    until, began = deadline.part(EFFECT_MAX), time.monotonic()
-    enough: float | None = None  # seconds, once EC2 has answered
-    while until.left() > 0 and (enough is None or time.monotonic() - began < enough):
+    until, began = deadline.part(EFFECT_MAX_SECONDS), time.monotonic()
+    minimum: float | None = None  # seconds to wait; set while connections succeed
+    while until.left() > 0 and (minimum is None or time.monotonic() - began < minimum):
         try:
             with socket.create_connection((name, port), CONNECT_SECONDS, (settings.private_ip, 0)) as connection:
-                enough = _seconds_for_effect(connection.getpeername()[0])
+                minimum = _seconds_for_effect(connection.getpeername()[0])
         except OSError:
-            enough = None
+            minimum = None
         time.sleep(POLL_INTERVAL)
     return time.monotonic() - began
 
 
 def _seconds_for_effect(endpoint: str) -> float:
-    """How long to wait at least where EC2 answers from this address."""
-    return EFFECT_UNSEEN if is_vpc_address(endpoint) else EFFECT_SECONDS
+    """Return the minimum wait for an EC2 endpoint with this IP address."""
+    return EFFECT_VPC_SECONDS if is_vpc_address(endpoint) else EFFECT_SECONDS

@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the clients send, for both hosts while both serve: by the set `moving` of the data path, which a mark names.
+"""Mirror client packets to the peer while both nodes forward, so that both track every connection.
 
-Packets that skip the data path's rules would not be copied. So they take the slow path until the end of the move.
+A switchover (migrate.py) and the watcher turn mirroring on by filling the nftables set `moving_MARK`, where MARK is the
+packet mark of one Elastic IP's clients. The fast path (flowtable offload) bypasses the mirroring rule, so it is
+suspended for those clients meanwhile.
 """
 
 from __future__ import annotations
@@ -14,31 +16,31 @@ from evernat.kernel.data_path import FAST_PATH
 from evernat.pacemaker.ocf import Failure
 from evernat.util.process import run
 
-MOVE_SECONDS = 200  # the set forgets by itself, should nobody end the move; longer than a migration may take
+MOVE_SECONDS = 200  # mirroring expires if it is never disabled; longer than the migration timeout
 NFT_SECONDS = 5.0
-FORGET_WAYS = "/proc/sys/net/ipv4/route/flush"  # whoever knows a way looks for it anew, known connections too
+ROUTE_CACHE_FLUSH = "/proc/sys/net/ipv4/route/flush"  # forces a new route lookup, also for offloaded connections
 
 
 def enable(mark: int) -> None:
-    """From now on the other host gets a copy of each packet. Raises Failure."""
+    """Start copying every packet with this mark to the peer. Raise Failure on an error."""
     problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {MOVE_SECONDS}s }}")
     if problem:
-        raise Failure(f"the clients' packets could not be shared with the other host: {problem}")
+        raise Failure(f"could not mirror client traffic to the peer: {problem}")
     if os.path.exists(FAST_PATH):
         _nft(f"add element ip evernat_fast moving {{ {mark} timeout {MOVE_SECONDS}s }}")
-        with contextlib.suppress(OSError), open(FORGET_WAYS, "w") as file:
+        with contextlib.suppress(OSError), open(ROUTE_CACHE_FLUSH, "w") as file:
             file.write("1")
 
 
 def disable(mark: int) -> None:
-    """The end of a move, on either host."""
+    """Stop mirroring and resume the fast path. Both nodes call this at the end of a switchover."""
     _nft(f"flush set ip evernat moving_{mark}")
     if os.path.exists(FAST_PATH):
         _nft(f"delete element ip evernat_fast moving {{ {mark} }}")
 
 
 def mirror(mark: int, begins: bool) -> str:
-    """One of both; returns what went wrong, or nothing."""
+    """Enable or disable mirroring. Return the error, or "" on success."""
     try:
         (enable if begins else disable)(mark)
     except Failure as failure:
@@ -47,6 +49,6 @@ def mirror(mark: int, begins: bool) -> str:
 
 
 def _nft(command: str) -> str:
-    """Returns why it failed, if it did."""
+    """Run an nft command. Return its error output, or "" on success."""
     done = run(["nft", command], NFT_SECONDS)
     return done.stderr.strip() if done.returncode else ""

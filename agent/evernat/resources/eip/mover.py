@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The service is an Elastic IP, with the default routes of its clients' route tables. Each host has an interface of its
-own for it, so it can move to another availability zone.
+"""Move an Elastic IP, and the default routes of its clients' route tables, to this node.
 
-Only who holds the association writes routes.
+The `eip` agent uses this for failovers (start) and switchovers (migrate_from). Each node has its own ENI, so the
+Elastic IP can move between Availability Zones. Only the node that holds the association writes routes. association.py
+explains how races are decided, and claim_tags.py how an active peer is detected in a partition.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from _evernat_core.eni_move import MoveError
 from evernat.kernel import netconfig
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import HERE, LOST, POLL_INTERVAL, STRANGER, next_step
+from evernat.resources.eip.association import HERE, LOST, REREAD, STRANGER, next_step
 from evernat.resources.eip.client import LATEST, retry_delay
 from evernat.resources.mover import Mover, retry_refused
 
@@ -37,20 +38,21 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-CALL_SECONDS = 3.0
-OWN_ID_SECONDS = 20.0
-LINK_SECONDS = 5.0  # the interface is there from the host's boot on
-REREAD_INTERVAL = 0.2  # between two reads, where one may be old
-READ_HOLDS = 5.0  # seconds for which an end may follow what was read: the other host may claim it meanwhile
-STILL_HELD_SECONDS = 2.0  # after that EC2 is asked again whether the address leads here, before a route is written
-ROUTE_SECONDS = 5.0  # for which a route is tried without that question, while EC2 is too busy for it
-FRESH_READ_SECONDS = 15.0  # for which EC2's answers may be old
+CALL_SECONDS = 3.0  # initial timeout of one EC2 call
+OWN_ID_SECONDS = 20.0  # timeout for reading the instance ID
+LINK_SECONDS = 5.0  # short, because the ENI is attached at boot
+REREAD_INTERVAL = 0.2  # seconds before a possibly stale read is repeated
+READ_VALID_SECONDS = 5.0  # a disassociation must follow its read within this time; the peer may claim meanwhile
+STILL_HELD_SECONDS = 2.0  # after this time, the association is confirmed again before a route is written
+ROUTE_SECONDS = 5.0  # a throttled route write is retried for this long without that confirmation
+FRESH_READ_SECONDS = 15.0  # the longest wait for EC2's reads to catch up
 
-NONE, NEW, KNOWN = "", "new", "known"  # trouble that this start has had with EC2
+# Transient EC2 errors during this start: none, some, or some that were followed by a consistent read.
+NONE, NEW, KNOWN = "", "new", "known"
 
 
 class Moved:
-    """An Outcome. seen: the first read, before anything was changed."""
+    """The Outcome of an Elastic IP move. `seen` is the association before any change."""
 
     forced = False
 
@@ -60,45 +62,47 @@ class Moved:
 
 
 class EipMover(Mover):
+    """The mover for an Elastic IP and its clients' routes."""
+
     phases = ("describe", "disassociate", "associate", "routes", "connections", "configure")
     moved = "associated"
     undone = "left for the next start"
 
-    def __init__(self, call: Call, tools: Dependencies) -> None:
-        super().__init__(call, tools)
+    def __init__(self, call: Call, deps: Dependencies) -> None:
+        super().__init__(call, deps)
         self._settings: Settings = call.settings
-        self._now = tools.clock.now
+        self._now = deps.clock.now
         self._held_at = 0.0
         self._seconds: dict[str, float] = {}
         self._random = random.Random()
         self._call_time = CallTime(CALL_SECONDS)
-        self._trouble = NONE
+        self._api_errors = NONE
 
     def is_ours(self) -> bool:
-        """EC2 alone knows, and `take` begins with that question."""
+        """Return False, so that `take` always runs: it begins by reading the association from EC2."""
         return False
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         self._find_own_id(until.part(OWN_ID_SECONDS))
-        seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._tools.clock)
+        seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._deps.clock)
         began = self._now()
         self._put_routes(until)
         self._seconds["routes"] = self._now() - began
         return Moved(seen, self.instance_id, self._seconds)
 
     def take_planned(self, until: Deadline) -> Outcome:
-        """The same while the other host serves still, and knows of it: in one call, so that it is never free.
+        """Take over from a cooperating active peer in one call, so that the Elastic IP is never unassociated.
 
-        There is time for it, as both hosts serve meanwhile. Raises ApiError or Failure.
+        Time is not critical, because both nodes forward meanwhile. Raise ApiError or Failure.
         """
         self._find_own_id(until)
-        client, settings = self._tools.elastic_ip, self._settings
-        seen = self._ask_again("describe", until, lambda _unused: self._look_anew(until))
-        if self._is_strange(seen):
+        client, settings = self._deps.elastic_ip, self._settings
+        seen = self._retry("describe", until, lambda _unused: self._read_consistent(until))
+        if self._is_foreign(seen):
             raise Failure(f"{seen}: {STRANGER}")
         self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
         take = partial(client.associate, settings.interface_id, settings.private_ip, from_other=True)
-        self._ask_again("associate", until, take)
+        self._retry("associate", until, take)
         self._held_at = self._now()
         self._put_routes(until)
         return Moved(seen, self.instance_id, self._seconds)
@@ -107,18 +111,18 @@ class EipMover(Mover):
         return netconfig.wait_for_link(self._settings.mac_address, until.part(LINK_SECONDS)) is not None
 
     def give_back(self, deadline: Deadline) -> None:
-        """Nothing: whoever starts next ends this association as it would end any other."""
+        """Do nothing: the next start removes this association like any other."""
 
     def log_fields(self) -> dict[str, object]:
         return {"public_ip": self._settings.public_ip}
 
     def _move(self, fenced: bool, until: Deadline) -> Association:
-        """Have the address lead here. Returns the first read. Raises MoveError."""
+        """Associate the Elastic IP with this node and return the first read. Raise MoveError on failure."""
         first: Association | None = None
         last, reads, errors = "", 0, 0
         while True:
             try:
-                seen = self._look(until, is_first=first is None)
+                seen = self._read(until, is_first=first is None)
                 first = first or seen
                 reads = reads + 1 if seen.association_id == last else 1
                 last = seen.association_id
@@ -127,8 +131,8 @@ class EipMover(Mover):
                 self._log("debug", step=step, seen=str(seen))
                 if step == LOST:
                     raise MoveError(f"lost the race: {seen}", "LostRace")
-                if step == POLL_INTERVAL:
-                    self._pause(REREAD_INTERVAL, until, "a second look at who has it")
+                if step == REREAD:
+                    self._pause(REREAD_INTERVAL, until, "a second read of the association")
                     continue
                 if step != HERE:
                     self._take(seen, fenced, until)
@@ -142,77 +146,82 @@ class EipMover(Mover):
                     0.0 if error.stale and errors == 1 else retry_delay(errors, self._random), until, str(error)
                 )
 
-    def _look(self, until: Deadline, is_first: bool) -> Association:
-        """Who has it. What the watcher has asked a moment ago is not asked again, unless EC2 has trouble since then.
+    def _read(self, until: Deadline, is_first: bool) -> Association:
+        """Read the association. A recent mark by the watcher saves a consistent read, unless EC2 has failed since.
 
-        The other host's claim may have met the same trouble, and be there only by now.
+        The same errors may have delayed the peer's claim until now.
         """
-        if self._trouble != NEW:
-            seen = self._timed("describe", until, self._tools.elastic_ip.describe)
-            if not is_first or (self._asked_ago(seen) <= claim_tags.MARK_HOLDS and not self._is_claimed(seen)):
+        if self._api_errors != NEW:
+            seen = self._timed("describe", until, self._deps.elastic_ip.describe)
+            if not is_first or (
+                self._max_staleness(seen) <= claim_tags.MARK_VALID_SECONDS and not self._is_claimed(seen)
+            ):
                 return seen
-        anew = self._ask_again("describe", until, lambda _unused: self._look_anew(until))
-        self._trouble = KNOWN if self._trouble else NONE
-        return anew
+        fresh = self._retry("describe", until, lambda _unused: self._read_consistent(until))
+        self._api_errors = KNOWN if self._api_errors else NONE
+        return fresh
 
     def _take(self, seen: Association, fenced: bool, until: Deadline) -> None:
-        """End the association that was read, and take what is free then.
+        """Remove the association that was read, then associate the free address with this node.
 
-        From that end on nobody serves. So the address is asked for until it leads somewhere, without another look.
+        NAT is down in between, so the second call is retried without another read until the address is associated.
         """
-        client, settings = self._tools.elastic_ip, self._settings
-        refused = self._end(seen, fenced, until) if seen.association_id else None
+        client, settings = self._deps.elastic_ip, self._settings
+        refused = self._disassociate(seen, fenced, until) if seen.association_id else None
         self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
         try:
-            self._ask_again("associate", until, partial(client.associate, settings.interface_id, settings.private_ip))
+            self._retry("associate", until, partial(client.associate, settings.interface_id, settings.private_ip))
         except ApiError as error:
             raise refused if refused and error.stale else error from None
 
-    def _end(self, seen: Association, fenced: bool, until: Deadline) -> ApiError | None:
-        """Returns EC2's denial, which may be one of what is over already. Raises MoveError where its host keeps it."""
+    def _disassociate(self, seen: Association, fenced: bool, until: Deadline) -> ApiError | None:
+        """Remove the association. Raise MoveError if its holder must keep it.
+
+        Return an authorization error instead of raising it, because it may only mean that the association is gone.
+        """
 
         def check() -> None:
-            why = STRANGER if self._is_strange(seen) else "" if fenced else self._why_not(seen)
+            why = STRANGER if self._is_foreign(seen) else "" if fenced else self._reason_to_yield(seen)
             if why:
                 raise MoveError(f"{seen}: {why}", "HolderAlive")
             self._log("notice", step="disassociate", association=seen.association_id, previous=seen.instance_id or None)
 
-        end = partial(self._tools.elastic_ip.disassociate, seen.association_id)
-        busy_for = READ_HOLDS if fenced or self._trouble == KNOWN else 0.0
+        end = partial(self._deps.elastic_ip.disassociate, seen.association_id)
+        busy_for = READ_VALID_SECONDS if fenced or self._api_errors == KNOWN else 0.0
         try:
-            self._ask_again("disassociate", until, end, busy_for, check)
+            self._retry("disassociate", until, end, busy_for, check)
         except ApiError as error:
-            # It may be over already. The next call decides: EC2 gives nobody an address that leads elsewhere.
+            # The association may be gone already. The next call decides: it fails if the address is in use.
             if not (error.lost or error.stale or error.code == DENIED):
                 raise
             return error if error.code == DENIED else None
         return None
 
-    def _why_not(self, seen: Association) -> str:
-        """Why the other host keeps it; empty if it does not."""
-        if seen.private_ip == self._settings.peer_ip and self._tools.answers():
-            return "that host answers, so it serves"
+    def _reason_to_yield(self, seen: Association) -> str:
+        """Return why the peer must keep the Elastic IP, or "" if this node may take it."""
+        if seen.private_ip == self._settings.peer_ip and self._deps.answers():
+            return "that node answers probes, so it is active"
         if self._is_claimed(seen):
-            return "that host has told EC2 that it serves"
+            return "that node has claimed it, so it is active"
         return ""
 
-    def _asked_ago(self, seen: Association) -> float:
-        """How old an answer can be, in seconds: it shows what this host has written then."""
+    def _max_staleness(self, seen: Association) -> float:
+        """Return the maximum age of a response in seconds, based on this node's mark in it."""
         age = claim_tags.age(seen.mark, self.instance_id, time.time())
         return math.inf if age is None else max(age, 0.0)
 
     def _is_claimed(self, seen: Association) -> bool:
-        """By the other host, at the moment of which the answer tells: it may have claimed it again since."""
-        age = self._asked_ago(seen)
-        now = self._tools.elastic_ip.now() - (age if age <= claim_tags.MARK_HOLDS else 0.0)
+        """Return whether the peer had a valid claim at the time that the response reflects; it may have renewed it."""
+        age = self._max_staleness(seen)
+        now = self._deps.elastic_ip.now() - (age if age <= claim_tags.MARK_VALID_SECONDS else 0.0)
         return claim_tags.seconds_left(seen.claim, self.instance_id, now) > 0
 
-    def _is_strange(self, seen: Association) -> bool:
+    def _is_foreign(self, seen: Association) -> bool:
         return seen.is_elsewhere((self._settings.peer_ip, self._settings.private_ip))
 
-    def _look_anew(self, until: Deadline) -> Association:
-        """Who has it by now: an old answer may show who had it before the last move, and no claim yet."""
-        client = self._tools.elastic_ip
+    def _read_consistent(self, until: Deadline) -> Association:
+        """Read the current association. A stale response could show the previous holder or miss a claim."""
+        client = self._deps.elastic_ip
         try:
             return client.describe_consistent(self.instance_id, min(FRESH_READ_SECONDS, until.left()))
         except ApiError as error:
@@ -220,12 +229,12 @@ class EipMover(Mover):
                 raise
             self._log(
                 "warning",
-                reason=f"EC2's answers may be old, because this host may not write {claim_tags.MARK}: {error}",
+                reason=f"EC2 reads may be stale, because this node may not write {claim_tags.MARK}: {error}",
             )
             return client.describe(min(CALL_SECONDS, until.left()))
 
     def _put_routes(self, until: Deadline) -> None:
-        """All tables at once. One that EC2 refuses to change keeps no other clients waiting."""
+        """Update all route tables concurrently, so that an error in one does not delay the clients of the others."""
         tables = self._settings.route_tables
         if not tables:
             return
@@ -236,37 +245,37 @@ class EipMover(Mover):
             if problem:
                 unfinished.append(problem)
 
-        others = [
-            threading.Thread(target=put, args=(self._tools.connect(), table), daemon=True) for table in tables[1:]
-        ]
+        others = [threading.Thread(target=put, args=(self._deps.connect(), table), daemon=True) for table in tables[1:]]
         for thread in others:
             thread.start()
-        put(self._tools.elastic_ip, tables[0])
+        put(self._deps.elastic_ip, tables[0])
         for thread in others:
             thread.join(until.left() + CALL_SECONDS)
         if unfinished:
             raise Failure("; ".join(unfinished))
 
     def _put_route(self, client: Client, table: str, until: Deadline) -> str:
-        """Returns why clients may be without a way, where another start could mend that."""
+        """Point one default route here. Return the problem if another start could fix it, otherwise ""."""
         while True:
             try:
                 if not self._is_still_held(client, until):
-                    return f"{table} was not changed: the Elastic IP has left again"
+                    return f"{table} was not changed: the Elastic IP has moved away again"
                 self._log("notice", step="route", table=table, interface=self._settings.interface_id)
                 put = partial(client.put_route, table, self._settings.interface_id)
-                self._ask_again("routes", until, put, ROUTE_SECONDS)
+                self._retry("routes", until, put, ROUTE_SECONDS)
                 return ""
             except ApiError as error:
                 if not (error.lost or error.busy):
-                    self._log("warning", table=table, reason=f"its default route could not be put here: {error}")
+                    self._log(
+                        "warning", table=table, reason=f"its default route could not be pointed at this node: {error}"
+                    )
                     return ""
                 if until.left() <= LATEST:
-                    return f"the default route of {table} could not be put here: {error}"
-                self._tools.clock.sleep(retry_delay(1, self._random))
+                    return f"the default route of {table} could not be pointed at this node: {error}"
+                self._deps.clock.sleep(retry_delay(1, self._random))
 
     def _is_still_held(self, client: Client, until: Deadline) -> bool:
-        """A host that stood still since it took the address may have lost it: then the routes are another one's."""
+        """Confirm the association. A node that was paused may have lost it, and must then leave the routes alone."""
         if self._now() - self._held_at <= STILL_HELD_SECONDS:
             return True
         asked = self._now()
@@ -275,49 +284,49 @@ class EipMover(Mover):
             self._held_at = asked
         return is_held
 
-    def _ask_again(
+    def _retry(
         self,
         phase: str,
         until: Deadline,
-        ask: Callable[[float], Result],
+        request: Callable[[float], Result],
         busy_for: float | None = None,
         check: Callable[[], None] = lambda: None,
     ) -> Result:
-        """Ask until EC2 has answered. Raises ApiError.
+        """Retry a request until EC2 responds. Raise ApiError on failure.
 
-        busy_for: seconds for which that is done, and only while EC2 is too busy: then it has changed nothing.
-        check: called before each try. It raises what keeps this host from it.
+        busy_for: if set, retry only for this many seconds, and only while EC2 is busy and so has changed nothing.
+        check: called before each attempt; raises to prevent it.
         """
         end = until if busy_for is None else until.part(busy_for)
 
         def call() -> Result:
             check()
-            return self._timed(phase, until, ask)
+            return self._timed(phase, until, request)
 
         return ask_again(
             call,
-            self._tools.clock,
+            self._deps.clock,
             self._now() + end.left(),
             lambda times: retry_delay(times, self._random),
             lambda error: error.busy or (error.lost and busy_for is None),
         )
 
-    def _timed(self, phase: str, until: Deadline, ask: Callable[[float], Result]) -> Result:
+    def _timed(self, phase: str, until: Deadline, request: Callable[[float], Result]) -> Result:
         began = self._now()
         try:
-            answer = ask(min(self._call_time.seconds, until.left()))
+            result = request(min(self._call_time.seconds, until.left()))
         except ApiError as error:
             self._call_time.failed(error)
             if error.lost or error.busy:
-                self._trouble = self._trouble or NEW
+                self._api_errors = self._api_errors or NEW
             raise
         finally:
             took = self._now() - began
             self._seconds[phase] = self._seconds.get(phase, 0.0) + took
         self._call_time.answered(took)
-        return answer
+        return result
 
     def _pause(self, seconds: float, until: Deadline, waited_for: str) -> None:
         if seconds >= until.left():
             raise MoveError(f"gave up after {until.spent():.1f} s, waiting for {waited_for}", "Timeout")
-        self._tools.clock.sleep(seconds)
+        self._deps.clock.sleep(seconds)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parameters of ocf:evernat:eip, and their values with types."""
+"""Declare the parameters of the OCF agent ocf:evernat:eip. The descriptions appear in its meta-data."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from evernat.util import parsers
 
 
 class Settings(common_settings.Settings):
+    """The parsed parameters of one Elastic IP resource."""
+
     allocation_id: str = parameter(
         "Allocation id of the Elastic IP, such as eipalloc-0123456789abcdef0.",
         parsers.aws_id("eipalloc"),
@@ -18,43 +20,43 @@ class Settings(common_settings.Settings):
         unique=True,
     )
     public_ip: str = parameter(
-        "The Elastic IP itself. Both hosts track the clients' connections with it, so that they fit either host.",
+        "The Elastic IP itself. Both nodes track connections under this address, so entries are valid on either.",
         parsers.ipv4,
         required=True,
     )
     route_tables: list[str] | None = parameter(
-        "Ids of the clients' route tables, separated by commas. Their default routes lead to the host that serves."
+        "Ids of the clients' route tables, separated by commas. Their default routes point to the active node."
         " Empty: the Elastic IP has no clients yet.",
         parsers.list_of(parsers.aws_id("rtb")),
         reloadable=True,
     )
     mark: int = parameter(
-        "Mark of the clients' packets, from 1 to 255, as the rules of the data path set it.",
+        "Packet mark (1 to 255) that the data path rules set on the clients' packets.",
         parsers.integer(1, 255),
         required=True,
     )
     interface_id: str = parameter(
-        "Id of this host's network interface for the clients. It differs by host.", parsers.aws_id("eni"), required=True
+        "Id of this node's client-facing network interface. Set per node.", parsers.aws_id("eni"), required=True
     )
-    mac_address: str = parameter("MAC address of that interface. It differs by host.", parsers.mac, required=True)
+    mac_address: str = parameter("MAC address of that interface. Set per node.", parsers.mac, required=True)
     private_ip: str = parameter(
-        "Address of that interface to which the Elastic IP leads while this host serves. It differs by host.",
+        "Address on that interface that gets the Elastic IP while this node is active. Set per node.",
         parsers.ipv4,
         required=True,
     )
     peer_ip: str = parameter(
-        "The same of the other host. It answers while that one serves. It differs by host.",
+        "The peer's private_ip, which answers pings while the peer is active. Set per node.",
         parsers.ipv4,
         required=True,
         reloadable=True,
     )
     subnet: tuple[str, int] = parameter(
-        "CIDR block of that interface's subnet. It differs by host.", parsers.ipv4_subnet, required=True
+        "CIDR block of that interface's subnet. Set per node.", parsers.ipv4_subnet, required=True
     )
 
     link: int = parameter(
-        "Which conntrackd of this host replicates the connections: 1 is conntrackd.service, 2 conntrackd-2.service. It"
-        " may differ by host.",
+        "The conntrackd that replicates the connections: 1 is conntrackd.service, 2 conntrackd-2.service. It"
+        " may differ per node.",
         parsers.integer(1, 2),
         default="1",
     )

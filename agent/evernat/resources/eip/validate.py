@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Level 10 of validate-all: is this host prepared, and may its role move the Elastic IP and the routes?"""
+"""The `validate-all` action of the `eip` agent at OCF check level 10.
+
+It checks that this node can forward traffic and that its IAM role may move the Elastic IP and the routes.
+"""
 
 from __future__ import annotations
 
@@ -17,17 +20,17 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
 
 
-def validate(call: Call, tools: Dependencies | None = None) -> int:
-    """Changes nothing (DryRun). Returns 0, or raises Failure."""
+def validate(call: Call, deps: Dependencies | None = None) -> int:
+    """Run the checks without changing anything (DryRun). Return 0 or raise Failure."""
     settings: Settings = call.settings
-    tools = tools or Dependencies(settings)
+    deps = deps or Dependencies(settings)
     try:
         missing = netconfig.missing_for_start(settings.link_config())
         if missing:
             raise Failure("; ".join(missing))
-        seen = tools.elastic_ip.describe(call.deadline.left())
+        seen = deps.elastic_ip.describe(call.deadline.left())
         calls = dry_run.calls(seen, settings.interface_id, settings.private_ip, settings.route_tables or ())
-        refused = dry_run.refused(tools.elastic_ip.ec2, calls, call.deadline.left())
+        refused = dry_run.refused(deps.elastic_ip.ec2, calls, call.deadline.left())
         if refused:
             raise Failure(dry_run.format_refusals(refused))
     except (ApiError, netconfig.HostError) as error:

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF agent ocf:evernat:eni: keeps one Elastic Network Interface (ENI) on one host of a cluster.
+"""The OCF agent ocf:evernat:eni, which keeps a floating Elastic Network Interface (ENI) on one node of a cluster.
 
-Running means, by the kernel of this host alone: a link with the interface's MAC is here, up, addressed, with its
-routes, rules and SNAT, and the host forwards. monitor never asks EC2. start and stop do, and are loaded only then.
+The resource counts as running if the local kernel forwards packets and has a link with the ENI's MAC that is up, with
+its address, routes, routing rules and SNAT. The monitor action never calls EC2; start and stop do. Pacemaker runs each
+action in a new process, so actions import only what they need.
 """
 
 from __future__ import annotations
@@ -22,12 +23,12 @@ def start(call: Call) -> int:
     answers, others = Prefetch(lambda: guard.answers(call.settings)), Prefetch(sees_others)
     from evernat.resources.dependencies import Dependencies
 
-    tools = Dependencies(call.settings, answers)
-    tools.sees_others = others
-    from evernat.resources import start as common_start  # takes a while to load
+    deps = Dependencies(call.settings, answers)
+    deps.sees_others = others
+    from evernat.resources import start as common_start  # slow import, overlaps with the prefetches
     from evernat.resources.eni.mover import EniMover
 
-    return common_start.start(call, tools, EniMover)
+    return common_start.start(call, deps, EniMover)
 
 
 def stop(call: Call) -> int:
@@ -37,7 +38,7 @@ def stop(call: Call) -> int:
 
 
 def validate_all(call: Call) -> int:
-    """Level 0: the parameters' syntax, checked before any action. Level 10: this host, and the role's rights."""
+    """Check this node and its IAM permissions at level 10. Level 0, the parameter syntax, precedes every action."""
     if call.check_level >= 10:
         from evernat.resources.eni import validate
 
@@ -47,11 +48,11 @@ def validate_all(call: Call) -> int:
 
 AGENT = Agent(
     name="eni",
-    shortdesc="Moves an AWS Elastic Network Interface to the host that runs it",
+    shortdesc="Moves an AWS Elastic Network Interface to the active node",
     longdesc="""Keeps an Elastic Network Interface (ENI), and with it its private address, MAC, Elastic IP and the
-routes that name it, on exactly one host of a cluster. EC2's attachment decides which host
-has the ENI. The agent ends only the attachment that it has read, and attaches only a free ENI. It never takes the ENI
-from a host that still answers on its address. A monitor reads this host only, and does not call AWS.""",
+routes that target it, on exactly one node of a cluster. The attachment in EC2 decides which node has the ENI. The agent
+removes only the attachment that it has read, and attaches only a free ENI. It never takes the ENI from a node that
+still answers on its address. A monitor checks only the local node and does not call AWS.""",
     settings=Settings,
     actions=[
         Action("start", 180, start),

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The service is an Elastic Network Interface (ENI): address, MAC, Elastic IP and routes come along with it.
+"""Attach the floating Elastic Network Interface (ENI) to this node, or detach it, for the start and stop actions.
 
-What to detach, attach or force is decided by the engine (_eni_move.py) alone.
+The private address, MAC, Elastic IP and routes all move with the ENI. Every decision to detach, attach or force is made
+by `_evernat_core.eni_move`; this module connects it to the agent's settings and log.
 """
 
 from __future__ import annotations
@@ -28,27 +29,31 @@ if TYPE_CHECKING:
     from evernat.resources.dependencies import Dependencies
     from evernat.resources.eni.settings import Settings
 
-OWN_ID_SECONDS = 20.0
-LINK_SECONDS = 10.0  # of the first start; see failed_starts.step_timeout. AWS publishes no time for the link
+OWN_ID_SECONDS = 20.0  # timeout for reading the instance ID
+# Timeout for the network device to appear after the attach; AWS documents no limit. It grows after failed starts
+# (failed_starts.step_timeout).
+LINK_SECONDS = 10.0
 
 
 class EniMover(Mover):
+    """The mover for a floating ENI."""
+
     phases = ("describe", "detach", "attach", "link", "connections", "configure")
     moved = "attached"
     undone = "detached again"
 
-    def __init__(self, call: Call, tools: Dependencies) -> None:
-        super().__init__(call, tools)
+    def __init__(self, call: Call, deps: Dependencies) -> None:
+        super().__init__(call, deps)
         self._settings: Settings = call.settings
         self._last_error = ""
         self._outcome: Outcome | None = None
 
     def is_ours(self) -> bool:
         try:
-            own_id = self._find_own_id(Deadline(READ_SECONDS, self._tools.clock.now))
-            held = self._tools.client.describe(self._settings.interface_id, READ_SECONDS).held
+            own_id = self._find_own_id(Deadline(READ_SECONDS, self._deps.clock.now))
+            held = self._deps.client.describe(self._settings.interface_id, READ_SECONDS).held
         except (ApiError, Failure) as error:
-            self._log("warning", reason=f"the link is here, but EC2 could not be asked: {error}")
+            self._log("warning", reason=f"the link is present, but EC2 could not be queried: {error}")
             return True
         return held is not None and held.instance_id == own_id and held.status != "detaching"
 
@@ -60,21 +65,21 @@ class EniMover(Mover):
             used_indexes=frozenset(range(1, self._settings.device_index)),
             force="always" if fenced else "on_timeout",
             detach_grace=float(self._settings.detach_grace),
-            wait=False,  # the link in this kernel is what counts, not the API's `attached`
+            wait=False,  # wait for the link in the kernel instead of the API status `attached`
         )
-        end = self._tools.clock.now() + until.left()
+        end = self._deps.clock.now() + until.left()
         guard = HolderGuard(
             own_id,
             float(self._settings.holddown),
-            self._tools.answers,
-            self._tools.client.attached_for,
+            self._deps.answers,
+            self._deps.client.attached_for,
             fenced,
-            self._tools.clock,
+            self._deps.clock,
             end,
         )
-        clock, client = self._tools.clock, self._tools.client
-        # Where another host is there, Pacemaker has stopped the interface on it before it starts it here.
-        is_free = not (fenced or self.failed) and self._tools.sees_others()
+        clock, client = self._deps.clock, self._deps.client
+        # If the peer is online, Pacemaker has stopped the resource there before this start.
+        is_free = not (fenced or self.failed) and self._deps.sees_others()
 
         def move_it() -> Outcome:
             may_be_free = is_free and not self._last_error
@@ -84,20 +89,20 @@ class EniMover(Mover):
         return self._outcome
 
     def wait_until_here(self, until: Deadline) -> bool:
-        """For LINK_SECONDS at first, and on while EC2 itself has not done its part."""
+        """Wait LINK_SECONDS for the link, and longer while EC2 reports the ENI as attaching."""
         while until.left() > 0:
-            patience = until.part(failed_starts.step_timeout(LINK_SECONDS, self.failed))
-            if netconfig.wait_for_link(self._settings.mac_address, patience) is not None:
+            timeout = until.part(failed_starts.step_timeout(LINK_SECONDS, self.failed))
+            if netconfig.wait_for_link(self._settings.mac_address, timeout) is not None:
                 return True
             if not self._is_attaching(until):
                 break
         return False
 
     def give_back(self, deadline: Deadline) -> None:
-        """Never by Force; does not wait for the end."""
-        own_id = self.instance_id or self._tools.instance_id(min(READ_SECONDS, deadline.left()))
+        """Request the detach from this node, without Force and without waiting for it to finish."""
+        own_id = self.instance_id or self._deps.instance_id(min(READ_SECONDS, deadline.left()))
         wanted = Wanted(self._settings.interface_id, None, from_instance_id=own_id, force="never", wait=False)
-        move(self._tools.client, self._tools.clock, wanted, self._tools.clock.now() + deadline.left(), self._log_event)
+        move(self._deps.client, self._deps.clock, wanted, self._deps.clock.now() + deadline.left(), self._log_event)
 
     def log_fields(self) -> dict[str, object]:
         outcome = self._outcome
@@ -105,15 +110,15 @@ class EniMover(Mover):
         return {"attachment": held and held.attachment_id, "forced": str(bool(outcome and outcome.forced)).lower()}
 
     def _is_attaching(self, until: Deadline) -> bool:
-        """Whether EC2 itself has not done its part yet. Where it cannot be asked, it could not take the ENI back."""
+        """Return whether EC2 is still attaching the ENI. Assume so on an error: a detach would fail as well."""
         try:
-            seen = self._tools.client.describe(self._settings.interface_id, min(READ_SECONDS, until.left()))
+            seen = self._deps.client.describe(self._settings.interface_id, min(READ_SECONDS, until.left()))
         except ApiError:
             return True
         return seen.held is not None and seen.held.instance_id == self.instance_id and seen.held.status == "attaching"
 
     def _log_event(self, event: Mapping[str, Any]) -> None:
-        """Writes are always logged, all else for debugging."""
+        """Log attach and detach decisions as notices, and all other events at debug level."""
         if event["event"] == "call" and event["result"] != "ok":
             self._last_error = f"{event['action']} answered {event['result']}"
         is_write = event["event"] == "decision" and event["step"] in ("detach", "attach")
@@ -121,9 +126,9 @@ class EniMover(Mover):
         self._log("notice" if is_write else "debug", **fields)
 
     def _explain(self, error: MoveError) -> str:
-        """Who has the ENI comes first: Pacemaker cuts a long reason off, and a denial of EC2's is long.
+        """Format a failed move: the ENI's holder, the last API error if the reason omits it, and the reason.
 
-        Then the API's last error where the engine's own words leave it out, and those.
+        The holder comes first, because Pacemaker truncates long exit reasons and EC2's authorization errors are long.
         """
         seen = f"{error.last_seen}: " if error.last_seen is not None else ""
         known = not self._last_error or self._last_error.split()[-1] in error.reason

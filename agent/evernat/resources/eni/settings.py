@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parameters of ocf:evernat:eni, and their values with types."""
+"""Declare the parameters of the OCF agent ocf:evernat:eni. The descriptions appear in its meta-data."""
 
 from __future__ import annotations
 
@@ -10,26 +10,28 @@ from evernat.util import parsers
 
 
 class Settings(common_settings.Settings):
+    """The parsed parameters of a floating ENI resource."""
+
     interface_id: str = parameter(
         "Id of the ENI, such as eni-0123456789abcdef0.", parsers.aws_id("eni"), required=True, unique=True
     )
     mac_address: str = parameter(
-        "MAC address of the ENI. It moves with the ENI, so it shows which host has the ENI.", parsers.mac, required=True
+        "MAC address of the ENI. It moves with the ENI, so it shows which node has the ENI.", parsers.mac, required=True
     )
     private_ip: str = parameter("Primary private IPv4 address of the ENI.", parsers.ipv4, required=True)
     subnet: tuple[str, int] = parameter("CIDR block of the ENI's subnet.", parsers.ipv4_subnet, required=True)
     device_index: int = parameter(
-        "Device index to try first on this host. The next free one is taken if it is in use.",
+        "Device index to try first on this node. The next free one is used if it is in use.",
         parsers.integer(1, 31),
         default="1",
     )
     detach_grace: int = parameter(
-        "Seconds that the detach from a silent host may take before it is forced, once.",
+        "Seconds that the detach from an unresponsive node may take before it is forced, once.",
         parsers.integer(0, 600),
         default="5",
     )
     holddown: int = parameter(
-        "Seconds for which a new attachment to the other host is not ended, even if that host does not answer yet.",
+        "Seconds for which a new attachment to the peer is left alone, even if the peer does not answer yet.",
         parsers.integer(0, 3600),
         default="10",
     )

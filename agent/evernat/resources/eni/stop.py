@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""stop of ocf:evernat:eni: takes the interface out of service here, come what may.
+"""The stop action of ocf:evernat:eni, which takes the floating ENI out of service even if EC2 is unreachable.
 
-Asks EC2 for the detach and serves until the link leaves, each for a bounded time. Then it takes link and address down
-in this kernel, and gives the attachment back, if it was not, as far as EC2 can be reached.
+It requests the detach and keeps forwarding until the link disappears, each for a limited time. It then takes the link
+and the address down in the kernel, and requests the detach again if the first request failed.
 """
 
 from __future__ import annotations
@@ -21,66 +21,66 @@ if TYPE_CHECKING:
     from evernat.resources.eni.settings import Settings
     from evernat.util.deadline import Deadline
 
-STOP_ASK_SECONDS = 2.0  # what a stop waits for EC2's answers while it still serves
-STOP_API_SECONDS = 5.0  # a stop is over locally by then; the next holder can detach as well
+DETACH_SECONDS = 2.0  # timeout of the first request, while this node still forwards
+DETACH_RETRY_SECONDS = 5.0  # timeout after the local stop; if it expires, the next active node detaches
 
 
-def stop(call: Call, tools: Dependencies | None = None) -> int:
-    """0 once the interface is out of service here."""
-    leave = _Leave(call, tools)
-    return common_stop.stop(call, leave.afterwards, leave.while_serving)
+def stop(call: Call, deps: Dependencies | None = None) -> int:
+    """Stop the resource. Return 0 once the ENI is out of service on this node."""
+    detach = _Detach(call, deps)
+    return common_stop.stop(call, detach.afterwards, detach.while_serving)
 
 
-class _Leave:
-    """A stop's part at EC2. Its errors are logged: out of service here is what counts, the next holder can detach."""
+class _Detach:
+    """The EC2 side of a stop. Errors are only logged, because the next active node can also detach the ENI."""
 
-    def __init__(self, call: Call, tools: Dependencies | None) -> None:
+    def __init__(self, call: Call, deps: Dependencies | None) -> None:
         self.call = call
         self.settings: Settings = call.settings
-        self.tools = tools
-        self.is_asked = False  # EC2 has taken the detach, or has none to do
+        self.deps = deps
+        self.is_requested = False  # True once EC2 has accepted the detach, or none is needed
 
     def while_serving(self, has_served: bool) -> None:
-        """Ask for the detach, and wait until the link leaves: AWS takes seconds for it, the clients are served.
+        """Request the detach and wait for the link to disappear. This takes seconds, during which NAT still works.
 
-        After a start that failed nobody is served, so there is nothing to wait for.
+        After a failed start this node forwards nothing, so there is no reason to wait.
         """
         if not has_served:
             return
-        with contextlib.suppress(Exception):  # asked again afterwards, with more patience
-            self._give_back(self.call.deadline.part(STOP_ASK_SECONDS))
-        if self.is_asked:
+        with contextlib.suppress(Exception):  # `afterwards` retries with a longer timeout
+            self._give_back(self.call.deadline.part(DETACH_SECONDS))
+        if self.is_requested:
             grace = self.call.deadline.part(float(self.settings.detach_grace))
             netconfig.wait_until_gone(self.settings.mac_address, grace)
 
     def afterwards(self, has_served: bool) -> None:
-        """The same for an interface that is out of service here, unless it is done.
+        """Request the detach after the local stop, unless EC2 has already accepted it.
 
-        What a start that was killed has attached stays for the next one, where no other host is there to take it.
+        If a killed start attached the ENI and no peer is online to take it, leave it attached for the next start.
         """
-        if self.is_asked or (not has_served and self.is_alone()):
+        if self.is_requested or (not has_served and self.is_alone()):
             return
         try:
-            self._give_back(self.call.deadline.part(STOP_API_SECONDS))
+            self._give_back(self.call.deadline.part(DETACH_RETRY_SECONDS))
         except Exception as error:
             self.call.log("warning", action="stop", detach="failed", reason=f"{type(error).__name__}: {error}")
 
     def is_alone(self) -> bool:
-        """Whether no other host of the cluster is there to take the interface; False if that cannot be told."""
-        with contextlib.suppress(Exception):  # a stop does not fail for it
-            tools = self._tools()
-            return tools is not None and tools.is_alone(READ_SECONDS)
+        """Return whether no peer is online to take the ENI; False if that is unknown."""
+        with contextlib.suppress(Exception):  # must not fail the stop
+            deps = self._deps()
+            return deps is not None and deps.is_alone(READ_SECONDS)
         return False
 
     def _give_back(self, deadline: Deadline) -> None:
-        tools = self._tools()
-        if tools is not None:
-            EniMover(self.call, tools).give_back(deadline)
-            self.is_asked = True
+        deps = self._deps()
+        if deps is not None:
+            EniMover(self.call, deps).give_back(deadline)
+            self.is_requested = True
 
-    def _tools(self) -> Dependencies | None:
-        """None where the parameters do not say which interface of which region."""
+    def _deps(self) -> Dependencies | None:
+        """Return the dependencies, or None if the parameters lack the ENI ID or the region."""
         if self.settings.interface_id is None or self.settings.region is None:
             return None
-        self.tools = self.tools or Dependencies(self.settings)
-        return self.tools
+        self.deps = self.deps or Dependencies(self.settings)
+        return self.deps

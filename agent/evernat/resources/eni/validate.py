@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Level 10 of validate-all: is this host prepared, and may its role attach and detach?"""
+"""The `validate-all` action of the `eni` agent at OCF check level 10.
+
+It checks that this node can forward traffic, that the floating ENI matches the parameters, and that the node's IAM role
+may attach and detach it.
+"""
 
 from __future__ import annotations
 
@@ -18,23 +22,23 @@ if TYPE_CHECKING:
     from evernat.resources.eni.settings import Settings
 
 
-def validate(call: Call, tools: Dependencies | None = None) -> int:
-    """Changes nothing (DryRun). Returns 0, or raises Failure."""
-    tools = tools or Dependencies(call.settings)
+def validate(call: Call, deps: Dependencies | None = None) -> int:
+    """Run the checks without changing anything (DryRun). Return 0 or raise Failure."""
+    deps = deps or Dependencies(call.settings)
     interface_id = call.settings.interface_id
     try:
         missing = netconfig.missing_for_start(call.settings.link_config())
         if missing:
             raise Failure("; ".join(missing))
-        instance_id = tools.instance_id(call.deadline.left())
-        interface = tools.client.describe(interface_id, call.deadline.left())
+        instance_id = deps.instance_id(call.deadline.left())
+        interface = deps.client.describe(interface_id, call.deadline.left())
         _check_interface(interface, call.settings)
         ec2.check_permitted(
-            lambda: tools.client.may_attach(interface_id, instance_id, call.settings.device_index, call.deadline.left())
+            lambda: deps.client.may_attach(interface_id, instance_id, call.settings.device_index, call.deadline.left())
         )
         held = interface.held
         if held is not None:
-            ec2.check_permitted(lambda: tools.client.may_detach(held.attachment_id, call.deadline.left()))
+            ec2.check_permitted(lambda: deps.client.may_detach(held.attachment_id, call.deadline.left()))
     except (ApiError, netconfig.HostError) as error:
         raise Failure(str(error)) from error
     return ocf.OCF_SUCCESS
@@ -48,6 +52,6 @@ def _check_interface(interface: Interface, settings: Settings) -> None:
         if seen and seen != given:
             raise Failure(f"parameter {name} is {given}, but {interface.interface_id} has {seen}")
     if interface.source_dest_check:
-        raise Failure(f"the source/destination check of {interface.interface_id} is on: EC2 drops what it forwards")
+        raise Failure(f"the source/destination check of {interface.interface_id} is on: EC2 drops forwarded packets")
     if interface.held is not None and interface.held.delete_on_termination:
         raise Failure(f"{interface.interface_id} would be deleted with the instance that holds it")

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What becomes of Pacemaker's alerts: a line of the journal, a file of the spool, a message once a target answers."""
+"""Test the path of a Pacemaker alert to the journal, the spool, and a webhook or SNS topic."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ def settings(spool: Path, **more: str) -> None:
             operation("start", "1", "fence-nat-a"),
             "failed",
             4,
-            f"start of fence-nat-a failed on nat-b: {events_alert.ASK}",
+            f"start of fence-nat-a failed on nat-b: {events_alert.REASON_PLACEHOLDER}",
         ),
     ],
 )
@@ -124,7 +124,7 @@ def test_each_target_has_a_spool_of_its_own(spool: Path) -> None:
         (operation("stop", rsc="eip-nat-a"), "nat-b has given the clients of nat-a up"),
         (operation("start", "1", "eip-nat-a"), "start of eip-nat-a failed on nat-b"),
         (operation("monitor", "1", "watch-nat-a"), "monitor of watch-nat-a failed on nat-b"),
-        (operation("monitor", "190", "eip-nat-a"), "eip-nat-a on nat-b serves, but needs attention"),
+        (operation("monitor", "190", "eip-nat-a"), "eip-nat-a on nat-b is active but needs attention"),
     ],
 )
 def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: str) -> None:
@@ -151,12 +151,12 @@ def test_of_a_host_that_comes_or_goes_the_other_one_tells(spool: Path, now: str)
 
 
 def test_a_full_spool_loses_its_oldest(spool: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(events_spool, "MOST", 3)
+    monkeypatch.setattr(events_spool, "MAX_FILES", 3)
     for number in range(5):
         events_spool.enqueue({"number": number}, events_spool.WEBHOOK)
     numbers = [json.loads(Path(file).read_text())["number"] for file in events_spool.waiting(events_spool.WEBHOOK)]
     assert numbers == [2, 3, 4]
-    monkeypatch.setattr(events_spool, "MOST", 2)
+    monkeypatch.setattr(events_spool, "MAX_FILES", 2)
     events_spool.enqueue({"number": 5}, events_spool.WEBHOOK)
     (spool / events_spool.WEBHOOK / "notes.txt").touch()  # is no event
     assert len(events_spool.waiting(events_spool.WEBHOOK)) == 2
@@ -178,7 +178,7 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     """Pacemaker's description is the exit code's: "Service is active but might fail soon"."""
     event = events_alert.read_alert({**operation("monitor", "190"), "CRM_alert_node": "nat-a"})
     assert event is not None
-    assert event.text == "eni on nat-a serves, but needs attention: `sudo evernat status` there shows why"
+    assert event.text == "eni on nat-a is active but needs attention: `sudo evernat status` there shows why"
     spooled = {"event": event.name, "host": event.host, "text": event.text, "at": 1000}
     folder = Path(__file__).parents[1] / "pacemaker"
     monitor, cib = (folder / "crm_mon.xml").read_text(), (folder / "cib.xml").read_text()
@@ -192,7 +192,7 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     assert delivery.ask_for_reason("degraded", "nat-a") == "the check is on"
     assert delivery.ask_for_reason("failed", "nat-a") == delivery.ask_for_reason("degraded", "nat-gone") == ""
     explained = delivery.explain(spooled, lambda: 1001.0)
-    assert explained == {**spooled, "text": "eni on nat-a serves, but needs attention: the check is on"}
+    assert explained == {**spooled, "text": "eni on nat-a is active but needs attention: the check is on"}
     assert delivery.explain(spooled, lambda: 1061.0) == spooled  # what Pacemaker says by now may be another one's
     monkeypatch.setattr(commands, "begin", lambda argv: pytest.fail("there is nothing to ask for"))
     assert delivery.explain(explained, lambda: 1001.0) == explained
@@ -317,7 +317,7 @@ class Receiver:
         self.got.append(event["number"])
 
     def sleep(self, seconds: float) -> None:
-        assert 0 < seconds <= delivery.AGAIN_SECONDS[0]  # an event for another target may come meanwhile
+        assert 0 < seconds <= delivery.RETRY_SECONDS[0]  # an event for another target may come meanwhile
         self.now += seconds
 
 
@@ -335,7 +335,7 @@ def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, lo
     assert away.got == there.got == [0, 1, 2, 3, 4]
     assert there.tries == 5
     assert away.tries < 5 + 600 / 30  # less and less often
-    assert away.now <= 600 + delivery.AGAIN_SECONDS[1]
+    assert away.now <= 600 + delivery.RETRY_SECONDS[1]
     assert len(log.lines) == 1  # once, not each time
     assert (log.last()["target"], log.last()["reason"]) == (
         "webhook",
@@ -375,7 +375,7 @@ def test_a_new_host_is_promised_only_where_aws_replaces_them(
 ) -> None:
     monkeypatch.setattr(events_alert, "GROUP_UNIT", str(spool.parent / unit))
     event = events_alert.read_alert(alert(kind="node", node="nat-a", desc="lost"))
-    assert event.text.endswith("AWS replaces it") == (unit != "missing")
+    assert event.text.endswith("AWS will replace it unless it recovers") == (unit != "missing")
 
 
 def test_each_target_gets_the_whole_event_in_its_own_way(spool: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A host that shuts down hands over what it serves, and one whose unit is only restarted doesn't."""
+"""Test that a shutdown triggers a switchover and a restart of the unit does not."""
 
 from __future__ import annotations
 

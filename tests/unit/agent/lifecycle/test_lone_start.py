@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A host whose Corosync starts without the other host."""
+"""Test when a node whose Corosync starts without the peer may stop waiting for it."""
 
 from __future__ import annotations
 

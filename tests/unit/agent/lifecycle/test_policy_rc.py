@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which restarts wait that an upgrade of packages asks for."""
+"""Test which daemon restarts are deferred during a package upgrade."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A spot instance that AWS takes back: it gives up what it serves, and both hosts say so."""
+"""Test that a Spot interruption triggers a switchover and that both nodes report it."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_other_instances_are_not_asked_again(
     host: Any = Host(monkeypatch, *answers)
     spot.follow(host, log)
     assert set(host.asked) == {"instance-life-cycle"}
-    assert host.pauses == [spot.ASK_SECONDS] * answers.count(NO_ANSWER)
+    assert host.pauses == [spot.POLL_SECONDS] * answers.count(NO_ANSWER)
     assert (host.ran, log.lines) == ([], [])
 
 
@@ -86,7 +86,7 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert spot.poll_notice(host, log, told) == told
     assert host.ran[3:] == [handover.OWN_NAME, move]
     assert len(host.events) == len(log.lines) == 1
-    assert "AWS takes nat-a back at" in host.events[0]["MESSAGE"]
+    assert "AWS reclaims nat-a at" in host.events[0]["MESSAGE"]
     assert {*host.events[0].values()} >= {"evernat", "taken-back", "nat-a", "5"}
     event = {"pair": "nat", "at": ANY, "event": "taken-back", "host": "nat-a", "text": host.events[0]["MESSAGE"]}
     assert host.sent == [("topic", event)]
@@ -122,7 +122,7 @@ def test_both_hosts_say_that_one_is_taken_back(name: str) -> None:
         found = seen(here, MONITOR.replace(attributes, note))
         (trouble,) = troubles.find(found)
         assert (trouble.kind, trouble.host, trouble.level) == ("host-lost", name, "info")
-        assert trouble.text.startswith(f"AWS takes {name} back at ")
+        assert trouble.text.startswith(f"AWS reclaims {name} at ")
         assert status.exit_code(found, [trouble]) == 0
 
 
@@ -136,4 +136,4 @@ def test_a_spot_instance_asks_for_ever_and_remembers_what_it_has_told(
     with pytest.raises(KeyboardInterrupt):
         spot.follow(host, log)
     assert [each.args for each in look.call_args_list] == [(host, log, ""), (host, log, "told")]
-    sleep.assert_called_once_with(spot.ASK_SECONDS)
+    sleep.assert_called_once_with(spot.POLL_SECONDS)

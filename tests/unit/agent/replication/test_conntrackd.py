@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a host's two conntrackds are asked. What they answer is read in test_follower_and_commit.py."""
+"""Test how a node addresses its two conntrackd daemons. test_follower_and_commit.py covers output parsing."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""conntrackd beside a start and on the host that stands by: what is asked of it, and when the replica is whole."""
+"""Test the conntrackd commands of a start and of the standby, and the detection of a complete replica."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from hypothesis import given
 from malformed import broken, outcome
 
 from evernat.replication import conntrackd, markers
-from evernat.replication.commit import COMMIT_SECONDS, COMPARE_SECONDS, REFUSED_SECONDS, Commit
+from evernat.replication.commit import COMMIT_SECONDS, RESYNC_SECONDS, RETRY_SECONDS, Commit
 from evernat.replication.follower import Follower, MultiServiceFollower, is_whole
 from evernat.util.deadline import Deadline
 from evernat.watcher.attributes import Attribute, Replica
@@ -129,7 +129,7 @@ def test_errors_of_all_kinds_are_added_up() -> None:
     ],
 )
 def test_no_number_is_made_up(text: str) -> None:
-    with pytest.raises(conntrackd.ReplicaError, match="told neither of"):
+    with pytest.raises(conntrackd.ReplicaError, match="printed no cache or traffic"):
         conntrackd.parse_statistics(text.replace("{flows:12d}", "7"), 5.0)
 
 
@@ -137,7 +137,7 @@ def test_no_number_is_made_up(text: str) -> None:
 def test_what_is_no_number_is_none(number: str) -> None:
     """isdigit() takes more than int() does, and the thread of the follower must outlive that."""
     text = STATISTICS.format(flows=7, received=79).replace("           7\n", f"{number}\n")
-    with pytest.raises(conntrackd.ReplicaError, match="told neither of"):
+    with pytest.raises(conntrackd.ReplicaError, match="printed no cache or traffic"):
         conntrackd.parse_statistics(text, 5.0)
 
 
@@ -251,7 +251,7 @@ def test_a_restarted_daemon_begins_anew(daemon: Conntrackd) -> None:
     assert daemon.follower.whole
     daemon.number = None
     daemon.steps(1)
-    assert (daemon.follower.whole, daemon.follower.why) == (False, "conntrackd does not run")
+    assert (daemon.follower.whole, daemon.follower.why) == (False, "conntrackd is not running")
     daemon.number = 2
     daemon.steps(1)
     assert daemon.asked == ["-n", "-n"]
@@ -321,7 +321,7 @@ def test_a_peer_that_falls_silent_is_noticed_and_asked_again_when_it_is_back(dae
     assert daemon.follower.whole
     daemon.steps(1)
     assert not daemon.follower.whole
-    assert daemon.follower.why == "conntrackd of the other host was not heard for 10 s"
+    assert daemon.follower.why == "the peer's conntrackd has been silent for 10 s"
     daemon.peer_runs = True
     daemon.steps(15)
     assert daemon.follower.whole
@@ -467,7 +467,7 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
     markers.mark(began, service)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(3)
-    assert (delete.call_count, daemon.follower.why) == (times, "the other host was asked for its connections")
+    assert (delete.call_count, daemon.follower.why) == (times, "requested a resync from the peer")
     daemon.steps(1)
     assert (markers.read_state("eipalloc-1"), markers.read_state()) == (True, False)
 
@@ -687,7 +687,7 @@ def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatc
     run = Mock(side_effect=[conntrackd.ReplicaError("busy")] * 100)
     commit = Commit(run, clock.now)
     threads.Thread.call_args.kwargs["target"]()
-    assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(REFUSED_SECONDS, abs=0.3))
+    assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(RETRY_SECONDS, abs=0.3))
     assert {each.args[0][1] for each in run.call_args_list} == {"-s"}
     threads.Event.return_value.wait.return_value = False
     commit.join(Deadline(0.0))
@@ -715,7 +715,7 @@ def test_what_fails_after_a_commit_is_left_for_afterwards(
     commit = Commit(run, lambda: daemon.now, data_path="router")
     threads.Thread.call_args.kwargs["target"]()
     assert (commit.error, commit.afterwards()) == ("", ["-f external", "-R"])
-    limits = [conntrackd.STATISTICS_SECONDS, COMMIT_SECONDS, COMPARE_SECONDS, COMPARE_SECONDS]
+    limits = [conntrackd.STATISTICS_SECONDS, COMMIT_SECONDS, RESYNC_SECONDS, RESYNC_SECONDS]
     assert [each.args[1] for each in run.call_args_list] == limits
 
 
@@ -737,7 +737,7 @@ def test_a_commit_that_hangs_is_left_at_the_deadline() -> None:
 
     commit = Commit(hang)
     commit.join(Deadline(0.05))
-    assert commit.error.startswith("it was not done within ")
+    assert commit.error.startswith("the commit did not finish within ")
     assert commit.seconds is None
     end.set()
 

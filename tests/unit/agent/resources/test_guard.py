@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which attachment may be ended while the interface's address answers."""
+"""Test which attachments may be detached while the floating ENI's address answers pings."""
 
 from __future__ import annotations
 

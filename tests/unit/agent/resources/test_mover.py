@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which failures of a move are tried again within one start."""
+"""Test which move failures are retried within one start."""
 
 from __future__ import annotations
 

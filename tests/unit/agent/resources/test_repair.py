@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Repair in place: what is repairable, what is done about it and told, and what the command of the data path says."""
+"""Test in-place repair: the decision, the repair, its reporting, and the data path command's results."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from evernat.pacemaker import ocf
 from evernat.resources import repair
 from evernat.resources.eni import agent
 from evernat.resources.eni.agent import AGENT as ENI
-from evernat.resources.repair import FAIL, FINE, GIVE_WAY, GONE, REPAIR, TELL, Findings
+from evernat.resources.repair import BUSY, FAIL, FINE, GONE, REPAIR, REPORT, Findings
 from evernat.state import findings
 from evernat.util import lock, process
 from evernat.util.deadline import Deadline
@@ -42,15 +42,15 @@ RULE = "missing: iptables -t filter -A FORWARD"
         (Findings(faults=FAULT, unknown="check did not end"), True, True, REPAIR),
         # A stop may have taken it down, an EC2 detach may have taken it away.
         (Findings(gone=True), True, True, GONE),
-        (Findings(faults=FAULT), True, False, GIVE_WAY),
-        (Findings(lesser=LESSER), True, False, TELL),
+        (Findings(faults=FAULT), True, False, BUSY),
+        (Findings(lesser=LESSER), True, False, REPORT),
         # Nothing on this host mends a link without its other end.
         (Findings(faults=["link ens6 has no carrier"], has_carrier=False), True, True, FAIL),
         (Findings(faults=FAULT), False, True, FAIL),
-        (Findings(lesser=LESSER), False, True, TELL),
+        (Findings(lesser=LESSER), False, True, REPORT),
         # A command that does not answer is no evidence of a fault.
-        (Findings(unknown="check did not end"), True, True, TELL),
-        (Findings(unknown="check did not end"), False, False, TELL),
+        (Findings(unknown="check did not end"), True, True, REPORT),
+        (Findings(unknown="check did not end"), False, False, REPORT),
     ],
 )
 def test_the_next_step(found: Findings, may_repair: bool, locked: bool, step: str) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agents' parameters beside the variables of the role cluster that have the same names."""
+"""Compare the agents' parameters with the cluster role's variables of the same names."""
 
 from __future__ import annotations
 

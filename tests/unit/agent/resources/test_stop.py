@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A stop says 0 only if the kernel shows that the service has gone."""
+"""Test that a stop succeeds only if the kernel confirms that the service is down."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ocf:evernat:eip does beside what every service does: after a planned move, and for validate-all."""
+"""Test the actions specific to ocf:evernat:eip: cleanup after a switchover, and validate-all."""
 
 from __future__ import annotations
 
@@ -224,6 +224,6 @@ def test_a_witness_that_may_write_no_mark_asks_again_only_if_it_is_patient(
     client = Mock(**{"describe_consistent.side_effect": ApiError("UnauthorizedOperation")})
     monkeypatch.setattr(eip_witness, "time", VirtualClock())
     assert (
-        eip_witness._describe_anew(client, "i-1", is_patient)
+        eip_witness._describe_consistent(client, "i-1", is_patient)
         is (client.call_with_retries if is_patient else client.describe)()
     )

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The calls by which a host moves an Elastic IP and its routes, each with all of its parameters."""
+"""Test the exact parameters of the EC2 calls that move an Elastic IP and its routes."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from _evernat_core import api
 from _evernat_core.api import ApiError
 from evernat.resources.eip import claim_tags, client
 from evernat.resources.eip.association import Association
-from evernat.resources.eip.client import Client, eagerly
+from evernat.resources.eip.client import Client, eager_retry_delay
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
 TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}
@@ -48,14 +48,14 @@ def test_what_ec2_is_asked(method: str, arguments: list[Any], action: str, param
 
 def test_a_claim_is_tried_again_at_once_at_first_and_more_slowly_later() -> None:
     longest = Mock(uniform=max)
-    assert [eagerly(times, longest) for times in (1, 8, 20)] == [0.1, 0.1, 0.7]
+    assert [eager_retry_delay(times, longest) for times in (1, 8, 20)] == [0.1, 0.1, 0.7]
 
 
 def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
     seen = Association("eipalloc-1", "eipassoc-1", "eni-1", "10.0.1.20")
     places = (("eni-1", "10.0.1.20"), ("eni-1", "10.0.1.21"), ("eni-2", "10.0.1.20"))
     assert [seen.leads_to(*place) for place in places] == [True, False, False]
-    assert str(Association("eipalloc-1")) == "eipalloc-1 leads to nobody"
+    assert str(Association("eipalloc-1")) == "eipalloc-1 is not associated"
 
 
 @pytest.fixture
@@ -78,7 +78,7 @@ def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock
 def test_answers_that_stay_old_are_given_up_in_time(clock: VirtualClock) -> None:
     ec2: Any = StaleEc2(clock, 60.0)
     began = clock.now()
-    with pytest.raises(ApiError, match="for 10 s, EC2 did not show what was written before"):
+    with pytest.raises(ApiError, match="for 10 s, EC2 returned only stale data"):
         Client(ec2, EIP).describe_consistent(A, 10.0)
     assert clock.now() - began <= 10.0
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a start of an Elastic IP is given to work with."""
+"""Test how the eip agent's clients and commands are constructed."""
 
 from __future__ import annotations
 

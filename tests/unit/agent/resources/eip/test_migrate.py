@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A planned move of an Elastic IP, on the new host: what it does in which order, and what is left if a step fails."""
+"""Test an Elastic IP switchover on the target node: the order of the steps, and the state after each failure."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     """Its connections are there before that, and the old host's packets go to both until the end."""
     assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
-    assert bench.given <= 180 - migrate.EFFECT_MAX  # what is left is for its effect, or to undo it
+    assert bench.given <= 180 - migrate.EFFECT_MAX_SECONDS  # what is left is for its effect, or to undo it
     assert bench.arguments[MOVE[0]] == bench.arguments[MOVE[8]] == (70,)
     assert bench.arguments[MOVE[2]][0].left() <= 180 / 2
     assert bench.arguments[MOVE[6]] == (bench.call.settings, bench.call.deadline)
@@ -172,7 +172,7 @@ def test_a_move_that_is_over_leaves_its_traces(bench: Bench, tmp_path: Any) -> N
         (MOVE[3], ReplicaError("no daemon")),
         (MOVE[4], netconfig.HostError("no address")),
         (MOVE[5], ApiError("UnauthorizedOperation")),
-        (MOVE[5], ocf.Failure("somebody has moved it")),
+        (MOVE[5], ocf.Failure("was moved to an address outside")),
         (MOVE[8], ocf.Failure("no set")),
     ],
 )
@@ -191,7 +191,7 @@ def test_a_host_that_serves_by_now_goes_on_without_conntrackd(bench: Bench) -> N
     bench.fails[MOVE[7]] = ReplicaError("no daemon")
     assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
-    assert "may end: no daemon" in dict(bench.call.log.lines)["warning"]["reason"]
+    assert "may break: no daemon" in dict(bench.call.log.lines)["warning"]["reason"]
 
 
 def test_the_old_host_shares_the_clients_packets_and_goes_on(bench: Bench) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clients' packets while both hosts serve: what nft is told. tests/agent/test_data_path.py has its effect."""
+"""Test the nft commands that mirror client traffic. tests/agent/test_data_path.py tests their effect."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
     monkeypatch.setattr(mirror, "run", run)
     monkeypatch.setattr(mirror, "FAST_PATH", str(tmp_path / "fast"))
-    monkeypatch.setattr(mirror, "FORGET_WAYS", str(tmp_path / "flush"))
+    monkeypatch.setattr(mirror, "ROUTE_CACHE_FLUSH", str(tmp_path / "flush"))
     return commands
 
 
@@ -51,7 +51,7 @@ def test_both_hosts_get_the_packets_until_the_end(told: list[str], tmp_path: Pat
 def test_what_nft_refuses_is_told(told: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     refused = SimpleNamespace(returncode=1, stderr="Error: No such file or directory")
     monkeypatch.setattr(mirror, "run", lambda argv, seconds: refused)
-    with pytest.raises(ocf.Failure, match="could not be shared with the other host: Error: No such file"):
+    with pytest.raises(ocf.Failure, match="could not mirror client traffic to the peer: Error: No such file"):
         mirror.enable(MARK)
-    assert "could not be shared" in mirror.mirror(MARK, begins=True)
+    assert "could not mirror" in mirror.mirror(MARK, begins=True)
     mirror.disable(MARK)  # the set forgets by itself

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The agent eip: who may take the Elastic IP, by what calls, and who writes routes."""
+"""Test when a node may take the Elastic IP, which calls it makes, and when it writes routes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from evernat.kernel.netlink import Address, Link, Route, Rule
 from evernat.pacemaker import commands, ocf
 from evernat.resources.eip import claim_tags, cleanup, mover
 from evernat.resources.eip.agent import AGENT
-from evernat.resources.eip.association import HERE, LOST, POLL_INTERVAL, TAKE, Association, next_step
+from evernat.resources.eip.association import HERE, LOST, REREAD, TAKE, Association, next_step
 from evernat.resources.eip.client import Client
 from evernat.resources.eip.mover import EipMover
 from evernat.util.deadline import Deadline
@@ -139,7 +139,7 @@ def test_only_the_association_that_was_read_is_ended() -> None:
     assert next_step(peers, True, None, 1) == HERE
     assert next_step(peers, False, None, 1) == next_step(peers, False, "one", 3) == TAKE
     assert next_step(Association(EIP), False, "one", 1) == TAKE
-    assert [next_step(another, False, "one", reads) for reads in (1, 2)] == [POLL_INTERVAL, LOST]
+    assert [next_step(another, False, "one", reads) for reads in (1, 2)] == [REREAD, LOST]
 
 
 @pytest.mark.parametrize(
@@ -157,7 +157,7 @@ def test_it_is_taken_from_whoever_is_silent(bench: Callable[..., Bench], holder:
 
 def test_a_host_that_answers_keeps_it(bench: Callable[..., Bench]) -> None:
     made = bench(PEER, answers=True)
-    with pytest.raises(ocf.Failure, match="that host answers, so it serves"):
+    with pytest.raises(ocf.Failure, match="that node answers probes, so it is active"):
         made.take()
     assert made.ec2.calls == ["describe"]
     made.take(fenced=True)
@@ -167,7 +167,7 @@ def test_a_host_that_answers_keeps_it(bench: Callable[..., Bench]) -> None:
 def test_a_host_that_tells_ec2_so_keeps_it(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.claim = f"{PEER} 1010"
-    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+    with pytest.raises(ocf.Failure, match="has claimed it, so it is active"):
         made.take()
     made.ec2.claim = f"{PEER} 999"
     made.take()
@@ -176,11 +176,11 @@ def test_a_host_that_tells_ec2_so_keeps_it(bench: Callable[..., Bench]) -> None:
 def test_what_somebody_has_moved_elsewhere_stays_there(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.place = ("eni-0cccccccccccccccc", "10.0.9.9", "i-0cccccccccccccccc")
-    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+    with pytest.raises(ocf.Failure, match="outside this cluster"):
         made.take()
-    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+    with pytest.raises(ocf.Failure, match="outside this cluster"):
         made.take(fenced=True)
-    with pytest.raises(ocf.Failure, match="none of this pair's hosts"):
+    with pytest.raises(ocf.Failure, match="outside this cluster"):
         made.service.take_planned(Deadline(30, made.clock.now))
     assert not {"disassociate", "associate"} & set(made.ec2.calls)
 
@@ -202,7 +202,7 @@ def test_who_loses_the_race_writes_no_route(bench: Callable[..., Bench]) -> None
             made.ec2.place, made.ec2.association = (PEER_ENI, PEER_IP, PEER), "eipassoc-the-others"
 
     made.ec2.before = win
-    with pytest.raises(ocf.Failure, match=f"lost the race: {EIP} leads to {PEER_IP} of {PEER_ENI}"):
+    with pytest.raises(ocf.Failure, match=f"lost the race: {EIP} is associated with {PEER_IP} of {PEER_ENI}"):
         made.take()
     assert "disassociate" not in made.ec2.calls
     assert made.ec2.routes == {}
@@ -227,7 +227,7 @@ def test_who_stood_still_after_taking_it_looks_again_before_a_route(bench: Calla
         usual(until)
 
     made.service._put_routes = late  # type: ignore[method-assign]
-    with pytest.raises(ocf.Failure, match="has left again"):
+    with pytest.raises(ocf.Failure, match="has moved away again"):
         made.take()
     assert made.ec2.routes == {}
 
@@ -257,8 +257,8 @@ def test_a_busy_ec2_is_asked_for_the_same_again(bench: Callable[..., Bench]) -> 
 def test_a_host_that_is_back_while_ec2_is_busy_keeps_it(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 9
-    made.service._tools.answers = lambda: made.ec2.calls.count("disassociate") >= 4
-    with pytest.raises(ocf.Failure, match="that host answers, so it serves"):
+    made.service._deps.answers = lambda: made.ec2.calls.count("disassociate") >= 4
+    with pytest.raises(ocf.Failure, match="that node answers probes, so it is active"):
         made.take()
     assert made.ec2.calls.count("disassociate") == 4
     assert made.ec2.place[2] == PEER
@@ -353,7 +353,7 @@ def test_an_answer_that_may_hide_a_claim_is_asked_for_anew(
     made = bench(PEER)
     made.ec2.mark, made.ec2.claim = claim_tags.mark(EIP, asker, time.time() - age)["Tag.1.Value"], claimed
     made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 1030") if action == "mark" else None
-    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+    with pytest.raises(ocf.Failure, match="has claimed it, so it is active"):
         made.take()
 
 
@@ -380,8 +380,8 @@ def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Ben
     ("action", "code", "reason"),
     [
         ("associate", "Resource.AlreadyAssociated", "gave up after"),
-        ("route", "RequestLimitExceeded", "could not be put here"),
-        ("route", "Timeout", "could not be put here"),
+        ("route", "RequestLimitExceeded", "could not be pointed at this node"),
+        ("route", "Timeout", "could not be pointed at this node"),
     ],
 )
 def test_errors_without_end_fail_the_start_and_ec2_is_not_hammered(
@@ -432,7 +432,7 @@ def test_a_table_that_may_not_be_changed_keeps_no_others_waiting(bench: Callable
     assert len(made.ec2.routes) == 1
     (warning,) = (fields for level, fields in made.log.lines if level == "warning")
     assert {warning["table"], *made.ec2.routes} == set(TABLES)
-    assert "could not be put here" in warning["reason"]
+    assert "could not be pointed at this node" in warning["reason"]
 
 
 def test_a_planned_move_never_leaves_it_free(bench: Callable[..., Bench]) -> None:
@@ -464,7 +464,7 @@ def test_a_planned_move_waits_for_the_metadata_service(bench: Callable[..., Benc
             raise ApiError("Timeout")
         return ME
 
-    made.service._tools.instance_id = instance_id
+    made.service._deps.instance_id = instance_id
     made.service.take_planned(Deadline(140, made.clock.now))
     assert (made.ec2.place, made.service.instance_id) == ((OWN_ENI, OWN_IP, ME), ME)
 
@@ -482,7 +482,9 @@ def test_a_claim_holds_for_a_while() -> None:
     assert claim_tags.seconds_left(text, ME, 1000.0)
     assert not claim_tags.seconds_left(text, PEER, 1000.0)
     assert not claim_tags.seconds_left(text, ME, 1010.0)
-    assert not claim_tags.seconds_left(text, ME, 1010.0 - claim_tags.LONGEST - 1)  # a clock that was far ahead
+    assert not claim_tags.seconds_left(
+        text, ME, 1010.0 - claim_tags.MAX_CLAIM_SECONDS - 1
+    )  # a clock that was far ahead
     assert not claim_tags.seconds_left(text, ME, 1010.0 - 600)
     assert not any(claim_tags.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
     assert not claim_tags.seconds_left(" 1010", ME, 1000.0)
@@ -690,7 +692,7 @@ def test_a_host_that_may_write_no_mark_takes_it_all_the_same(bench: Callable[...
 def test_a_host_that_may_write_no_mark_heeds_the_other_ones_claim(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.mark, made.ec2.claim, made.ec2.errors = "", f"{PEER} 1010", {"mark": ["UnauthorizedOperation"]}
-    with pytest.raises(ocf.Failure, match="has told EC2 that it serves"):
+    with pytest.raises(ocf.Failure, match="has claimed it, so it is active"):
         made.take()
 
 
@@ -726,7 +728,7 @@ def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has
             raise ApiError("RequestLimitExceeded")
 
     made.ec2.before = throttle
-    with pytest.raises(ocf.Failure, match="has left again"):
+    with pytest.raises(ocf.Failure, match="has moved away again"):
         made.take()
     assert made.ec2.routes == {}
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The actions of ocf:evernat:eni: every branch, with a host, a client and a clock of the tests' own."""
+"""Test every branch of the actions of ocf:evernat:eni with a fake kernel, EC2 client and clock."""
 
 from __future__ import annotations
 
@@ -690,7 +690,7 @@ def test_a_start_keeps_time_to_give_it_back(bench: Callable[..., Bench], monkeyp
     monkeypatch.setattr(eni_mover.EniMover, "give_back", lambda self, deadline: left.append(deadline.left()))
     with pytest.raises(ocf.Failure, match="no link with the MAC"):
         made.start(180.0)
-    assert left == [pytest.approx(start.GIVE_BACK_MAX)]
+    assert left == [pytest.approx(start.ROLLBACK_MAX_SECONDS)]
 
 
 def test_a_link_that_never_comes_is_given_back(bench: Callable[..., Bench]) -> None:
@@ -792,7 +792,7 @@ def test_the_metadata_service_is_given_some_seconds_for_each_try(bench: Callable
 def test_no_instance_id_is_a_failure_with_a_reason(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.id_errors = ["ConnectionError"] * 1000
-    with pytest.raises(ocf.Failure, match="instance id could not be found out: ConnectionError") as caught:
+    with pytest.raises(ocf.Failure, match="could not determine this node's instance id: ConnectionError") as caught:
         made.start()
     assert caught.value.code == ocf.OCF_ERR_GENERIC
 
@@ -999,7 +999,7 @@ def test_a_metadata_service_that_hangs_does_not_hold_a_stop_up(bench: Callable[.
 
     made.tools.instance_id, began = hang, made.clock.now()
     assert made.stop() == ocf.OCF_SUCCESS
-    assert made.clock.now() - began <= stop.STOP_ASK_SECONDS + stop.STOP_API_SECONDS
+    assert made.clock.now() - began <= stop.DETACH_SECONDS + stop.DETACH_RETRY_SECONDS
 
 
 def test_stop_leaves_another_hosts_attachment_alone(bench: Callable[..., Bench]) -> None:
@@ -1027,7 +1027,7 @@ def test_stop_does_not_wait_long_for_ec2_before_it_has_done_its_part(bench: Call
 
     made.ec2.describe = describe  # type: ignore[method-assign]
     assert made.stop() == ocf.OCF_SUCCESS
-    assert sum(timeout for timeout, serves in given if serves) <= stop.STOP_ASK_SECONDS
+    assert sum(timeout for timeout, serves in given if serves) <= stop.DETACH_SECONDS
     assert not given[-1][1]
     assert made.host.steps == ["tear_down"]
 

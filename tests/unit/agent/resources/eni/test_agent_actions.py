@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What each action of the agent eni begins, and with which tools."""
+"""Test that each action of the eni agent calls its implementation with the right dependencies."""
 
 from __future__ import annotations
 
