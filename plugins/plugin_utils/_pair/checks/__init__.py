@@ -1,4 +1,4 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Validation before the first change."""
+"""Checks of the user's variables and AWS account, which the action plugins run before they change anything."""

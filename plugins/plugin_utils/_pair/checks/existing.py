@@ -1,11 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A pair whose objects exist already, as the user describes it to the playbook `configure`. No I/O. PRIVATE to the
-collection.
+"""Validate the variables of the `configure` playbook, which sets up a cluster on existing AWS resources.
 
-`settings` are the variables of the role cluster as they are meant, without the role's name. With a host per zone, the
-entries of `nodes` say all. Otherwise the hosts share an interface, which has variables of its own.
+The nat_pair_parts action calls this module. `settings` holds the type-converted variables of the cluster role, without
+the `cluster_` prefix. In the per-zone topology, the entries of `nodes` describe all resources. In the shared ENI
+topology, separate variables describe the floating ENI. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -26,14 +26,15 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 Raw = Mapping[str, Any]
 
-OF_SHARED_INTERFACE = ("eni_id", "eni_mac", "eni_ip", "subnet_cidr")
-ALSO_OF_SHARED_INTERFACE = ("egress_ip", "eip_allocation_id", "route_table_ids")
-# What only one host can have. Of those in one group each is another one.
-OWN = (
+REQUIRED_SHARED_ENI_KEYS = ("eni_id", "eni_mac", "eni_ip", "subnet_cidr")
+OPTIONAL_SHARED_ENI_KEYS = ("egress_ip", "eip_allocation_id", "route_table_ids")
+# Node keys whose values must be unique in the cluster. Keys in the same tuple must not share a value either.
+UNIQUE_KEYS = (
     ("name",), ("address", "private_ips"), ("interface_id",), ("mac_address",), ("public_ip",), ("allocation_id",),
     ("route_table_ids",), ("client_cidrs",),
 )  # fmt: skip
-FORMS = {
+# For each key, the pattern that its values must match and an example for the error message.
+FORMATS = {
     **dict.fromkeys(("mac_address", "eni_mac"), (MAC, '"06:00:00:00:00:01", in quotes')),
     **{
         key: (re.compile(rf"{kind}-[0-9a-f]{{8,17}}\Z"), f"{kind}-0123456789abcdef0")
@@ -49,33 +50,33 @@ FORMS = {
 
 
 def normalize(settings: Raw) -> dict[str, Any]:
-    """With ids and MAC addresses as AWS writes them, but for the capitals of a shared interface's MAC address."""
+    """Return the settings with IDs and MAC addresses in AWS's notation, except that eni_mac keeps its case."""
     return {
-        key: [normalize(node) for node in value] if key == "nodes" else _cleaned(key, value)
+        key: [normalize(node) for node in value] if key == "nodes" else _normalize_value(key, value)
         for key, value in settings.items()
     }
 
 
-def _cleaned(key: str, value: Any) -> Any:
-    if key not in FORMS:
+def _normalize_value(key: str, value: Any) -> Any:
+    if key not in FORMATS:
         return value
-    if key == "eni_mac":  # in capitals it may be a parameter of a pair that runs: another text restarts the interface
+    if key == "eni_mac":  # keep the case: changing this parameter of a running cluster restarts the ENI resource
         return value.replace("-", ":")
     if isinstance(value, list):
         return [each.lower() for each in value]
-    return value.lower().replace("-", ":") if FORMS[key][0] is MAC else value.lower()
+    return value.lower().replace("-", ":") if FORMATS[key][0] is MAC else value.lower()
 
 
 def problems(settings: Raw, host: str, inventory: Sequence[str]) -> list[str]:
-    """A sentence for each thing that keeps the hosts from being a pair. inventory: all hosts that it has for pairs."""
+    """Return all errors in the settings. `inventory` lists the hosts of the evernat_hosts group."""
     has_zones = host_vars.has_zones(settings)
-    needed = ("name", "region", *(() if has_zones else OF_SHARED_INTERFACE))
-    found = [*_misnamed(settings, host, inventory), *check_required("cluster", settings, needed)]
-    found += [f"cluster_{each}" for each in _misread(settings)]
-    return [*found, *(f"cluster_nodes: {each}" for each in (_of_zones(settings) if has_zones else ()))]
+    needed = ("name", "region", *(() if has_zones else REQUIRED_SHARED_ENI_KEYS))
+    found = [*_inventory_problems(settings, host, inventory), *check_required("cluster", settings, needed)]
+    found += [f"cluster_{each}" for each in _format_problems(settings)]
+    return [*found, *(f"cluster_nodes: {each}" for each in (_per_zone_problems(settings) if has_zones else ()))]
 
 
-def _misnamed(settings: Raw, host: str, inventory: Sequence[str]) -> Iterator[str]:
+def _inventory_problems(settings: Raw, host: str, inventory: Sequence[str]) -> Iterator[str]:
     names = [node.get("name", "") for node in settings.get("nodes", [])]
     if host not in names or not {*names} <= {*inventory}:
         yield (
@@ -84,62 +85,62 @@ def _misnamed(settings: Raw, host: str, inventory: Sequence[str]) -> Iterator[st
         )
 
 
-def _misread(told: Raw) -> Iterator[str]:
-    for key, (form, example) in FORMS.items():
-        odd = [each for each in _listed(told, key) if not form.match(each)]
-        yield from (f"{key} is {each}, and must be like {example}." for each in odd)
+def _format_problems(values: Raw) -> Iterator[str]:
+    for key, (form, example) in FORMATS.items():
+        invalid = [each for each in _as_list(values, key) if not form.match(each)]
+        yield from (f"{key} is {each}, and must be like {example}." for each in invalid)
 
 
-def _of_zones(settings: Raw) -> list[str]:
-    """What can be judged only if nothing is missing comes last."""
+def _per_zone_problems(settings: Raw) -> list[str]:
+    """Return the errors in a per-zone cluster. The ring is checked only if everything else is valid."""
     nodes = settings["nodes"]
-    found = [*_others(settings), *_lacking(nodes)]
-    found += [text for node in nodes if not [*_lacking([node])] for text in _misread_of(node)]
-    found += _twice(nodes)
-    return found or [*_unfit(nodes)]
+    found = [*_shared_eni_conflicts(settings), *_missing_keys(nodes)]
+    found += [text for node in nodes if not [*_missing_keys([node])] for text in _node_problems(node)]
+    found += _duplicates(nodes)
+    return found or [*_ring_problems(nodes)]
 
 
-def _others(settings: Raw) -> Iterator[str]:
-    names = (*OF_SHARED_INTERFACE, *ALSO_OF_SHARED_INTERFACE)
+def _shared_eni_conflicts(settings: Raw) -> Iterator[str]:
+    names = (*REQUIRED_SHARED_ENI_KEYS, *OPTIONAL_SHARED_ENI_KEYS)
     others = [f"cluster_{name}" for name in names if settings.get(name)]
     if others:
         yield (
             f"the hosts have interfaces of their own, and {' and '.join(others)} {'is' if len(others) == 1 else 'are'}"
-            " for one that they share. Leave that out."
+            " only for a floating ENI. Remove one or the other."
         )
 
 
-def _lacking(nodes: Sequence[Raw]) -> Iterator[str]:
+def _missing_keys(nodes: Sequence[Raw]) -> Iterator[str]:
     for node in nodes:
         has_clients = any(node.get(key) for key in CLIENT_KEYS)
         needed = ("address", *INTERFACE_KEYS, *(EGRESS_IP_KEYS if has_clients else ()))
         missing = [key for key in needed if not node.get(key)]
         if missing:
-            yield f"{node['name']} has no {' and no '.join(missing)}. Add what EC2 shows."
+            yield f"{node['name']} has no {' and no '.join(missing)}. Add the values from EC2."
 
 
-def _misread_of(node: Raw) -> Iterator[str]:
-    yield from (f"{node['name']}'s {each}" for each in _misread(node))
+def _node_problems(node: Raw) -> Iterator[str]:
+    yield from (f"{node['name']}'s {each}" for each in _format_problems(node))
     subnet = cidr_problem(node["subnet_cidr"])
-    told = [subnet, *map(address_problem, (node["address"], *_listed(node, "public_ip")))]
-    told += map(cidr_problem, _listed(node, "client_cidrs"))
-    told += [address_problem(each, "" if subnet else node["subnet_cidr"]) for each in node["private_ips"]]
-    yield from (f"{node['name']}: {each}" for each in told if each)
+    messages = [subnet, *map(address_problem, (node["address"], *_as_list(node, "public_ip")))]
+    messages += map(cidr_problem, _as_list(node, "client_cidrs"))
+    messages += [address_problem(each, "" if subnet else node["subnet_cidr"]) for each in node["private_ips"]]
+    yield from (f"{node['name']}: {each}" for each in messages if each)
 
 
-def _twice(nodes: Sequence[Raw]) -> Iterator[str]:
-    for keys in OWN:
+def _duplicates(nodes: Sequence[Raw]) -> Iterator[str]:
+    for keys in UNIQUE_KEYS:
         owners: dict[str, list[str]] = {}
         for node in nodes:
-            for each in (value for key in keys for value in _listed(node, key)):
+            for each in (value for key in keys for value in _as_list(node, key)):
                 owners.setdefault(each, []).append(node["name"])
         for each, names in owners.items():
             if len(names) > 1:
                 whose = " and ".join(dict.fromkeys(names))
-                yield f"{each} is there twice, as the {' or '.join(keys)} of {whose}. Each needs its own."
+                yield f"{each} appears twice, as the {' or '.join(keys)} of {whose}. Each needs its own."
 
 
-def _unfit(nodes: Sequence[Raw]) -> Iterator[str]:
+def _ring_problems(nodes: Sequence[Raw]) -> Iterator[str]:
     if not 2 <= len(nodes) <= MAX_HOSTS:
         yield f"there must be from two to {MAX_HOSTS} hosts, not {len(nodes)}."
         return
@@ -148,7 +149,7 @@ def _unfit(nodes: Sequence[Raw]) -> Iterator[str]:
         homes = ring.homes_served_by(node["name"])
         if not homes:
             yield (
-                f"{node['name']} would serve nobody. Give {' and '.join(EGRESS_IP_KEYS)} to it, or to the host"
+                f"{node['name']} would have no clients. Give {' and '.join(EGRESS_IP_KEYS)} to it, or to the host"
                 " before it in the list."
             )
         elif len(node["private_ips"]) < len(homes):
@@ -158,16 +159,16 @@ def _unfit(nodes: Sequence[Raw]) -> Iterator[str]:
             )
 
 
-def _listed(node: Raw, key: str) -> list[str]:
+def _as_list(node: Raw, key: str) -> list[str]:
     value = node.get(key) or []
     return value if isinstance(value, list) else [value]
 
 
 def variables(settings: Raw, host: str) -> dict[str, Any]:
-    """What follows for the roles on this host. Where nothing does, their own variables and defaults hold."""
-    told = host_vars.variables(settings, host)
+    """Return the role variables derived for a host. Empty values are omitted, so the roles' own values apply."""
+    derived = host_vars.variables(settings, host)
     if not host_vars.has_zones(settings):
-        del told["router_hosts"]  # in another order than the default's, it would restart conntrackd on pairs that run
+        del derived["router_hosts"]  # an order other than the default's would restart conntrackd on running clusters
     # Required by the role router, and empty while no egress IP has clients.
     kept = {"router_client_cidrs"} if host_vars.has_zones(settings) else set()
-    return {name: value for name, value in told.items() if name in kept or value not in ("", [], False)}
+    return {name: value for name, value in derived.items() if name in kept or value not in ("", [], False)}

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What is wrong with the ports that the user opens on the hosts. No I/O. PRIVATE to the collection."""
+"""Validate provision_ssh_port and provision_open_ports. Called by variables.py. No I/O. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -11,18 +11,20 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem
 
-GROUP = re.compile("sg-[0-9a-f]{8,17}")
+SECURITY_GROUP_ID = re.compile("sg-[0-9a-f]{8,17}")
 
 
 def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
-    """wanted: the variables of the role provision."""
+    """Yield an error for each invalid port or source. `wanted` holds the provision role's variables."""
     named = {"provision_ssh_port": [wanted["ssh_port"]]}
     named["provision_open_ports"] = [opened["port"] for opened in wanted["open_ports"]]
     for name, ports in named.items():
-        yield from (f"{name}: {port} is no port. Ports are from 1 to 65535." for port in ports if not 0 < port < 65536)
+        yield from (
+            f"{name}: {port} is not a valid port. Ports are from 1 to 65535." for port in ports if not 0 < port < 65536
+        )
     for opened in wanted["open_ports"]:
         if not opened["sources"]:
             yield f"provision_open_ports: port {opened['port']} has no sources. Name networks or security groups."
         for source in opened["sources"]:
-            if not GROUP.fullmatch(source) and (problem := cidr_problem(source)):
+            if not SECURITY_GROUP_ID.fullmatch(source) and (problem := cidr_problem(source)):
                 yield f"provision_open_ports, port {opened['port']}: {problem}"

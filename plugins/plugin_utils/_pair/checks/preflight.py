@@ -1,11 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What keeps a pair from being made in an account, all at once and before the first write. PRIVATE to the collection.
+"""Check that a cluster can be created or updated in an AWS account, and report all problems at once.
 
-No I/O: a pair is judged by what AWS has told. Each problem is one sentence or two.
-
-Those of a kind of object are in its own module.
+The nat_pair action runs these checks on the discovered resources before its first change. Checks that concern a single
+resource type are in that type's module in resources/. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -31,29 +30,29 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, public_subnet_problem
 
-SHOWN = 5  # of many subnets
+MAX_LISTED_SUBNETS = 5  # in one message
 
 
 def problems(account: Account) -> tuple[list[str], list[str]]:
-    """What keeps the pair from being made, and what else is to be known."""
+    """Run all preflight checks and return (errors, warnings)."""
     conflicts = terraform.conflicts(account.pair)
     if conflicts:
         return conflicts, []
     refused, warned = (
-        [*_names(account), *(_kind(account) or account.pair.immutable_setting_problems())],
+        [*_check_names(account), *(_check_topology(account) or account.pair.immutable_setting_problems())],
         account.pair.ignored_setting_warnings(),
     )
-    unclear = [*_zone(account)] if account.pair.wanted["network"] else [*_place(account)]
-    refused += [*unclear, *_leaving(account)]
+    unresolved = [*_check_zone(account)] if account.pair.wanted["network"] else [*_check_placement(account)]
+    refused += [*unresolved, *_check_leaving(account)]
     is_placed = account.pair.subnet_id and account.pair.route_table_ids
-    if is_placed and not account.pair.wanted["network"] and not unclear:
-        around, told = _network(account)
-        refused += [*routes.problems(account), *around, *_room(account)]
-        warned += told
+    if is_placed and not account.pair.wanted["network"] and not unresolved:
+        network_problems, warnings = _check_network(account)
+        refused += [*routes.problems(account), *network_problems, *_check_free_addresses(account)]
+        warned += warnings
     if account.missing or not account.pair.wanted["admin_cidrs"]:
-        login, told = _login(account)
+        login, warnings = _check_ssh_access(account)
         refused += login
-        warned += told
+        warned += warnings
     admins, clients = account.admin_cidrs, account.pair.client_cidrs
     refused += security_groups.problems(account.pair.wanted, admins, clients, account.served)
     refused += [*elastic_ips.problems(account), *instances.problems(account)]
@@ -63,8 +62,8 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     return refused, warned
 
 
-def _leaving(account: Account) -> Iterator[str]:
-    """A host hands its clients over to the next one, which has to stay until the hosts know of the change."""
+def _check_leaving(account: Account) -> Iterator[str]:
+    """Allow one host to leave per run: the next host takes its clients and must stay until all are reconfigured."""
     leaving = [name for name in account.pair.absent_names if name in account.pair.leaving]
     if len(leaving) > 1:
         yield (
@@ -73,7 +72,7 @@ def _leaving(account: Account) -> Iterator[str]:
         )
 
 
-def _zone(account: Account) -> Iterator[str]:
+def _check_zone(account: Account) -> Iterator[str]:
     zone = account.pair.wanted["network"]["zone"]
     zones = [each["ZoneName"] for each in account.pair.found["zones"] if each["State"] == "available"]
     if zone not in zones:
@@ -83,91 +82,92 @@ def _zone(account: Account) -> Iterator[str]:
         )
 
 
-def _names(account: Account) -> Iterator[str]:
+def _check_names(account: Account) -> Iterator[str]:
+    """Yield errors for name collisions with other resources and for ambiguous tags."""
     pair, found = account.pair, account.pair.found
-    things = [
+    resources = [
         *((each["RoleName"], each) for each in [found["role"]["role"]] if each),
         *((each["GroupId"], each) for each in (account.hosts_group, account.interface_group) if each),
         *((each["VpcId"], each) for each in found["named_vpcs"] if pair.wanted["network"]),
     ]
-    for name, thing in things:
-        if pair_info.pair_of(thing) != pair.name:
+    for name, resource in resources:
+        if pair_info.pair_of(resource) != pair.name:
             yield (
-                f"{name} has a name that this pair needs, but not the tag {pair_info.TAG}={pair.name}; choose another"
-                " provision_name."
+                f"{name} has a name that this cluster needs, but not the tag {pair_info.TAG}={pair.name}; choose"
+                " another provision_name."
             )
     yield from iam_role.problems(account)
     yield from pair.foreign_instance_problems()
-    living = [each for each in found["instances"] if is_live(each)]
-    of_hosts = [each for each in pair.interfaces if name_of(each) in (*pair.host_names, *pair.absent_names)]
-    shared = len(pair.interfaces) - len(of_hosts)
-    kinds = (living, pair.owned_elastic_ips, of_hosts)
+    live = [each for each in found["instances"] if is_live(each)]
+    host_enis = [each for each in pair.interfaces if name_of(each) in (*pair.host_names, *pair.absent_names)]
+    shared = len(pair.interfaces) - len(host_enis)
+    kinds = (live, pair.owned_elastic_ips, host_enis)
     if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):
         yield (
-            f"More than one object has the tag {pair_info.TAG}={pair.name}, so it is not clear which is the pair's."
-            f" Remove the tag from the others. Instances: {', '.join(each['InstanceId'] for each in living)};"
-            f" interfaces: {', '.join(pair.interface_ids)};"
-            f" Elastic IPs: {', '.join(each['PublicIp'] for each in pair.owned_elastic_ips)}."
+            f"More than one resource has the tag {pair_info.TAG}={pair.name}, so it is not clear which belongs to the"
+            f" cluster. Remove the tag from the others. Instances: {', '.join(each['InstanceId'] for each in live)};"
+            f" interfaces: {', '.join(pair.interface_ids)}; Elastic IPs:"
+            f" {', '.join(each['PublicIp'] for each in pair.owned_elastic_ips)}."
         )
 
 
-def _kind(account: Account) -> list[str]:
-    strange = [
+def _check_topology(account: Account) -> list[str]:
+    mismatched = [
         each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.matches_topology(each)
     ]
     other = next(kind for kind in KINDS if not isinstance(account.pair, kind))
-    return strange and [
-        f"The pair {account.pair.name} exists, and {other.description} ({', '.join(strange)}). {other.advice}"
+    return mismatched and [
+        f"The cluster {account.pair.name} exists, and {other.description} ({', '.join(mismatched)}). {other.advice}"
         " provision_hosts, or run the teardown first."
     ]
 
 
-def _place(account: Account) -> Iterator[str]:
-    """Whether the VPC, the subnets and the route tables that were named are there."""
+def _check_placement(account: Account) -> Iterator[str]:
+    """Yield errors if the configured VPC, subnets or route tables do not exist or do not fit together."""
     pair, wanted = account.pair, account.pair.wanted
     if wanted["vpc_tags"]:
-        yield from _tagged(
+        yield from _check_tag_matches(
             account, "vpc_tags", [each["VpcId"] for each in tagged(pair.found["vpcs"], wanted["vpc_tags"])]
         )
     if wanted["vpc_id"] and wanted["vpc_id"] not in [each["VpcId"] for each in pair.found["vpcs"]]:
         yield f"There is no VPC {wanted['vpc_id']} (provision_vpc_id) in {account.region}."
     if wanted["subnet_tags"]:
         subnets = pair.vpc["subnets"] if pair.vpc_id else pair.found["subnets"]
-        yield from _tagged(
+        yield from _check_tag_matches(
             account, "subnet_tags", [each["SubnetId"] for each in tagged(subnets, wanted["subnet_tags"])]
         )
-    places = {each["SubnetId"]: each["VpcId"] for each in pair.found["subnets"]}
+    vpc_by_subnet = {each["SubnetId"]: each["VpcId"] for each in pair.found["subnets"]}
     with_ipv4 = [each["SubnetId"] for each in pair.found["subnets"] if each.get("CidrBlock")]
     for subnet in pair.subnet_ids:
-        if subnet not in places:
+        if subnet not in vpc_by_subnet:
             name = "provision_subnet_id" if subnet == wanted["subnet_id"] else "provision_hosts"
             yield f"There is no subnet {subnet} ({name}) in {account.region}."
-        elif pair.vpc_id not in ("", places[subnet]):
-            yield f"Subnet {subnet} belongs to {places[subnet]}, not to {pair.vpc_id} (provision_vpc_id)."
+        elif pair.vpc_id not in ("", vpc_by_subnet[subnet]):
+            yield f"Subnet {subnet} belongs to {vpc_by_subnet[subnet]}, not to {pair.vpc_id} (provision_vpc_id)."
         elif subnet not in with_ipv4:
-            yield f"Subnet {subnet} has IPv6 alone, and the pair is for IPv4. Choose a public subnet with IPv4."
+            yield f"Subnet {subnet} is IPv6-only, and the cluster needs IPv4. Choose a public subnet with IPv4."
     if not pair.vpc["vpcs"]:
         return
     tables = [each["RouteTableId"] for each in pair.vpc["tables"]]
     if wanted["route_table_tags"]:
-        yield from _tagged(account, "route_table_tags", pair.route_table_ids)
+        yield from _check_tag_matches(account, "route_table_tags", pair.route_table_ids)
     for table in pair.route_table_ids:
-        if table not in tables and not pair.owner:  # of another account's VPC, not all are seen
+        if table not in tables and not pair.owner:  # some tables of a shared VPC are not visible
             yield f"There is no route table {table} (provision_route_table_ids) in {pair.vpc_id}."
 
 
-def _tagged(account: Account, option: str, ids: Sequence[str]) -> Iterator[str]:
+def _check_tag_matches(account: Account, option: str, ids: Sequence[str]) -> Iterator[str]:
     is_many = option == "route_table_tags"
     if not (len(ids) == 1 or (ids and is_many)):
         yield (
-            f"provision_{option}: {format_tags(account.pair.wanted[option])} must be on"
-            f" {'one at least' if is_many else 'exactly one'} in {account.pair.vpc_id or account.region}, and is on"
-            f" {', '.join(ids) or 'none'}."
+            f"provision_{option}: {format_tags(account.pair.wanted[option])} must match"
+            f" {'at least one' if is_many else 'exactly one'} resource in {account.pair.vpc_id or account.region}, but"
+            f" matches {', '.join(ids) or 'none'}."
         )
 
 
-def _network(account: Account) -> tuple[list[str], list[str]]:
-    """Whether the pair and its clients would reach the internet."""
+def _check_network(account: Account) -> tuple[list[str], list[str]]:
+    """Check that the cluster and its clients would reach the internet, and return (errors, warnings)."""
     pair = account.pair
     zones = {each["SubnetId"]: each["AvailabilityZone"] for each in pair.vpc["subnets"]}
     refused = [
@@ -176,7 +176,7 @@ def _network(account: Account) -> tuple[list[str], list[str]]:
     ]
     if not pair.client_cidrs:
         refused.append(
-            f"No subnet uses {' or '.join(pair.route_table_ids)}, so nobody would use the NAT. Associate the"
+            f"No subnet uses {' or '.join(pair.route_table_ids)}, so the NAT would have no clients. Associate the"
             " clients' subnets with it, or name their networks in provision_client_cidrs."
         )
     # A host without a public address of its own may be behind another NAT.
@@ -185,16 +185,16 @@ def _network(account: Account) -> tuple[list[str], list[str]]:
     private = [*filter(None, (public_subnet_problem(each, tables, pair.route_table_ids) for each in public))]
     refused += [*private, *([_public_subnets(account)] if private else [])]
     own = (pair.interface_ids, account.served, pair.subnet_ids)
-    around = reachability.problems(
+    network_problems = reachability.problems(
         pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.client_cidrs, *own
     )
-    refused += around["refused"]
+    refused += network_problems["refused"]
     left = extra_routes.old_nat_warnings(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids)
-    return refused, [*around["warned"], *left]
+    return refused, [*network_problems["warned"], *left]
 
 
 def _public_subnets(account: Account) -> str:
-    """Where the pair could be, for whoever named a private one."""
+    """Return a hint that lists the VPC's public subnets, for a user who chose a private one."""
     network, vpc = account.pair.network, account.pair.vpc_id
     found = [
         f"{each['SubnetId']} ({each['AvailabilityZone']})"
@@ -202,13 +202,13 @@ def _public_subnets(account: Account) -> str:
         if is_public(network, each["SubnetId"])
     ]
     if not found:
-        return f"{vpc} has no public subnet: make one whose route table leads 0.0.0.0/0 to an internet gateway."
-    more = f" and {len(found) - SHOWN} more" if len(found) > SHOWN else ""
-    return f"Public subnets of {vpc} are {', '.join(found[:SHOWN])}{more}."
+        return f"{vpc} has no public subnet: create one whose route table sends 0.0.0.0/0 to an internet gateway."
+    more = f" and {len(found) - MAX_LISTED_SUBNETS} more" if len(found) > MAX_LISTED_SUBNETS else ""
+    return f"Public subnets of {vpc} are {', '.join(found[:MAX_LISTED_SUBNETS])}{more}."
 
 
-def _room(account: Account) -> Iterator[str]:
-    """Whether the subnets have the addresses that are missing."""
+def _check_free_addresses(account: Account) -> Iterator[str]:
+    """Yield errors if the subnets have too few free IP addresses, or the configured ones are unavailable."""
     pair = account.pair
     subnets = {each["SubnetId"]: each for each in pair.vpc["subnets"]}
     for subnet in pair.subnet_ids:
@@ -216,7 +216,7 @@ def _room(account: Account) -> Iterator[str]:
         needed = len(hosts) + pair.missing_address_count(subnet)
         free = subnets[subnet]["AvailableIpAddressCount"]
         if free < needed:
-            yield f"Subnet {subnet} has {free} free addresses, and the pair needs {needed} more."
+            yield f"Subnet {subnet} has {free} free addresses, and the cluster needs {needed} more."
     if not pair.private_ips:
         return
     cidr = subnets[pair.subnet_id]["CidrBlock"]
@@ -233,21 +233,21 @@ def _room(account: Account) -> Iterator[str]:
         )
 
 
-def _login(account: Account) -> tuple[list[str], list[str]]:
-    """Whether this controller could configure the hosts."""
+def _check_ssh_access(account: Account) -> tuple[list[str], list[str]]:
+    """Check that the control node could reach the hosts over SSH, and return (errors, warnings)."""
     controller, cidrs = account.controller, account.admin_cidrs
     if not cidrs:
         reason = (
-            "ssh reaches the hosts as your settings of ssh say"
+            "your SSH settings may reach the hosts through a proxy"
             if controller.has_bastion
-            else f"{controller.url} (verify_egress_url) did not tell the address of this controller"
+            else f"{controller.url} (verify_egress_url) did not return the control node's public IP"
         )
-        return [f"provision_admin_cidrs is empty, and {reason}. Set it to the networks from which ssh comes."], []
+        return [f"provision_admin_cidrs is empty, and {reason}. Set it to the networks that need SSH access."], []
     if not controller.address or not account.missing or controller.may_log_in(cidrs):
         return [], []
     problem = (
-        f"The internet sees this controller as {controller.address}, and provision_admin_cidrs ({', '.join(cidrs)})"
-        " does not let it log in to the hosts."
+        f"The control node's public IP is {controller.address}, and provision_admin_cidrs ({', '.join(cidrs)}) does"
+        " not let it log in to the hosts."
     )
     if controller.has_bastion:
         return [], [f"{problem} Ignore this if you reach the hosts through a bastion or a VPN."]

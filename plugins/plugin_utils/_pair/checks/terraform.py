@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What `site` and `teardown` do about Terraform clusters in the same region. No I/O. PRIVATE to the collection.
+"""Keep the `site` and `teardown` playbooks from changing Terraform-managed clusters in the same region.
 
-The lookups have already separated their resources (module_utils/_aws/ownership.py).
+module_utils/_aws/ownership.py determines which resources belong to Terraform. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autosc
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import join_words
 
 Raw = Mapping[str, Any]
-UPGRADE = f"Run `terraform apply` with the current module, which adds the tag {OWNER_TAG}, and try again."
+UPGRADE_HINT = f"Run `terraform apply` with the current module, which adds the tag {OWNER_TAG}, and try again."
 
 
 def conflicts(pair: Pair) -> list[str]:
@@ -32,12 +32,15 @@ def conflicts(pair: Pair) -> list[str]:
         return [f"{exists}. Change it with Terraform, or choose another provision_name for a second cluster."]
     unused = [each["PublicIp"] for each in pair.tagged_elastic_ips if not each.get("NetworkInterfaceId")]
     if UNTAGGED in owners and unused:
-        return [f"{exists}, and the Elastic IP {join_words(unused)} could belong to either cluster. {UPGRADE}"]
+        return [f"{exists}, and the Elastic IP {join_words(unused)} could belong to either cluster. {UPGRADE_HINT}"]
     return [*_routes(pair, terraform), *_elastic_ips(pair, terraform)]
 
 
 def _routes(pair: Pair, terraform: Resources) -> Iterator[str]:
-    """Skipping such a route is not enough: the instances replace the routes of their tables in a failover."""
+    """Yield an error for each client route table that points to a Terraform cluster.
+
+    Skipping such a route is not enough: the instances replace the routes of their tables in a failover.
+    """
     clusters = {each["NetworkInterfaceId"]: pair_of(each) for each in terraform.get("all_interfaces", ())}
     for table in pair.found["tables"]:
         target = default_route(table["Routes"]).get("NetworkInterfaceId")
@@ -75,9 +78,9 @@ def removal_refusal(name: str, terraform: Resources) -> str:
     if UNTAGGED not in owners:
         return ""
     return (
-        f"Nothing was removed. {ownership.describe_clusters(name, owners)}, and its resources cannot be told apart"
-        " from those of an Ansible cluster for certain. To remove the Terraform cluster, run `terraform destroy`."
-        f" To remove only an Ansible cluster: {UPGRADE}"
+        f"Nothing was removed. {ownership.describe_clusters(name, owners)}, and its resources cannot be distinguished"
+        " from those of an Ansible cluster for certain. To remove the Terraform cluster, run `terraform destroy`. To"
+        f" remove only an Ansible cluster: {UPGRADE_HINT}"
     )
 
 

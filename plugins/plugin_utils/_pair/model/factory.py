@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The two kinds of pair. PRIVATE to the collection."""
+"""Select the model class for a cluster's topology. Called by the nat_pair and nat_pair_verify actions.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +18,10 @@ KINDS = (SharedEniPair, PerZonePair)
 
 
 def build_pair(wanted: Raw, found: Raw, asked: Collection[str] = ()) -> Pair:
-    """The pair that these variables describe, as AWS tells of it: see Pair."""
+    """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise shared ENI.
+
+    wanted: the provision role's variables. found: the resources discovered in AWS. asked: route tables that the owner
+    of a shared VPC was just asked to change.
+    """
     has_services = any(host.get("route_table_ids") for host in wanted["hosts"])
     return KINDS[has_services](wanted, found, asked)

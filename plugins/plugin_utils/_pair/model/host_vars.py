@@ -1,16 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What each host is told of its pair, as variables of its roles. No I/O. PRIVATE to the collection.
+"""Derive each NAT instance's role variables from the cluster document. No I/O. PRIVATE to the collection.
 
-One document describes a pair, whoever made its objects. It has the variables of the role cluster, without the role's
-name. The playbook `configure` takes it as a user or the Terraform module has written it (existing.py). The role
-provision makes it of what AWS tells (facts.py).
+The document (`pair`) describes a cluster with the variables of the cluster role, without the `cluster_` prefix. The
+`configure` playbook gets it from the user or the Terraform module (checks/existing.py). The provision role builds it
+from the resources found in AWS (pair.py). Its keys:
 
-nodes             the hosts, as roles/cluster/meta/argument_specs.yml describes them. With a host per zone, each has its
-                  interface and its clients. Of an absent one (state: absent), others serve the clients
-eni_id, eni_ip …  the interface that the hosts share, if they do, with its Elastic IP
-name, region …    what all hosts are told as it is
+nodes                the instances; see roles/cluster/meta/argument_specs.yml. In the per-zone topology, each has
+                     its own ENI and clients. Other nodes serve the clients of a node with `state: absent`
+eni_id, eni_ip, ...  the floating ENI and its Elastic IP, in the shared ENI topology
+name, region, ...    values passed to every instance unchanged
+
+A "service" is an egress IP with its client routes. Its "home" is the node on which it normally runs.
 """
 
 from __future__ import annotations
@@ -20,10 +22,10 @@ from typing import Any
 
 Raw = Mapping[str, Any]
 
-FIRST_MARK = 70  # of the packets of the first service's clients
-NODE_IDS = range(1, 33)
-# What a node has: for all hosts; and with a host per zone of its interface, and of its own clients.
-OF_HOST = ("name", "address", "second_address", "instance_id", "zone", "node_id")
+FIRST_MARK = 70  # firewall mark for the client packets of the first service; further services count up
+NODE_IDS = range(1, 33)  # valid values of a node's node_id
+# Keys of an entry in `nodes`. The ENI, egress IP and client keys apply only to the per-zone topology.
+NODE_KEYS = ("name", "address", "second_address", "instance_id", "zone", "node_id")
 INTERFACE_KEYS = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
 EGRESS_IP_KEYS = ("public_ip", "allocation_id")
 CLIENT_LISTS = ("route_table_ids", "client_cidrs")  # empty or missing while an egress IP has no clients
@@ -31,25 +33,25 @@ CLIENT_KEYS = (*EGRESS_IP_KEYS, *CLIENT_LISTS)
 
 
 def has_zones(pair: Raw) -> bool:
-    """Whether the hosts have interfaces and clients of their own."""
+    """Return whether the cluster has the per-zone topology, in which each node has its own ENI and clients."""
     return any(node.get(key) for node in pair.get("nodes", []) for key in (*INTERFACE_KEYS, *CLIENT_KEYS))
 
 
 def variables(pair: Raw, host: str) -> dict[str, Any]:
-    """All that a host of the pair is told. What the document lacks is empty.
+    """Return all role variables for one host. Values missing from the document are empty.
 
-    roles/*/meta/argument_specs.yml declares each of these; `evernat_` is for the playbooks and for users' own plays.
+    roles/*/meta/argument_specs.yml declares them. The `evernat_` variables are for the playbooks and users' own plays.
     """
     present = [node for node in pair["nodes"] if not _is_absent(node)]
-    nodes = [{key: node[key] for key in OF_HOST if key in node} for node in present]
+    nodes = [{key: node[key] for key in NODE_KEYS if key in node} for node in present]
     addresses = {node["name"]: node.get("address", "") for node in nodes}
     others = {name: address for name, address in addresses.items() if name != host}
     services = _services(pair["nodes"]) if has_zones(pair) else []
-    own = _own_of(host, services) if services else _shared_interface(pair)
+    own = _primary_service(host, services) if services else _shared_interface(pair)
     return {
         "evernat_instance_id": next(node.get("instance_id", "") for node in nodes if node["name"] == host),
         "evernat_public_ip": own["public_ip"],
-        "router_client_cidrs": pair.get("client_cidrs") or _without_repeats(services, "client_cidrs"),
+        "router_client_cidrs": pair.get("client_cidrs") or _unique_values(services, "client_cidrs"),
         "router_eni_ip": own["private_ip"],
         "router_eni_last_ip": own["last_ip"],
         "router_eni_mac": own["mac_address"],
@@ -91,10 +93,12 @@ def _shared_interface(pair: Raw) -> dict[str, Any]:
 
 
 class Ring:
-    """Hosts with clients of their own: each stands in for the one before it in the list, and the first for the last.
+    """The standby assignment of a per-zone cluster.
 
-    So each service is a matter of two hosts, and a pair is a ring of two. The clients of an absent host are a matter of
-    the next two. homes: the hosts with clients, absent ones too. Another one is a standby.
+    Each host is the standby for the previous one in the list, and the first for the last, so every service involves
+    exactly two hosts. The service of an absent host runs on the next two.
+
+    homes: the hosts that have clients, including absent ones. Any other host is only a standby.
     """
 
     def __init__(self, hosts: Sequence[str], homes: Sequence[str], absent: Collection[str] = ()) -> None:
@@ -102,22 +106,22 @@ class Ring:
         self.present = [host for host in hosts if host not in absent]
         self._all = [*hosts]
 
-    def _from(self, home: str) -> list[str]:
-        """The ring as seen from a host, absent ones too."""
-        place = self._all.index(home)
-        return self._all[place:] + self._all[:place]
+    def _starting_at(self, home: str) -> list[str]:
+        """Return all hosts, including absent ones, in ring order starting at `home`."""
+        index = self._all.index(home)
+        return self._all[index:] + self._all[:index]
 
     def hosts_of(self, home: str) -> list[str]:
-        """The two that may serve the clients of a host: itself, and its stand-in."""
-        return [name for name in self._from(home) if name in self.present][:2]
+        """Return the two hosts that can run the service of `home`: the preferred host, then its standby."""
+        return [name for name in self._starting_at(home) if name in self.present][:2]
 
     def homes_served_by(self, host: str) -> list[str]:
-        """Whose clients a host may have. Those that it has because another host is absent come last."""
+        """Return the homes whose services can run on a host. Those inherited because of an absent host come last."""
         served = [home for home in self.homes if host in self.hosts_of(home)]
-        return sorted(served, key=lambda home: host not in self._from(home)[:2])
+        return sorted(served, key=lambda home: host not in self._starting_at(home)[:2])
 
     def neighbours(self, host: str) -> list[str]:
-        """The hosts with which one shares services, and so connections: one in a pair, and two at most."""
+        """Return the hosts that share services, and thus conntrack state, with this host: one or two."""
         shared = [self.hosts_of(home) for home in self.homes_served_by(host)]
         return [other for other in self.present if other != host and any(other in hosts for hosts in shared)]
 
@@ -129,7 +133,7 @@ def ring_of(nodes: Sequence[Raw]) -> Ring:
 
 
 def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
-    """One for each home, with what its two hosts have for it."""
+    """Return one service per home, with the settings of the two hosts that can run it."""
     ring, by_name = ring_of(nodes), {node["name"]: node for node in nodes}
     return [
         {
@@ -137,15 +141,19 @@ def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
             "home": ring.hosts_of(home)[0],
             **{key: by_name[home][key] for key in EGRESS_IP_KEYS},
             **{key: by_name[home].get(key) or [] for key in CLIENT_LISTS},
-            "mark": FIRST_MARK - 1 + (by_name[home].get("node_id") or place),
-            "hosts": {host: _at(host, home, ring, by_name) for host in ring.present if host in ring.hosts_of(home)},
+            "mark": FIRST_MARK - 1 + (by_name[home].get("node_id") or index),
+            "hosts": {
+                host: _service_on_host(host, home, ring, by_name)
+                for host in ring.present
+                if host in ring.hosts_of(home)
+            },
         }
-        for place, home in enumerate(ring.homes, 1)
+        for index, home in enumerate(ring.homes, 1)
     ]
 
 
-def _at(host: str, home: str, ring: Ring, nodes: Mapping[str, Raw]) -> dict[str, Any]:
-    """What a host has for the clients of another one, or for its own."""
+def _service_on_host(host: str, home: str, ring: Ring, nodes: Mapping[str, Raw]) -> dict[str, Any]:
+    """Return the ENI, addresses and replication link that `host` uses for the service of `home`."""
     peer = next(each for each in ring.hosts_of(home) if each != host)
     own_ip, peer_ip = (nodes[each]["private_ips"][ring.homes_served_by(each).index(home)] for each in (host, peer))
     return {
@@ -159,8 +167,8 @@ def _at(host: str, home: str, ring: Ring, nodes: Mapping[str, Raw]) -> dict[str,
     }
 
 
-def _own_of(host: str, services: Sequence[Raw]) -> dict[str, Any]:
-    """What a host has for its own clients. A standby takes the first service that it may have."""
+def _primary_service(host: str, services: Sequence[Raw]) -> dict[str, Any]:
+    """Return a host's settings for its own service or, for a pure standby, for the first service it can run."""
     served = [each for each in services if host in each["hosts"]]
     service = next((each for each in served if each["name"] == host), served[0])
     own = service["hosts"][host]
@@ -168,7 +176,7 @@ def _own_of(host: str, services: Sequence[Raw]) -> dict[str, Any]:
 
 
 def _for_router(service: Raw, host: str, others: Mapping[str, str]) -> dict[str, Any]:
-    """What the role router needs of a service. others: the addresses of the other hosts."""
+    """Return a service as an entry of router_services. `others` maps the other hosts to their addresses."""
     own = service["hosts"][host]
     return {
         "public_ip": service["public_ip"],
@@ -181,5 +189,5 @@ def _for_router(service: Raw, host: str, others: Mapping[str, str]) -> dict[str,
     }
 
 
-def _without_repeats(services: Sequence[Raw], key: str) -> list[str]:
+def _unique_values(services: Sequence[Raw], key: str) -> list[str]:
     return list(dict.fromkeys(value for each in services for value in each[key]))

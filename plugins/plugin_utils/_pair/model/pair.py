@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A pair in AWS beside what the variables of the role provision describe. PRIVATE to the collection.
+"""Model a NAT cluster ("pair") by combining the provision role's variables with the resources found in AWS.
 
-No I/O: out of these two come every trouble at once, and what the roles of the hosts want to know.
+The checks and plans query this model. It also reports the cluster's problems ("troubles") and builds the inventory
+entries of its instances. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -31,11 +32,11 @@ Raw = Mapping[str, Any]
 
 
 class Pair(ABC):
-    """What both kinds of pair have in common. Each kind has a module of its own: interface.py and services.py.
+    """Base class for both cluster topologies; shared_eni.py and per_zone.py have the subclasses.
 
-    wanted: the role's variables. found: EC2's answers, as nat_pair_info returns them for this pair or its place.
-
-    asked: route tables of another account, whose owner was asked a moment ago to change them.
+    wanted: the provision role's variables, without their prefix.
+    found: the EC2 responses for the cluster and its VPC, as nat_pair_info returns them.
+    asked: route tables in a shared VPC that the owning account was just asked to change.
     """
 
     def __init__(self, wanted: Raw, found: Raw, asked: Collection[str] = ()) -> None:
@@ -43,32 +44,32 @@ class Pair(ABC):
         self.found = found
         self.asked = asked
         self.name: str = wanted["name"]
-        self.iam_name = f"{self.name}-{found['region']}"  # IAM knows no regions: the same pair may exist in another one
+        self.iam_name = f"{self.name}-{found['region']}"  # IAM is global, and another region may use the same name
         self.interfaces: Sequence[Raw] = found["interfaces"]
         self.present = [host for host in wanted["hosts"] if not is_absent(host)]
         self.host_names = [self.full_name(host) for host in self.present]
         self.absent_names = [self.full_name(host) for host in wanted["hosts"] if is_absent(host)]
 
-    # --- what each kind says for itself
+    # --- defined by each topology
 
     interfaces_wanted: int
-    description: str  # of the kind, as in "the pair nat exists, and ..."
-    advice: str  # for whoever has a pair of this kind, and described the other one
+    description: str  # of the topology; completes "The cluster nat exists, and ..."
+    advice: str  # the fix if the cluster has this topology but the variables describe the other
 
     @property
     @abstractmethod
     def subnet_id(self) -> str:
-        """Of the interface that the hosts share, and of each host that names no other."""
+        """The subnet of the floating ENI, and the default subnet of the hosts."""
 
     @property
     @abstractmethod
     def forwarding_subnet_ids(self) -> list[str]:
-        """Where the interfaces are that forward."""
+        """The subnets of the ENIs that forward client traffic."""
 
     @property
     @abstractmethod
     def route_table_ids(self) -> list[str]:
-        """Those of the clients."""
+        """The IDs of the client route tables."""
 
     @property
     @abstractmethod
@@ -81,88 +82,90 @@ class Pair(ABC):
     @property
     @abstractmethod
     def addresses_needed(self) -> tuple[int, str]:
-        """How many private addresses an interface has, and why."""
+        """The number of private IPs that an ENI needs, and the reason for use in a message."""
 
-    private_ips: Sequence[str] = ()  # of the one interface that the hosts share
-    hosts_need_addresses = False  # Elastic IPs of their own, also if nobody replaces them
+    private_ips: Sequence[str] = ()  # of the floating ENI
+    hosts_need_addresses = False  # whether each host needs its own Elastic IP even without automatic replacement
 
     @abstractmethod
     def matches_topology(self, interface: Raw) -> bool:
-        """Whether a pair of this kind has such an interface."""
+        """Return whether an existing ENI fits this topology."""
 
     @abstractmethod
     def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
-        """Why it could not work in these subnets, each with its availability zone."""
+        """Return the reasons why the topology cannot work in these subnets. `zones` maps each subnet to its AZ."""
 
     @abstractmethod
     def immutable_setting_problems(self) -> list[str]:
-        """What the interface is said to be, and can't become."""
+        """Return an error for each ENI that differs from the variables in a property that cannot be changed."""
 
     def ignored_setting_warnings(self) -> list[str]:
-        """What was set, and does nothing in a pair of this kind."""
+        """Return warnings about variables that are set but have no effect in this topology."""
         return []
 
     @abstractmethod
     def missing_address_count(self, subnet: str) -> int:
-        """How many private addresses the interfaces still need there."""
+        """Return how many more private IPs the forwarding ENIs need in a subnet."""
 
     def shared_interface(self) -> dict[str, Any]:
-        """What document() says of the interface that the hosts share."""
+        """Return the entries of document() that describe the floating ENI."""
         return {}
 
     def zone_of(self, host: Raw) -> dict[str, Any]:
-        """What document() says of a host's own interface, and of its own clients."""
+        """Return the entries of a node in document() that describe its own ENI and clients."""
         return {}
 
-    # --- what is wrong with it
+    # --- problems
 
     def troubles(self) -> tuple[list[str], list[str]]:
-        """What is wrong for sure, and what else is to be known."""
+        """Check the existing cluster against its variables, and return (errors, warnings)."""
         expected = {
             "hosts": self.host_names,
-            "route_table_ids": self._judged_tables(),
+            "route_table_ids": self._tables_to_verify(),
             "elastic_ips": [self.elastic_ip(name).get("PublicIp", "") for name in self.elastic_ip_names],
             "client_cidrs": self.client_cidrs,
             "untracked_flows": self.wanted["untracked_flows"],
         }
         found = (self.found[kind] for kind in ("instances", "tables", "groups"))
         pair = pair_info.describe_with_troubles([*self.interfaces], *found, expected)
-        around = reachability_problems(
+        reachability = reachability_problems(
             self.network,
             list(dict.fromkeys(each["SubnetId"] for each in self.interfaces)),
             self.routed_table_ids,
             self.client_cidrs,
             self.interface_ids,
         )
-        refused = [problem.removesuffix(".") for problem in [*self.foreign_instance_problems(), *around["refused"]]]
-        warned = [*around["warned"], *extra_routes.blackhole_warnings(self.vpc["tables"], self.route_table_ids)]
+        refused = [
+            problem.removesuffix(".") for problem in [*self.foreign_instance_problems(), *reachability["refused"]]
+        ]
+        warned = [*reachability["warned"], *extra_routes.blackhole_warnings(self.vpc["tables"], self.route_table_ids)]
         troubles = [*self.missing_resource_problems(), *(each["text"] for each in pair["troubles"]), *refused]
         return troubles or self._unverifiable(), [*warned, *self.unreplaced()]
 
     def _unverifiable(self) -> list[str]:
-        """Why hosts() leaves some out. Nobody would look at them, and so nobody would find a trouble there."""
+        """Return the reasons why hosts() omits hosts, whose problems would otherwise go unnoticed."""
         if self.is_complete():
             left_out = [name for name in self.host_names if not self.address_of(name)]
             return [f"{name} has no address at which to verify it: run the playbook site" for name in left_out]
         addresses = [each["PublicIp"] for each in map(self.elastic_ip, self.elastic_ip_names) if each]
         return [
-            "no host can be verified, because the pair is not as its variables describe it. It has the hosts"
+            "no host can be verified, because the cluster does not match its variables. It has the hosts"
             f" {', '.join(self.instances)}, the interfaces {', '.join(self.interface_ids)} and the Elastic IPs"
-            f" {', '.join(addresses) or '(none)'}. The playbook site mends that, or says what to do"
+            f" {', '.join(addresses) or '(none)'}. Run the playbook site, which fixes this or reports what to do"
         ]
 
     def missing_resource_problems(self) -> list[str]:
-        """What the pair cannot be judged by."""
+        """Return an error for each missing resource without which the cluster cannot be verified."""
         tags = self.wanted["route_table_tags"]
         if self.route_table_ids or not tags:
             return []
         return [f"no route table has the tags {format_tags(tags)} (provision_route_table_tags)"]
 
-    # --- where it is
+    # --- VPC and subnets
 
     @cached_property
     def vpc_id(self) -> str:
-        """Where the pair is, or else where it is to be. Empty where that is not clear."""
+        """The VPC of the existing cluster, or else the configured VPC. Empty if it is unknown or ambiguous."""
         wanted = self.wanted
         if self.interfaces:
             return str(self.interfaces[0]["VpcId"])
@@ -182,7 +185,7 @@ class Pair(ABC):
 
     @cached_property
     def vpc(self) -> dict[str, Any]:
-        """What was found in it, by kind."""
+        """A copy of `found` whose network resources are limited to the cluster's VPC."""
         kinds = ("vpcs", "subnets", "tables", "network_acls", "groups")
         found = {kind: self.found[kind] for kind in kinds}
         inside = {
@@ -205,11 +208,11 @@ class Pair(ABC):
 
     @cached_property
     def owner(self) -> str:
-        """The other account that shares the VPC with this one; empty where it is this one's."""
+        """The account that owns the VPC if it is shared with this account; otherwise empty."""
         own = {each["OwnerId"] for each in self.interfaces} | {self.found.get("account", {}).get("Account")}
         return next(iter({vpc["OwnerId"] for vpc in self.vpc["vpcs"]} - own), "")
 
-    # --- its parts
+    # --- instances, ENIs and route tables
 
     def full_name(self, host: Raw) -> str:
         return f"{self.name}-{host['name']}"
@@ -220,78 +223,84 @@ class Pair(ABC):
 
     @property
     def remaining_interfaces(self) -> list[Raw]:
-        """The interfaces, but for those of absent hosts."""
+        """The forwarding ENIs, except those of hosts with `state: absent`."""
         return [each for each in self.interfaces if name_of(each) not in self.absent_names]
 
     @cached_property
     def instances(self) -> dict[str, Raw]:
-        """The hosts that are there, by name."""
-        return {name: each for name, each in self._living.items() if name not in self.absent_names}
+        """The live instances by name, except those with `state: absent`."""
+        return {name: each for name, each in self._live_instances.items() if name not in self.absent_names}
 
     @cached_property
     def leaving(self) -> dict[str, Raw]:
-        """The hosts that are still there, and are to be absent, by name."""
-        return {name: each for name, each in self._living.items() if name in self.absent_names}
+        """The instances with `state: absent` that still exist, by name."""
+        return {name: each for name, each in self._live_instances.items() if name in self.absent_names}
 
     @cached_property
     def leaving_in_service(self) -> list[str]:
-        """Those of them to which an Elastic IP of the clients leads."""
+        """The names of the leaving instances that still hold an egress IP."""
         served = {self.elastic_ip(name).get("NetworkInterfaceId") for name in self.elastic_ip_names}
         own = {name_of(each): each["NetworkInterfaceId"] for each in self.interfaces}
         return [name for name in self.leaving if own.get(name) in served]
 
     @cached_property
-    def _living(self) -> dict[str, Raw]:
+    def _live_instances(self) -> dict[str, Raw]:
         return {name_of(each): each for each in self.found["instances"] if is_live(each) and self._has_profile(each)}
 
     def _has_profile(self, instance: Raw) -> bool:
-        """Many people may start and tag an instance. Few may give it the hosts' role."""
+        """Return whether an instance has the cluster's instance profile.
+
+        Tags prove little: many users may launch and tag an instance, but few may pass it the cluster's IAM role.
+        """
         return bool(pair_info.host(instance)["instance_profile"] == self.iam_name)
 
     def foreign_instance_problems(self) -> list[str]:
-        """A sentence for each instance that only looks like a host, or has an interface of the pair."""
+        """Return an error for each instance outside the cluster that has its tags or one of its ENIs."""
         known = [each["InstanceId"] for each in self.found["instances"]]
         held = [
-            f"{each['NetworkInterfaceId']} has the tags of the pair's interface, and is attached to {holder}, which is"
-            f" no host of the pair. Detach it there, or take the tag {pair_info.TAG} off it."
+            f"{each['NetworkInterfaceId']} has the tags of the cluster's ENI, and is attached to {holder}, which is"
+            f" not part of the cluster. Detach it there, or remove the tag {pair_info.TAG} from it."
             for each in self.interfaces
             if (holder := (each.get("Attachment") or {}).get("InstanceId")) and holder not in known
         ]
         return held + [
-            f"{each['InstanceId']} has the tags of {name_of(each)}, but not the instance profile {self.iam_name}, so it"
-            f" is no host of the pair. Take the tag {pair_info.TAG} off it, or terminate it."
+            f"{each['InstanceId']} has the tags of {name_of(each)}, but not the instance profile {self.iam_name}, so"
+            f" it is not part of the cluster. Remove the tag {pair_info.TAG} from it, or terminate it."
             for each in self.found["instances"]
             if is_live(each) and not self._has_profile(each)
         ]
 
     @cached_property
     def routed_table_ids(self) -> list[str]:
-        """The route tables whose default route leads to the pair."""
+        """The route tables whose default route points to the cluster."""
         tables = self.network["route_tables"]
         return [t["id"] for t in tables if default_route(t["routes"]).get("network_interface_id") in self.interface_ids]
 
-    def _judged_tables(self) -> list[str]:
-        """Of another account's, not all are seen, and what its owner was asked for may take a while."""
+    def _tables_to_verify(self) -> list[str]:
+        """Return the client route tables that can be verified.
+
+        In a shared VPC some tables are not visible, and a change requested from the owner may take a while.
+        """
         seen = {table["RouteTableId"] for table in self.found["tables"]}
         return [each for each in self.route_table_ids if not self.owner or (each in seen and each not in self.asked)]
 
     def cidrs_using(self, table_ids: Sequence[str]) -> list[str]:
         return cidrs_behind(self.network["subnets"], self.network["route_tables"], table_ids)
 
-    # --- who replaces a lost host
+    # --- automatic replacement of lost instances
 
     @property
     def groups(self) -> list[str]:
-        """The Auto Scaling groups, each called like the host that it replaces."""
+        """The names of the desired Auto Scaling groups. Each is named after the host that it replaces."""
         return self.host_names if replaces_hosts(self.wanted) else []
 
     @cached_property
     def groups_by_host(self) -> dict[str, Raw]:
-        """The groups that are there, by host. If that is lost, it's for its group to start it, with all that it had."""
+        """The existing Auto Scaling groups by host. A group relaunches its lost host with the same state."""
         return {each["AutoScalingGroupName"]: each for each in self.found.get("scaling_groups", [])}
 
     def unreplaced(self) -> Iterator[str]:
-        """A sentence for each host that had a group which replaces it, and no longer has. New pairs have none yet."""
+        """Yield a warning for each host that has lost its automatic replacement. A new cluster has no groups yet."""
         for name in self.groups if self.groups_by_host else []:
             group = self.groups_by_host.get(name, {})
             members = [each["InstanceId"] for each in group.get("Instances", [])]
@@ -301,27 +310,30 @@ class Pair(ABC):
                 why = "no Auto Scaling group has it"
             else:
                 continue
-            yield f"{name} would not be replaced if it were lost, because {why}. The playbook site mends that"
+            yield f"{name} would not be replaced if it were lost, because {why}. Run the playbook site to fix this"
 
     def is_replaced(self, host: str) -> bool:
-        """Without an Elastic IP, a host that starts with its old interface would not reach the internet."""
+        """Return whether a host can be replaced automatically.
+
+        A replacement launches with the old primary ENI, so it gets no public IP unless that ENI has an Elastic IP.
+        """
         interface = self.primary_interface(host)
         own = [each for each in self.found["addresses"] if interface and each.get("NetworkInterfaceId") == interface]
         return replaces_hosts(self.wanted) and bool(own or not self.wanted["public_addresses"])
 
-    # --- its addresses
+    # --- Elastic IPs
 
     @cached_property
     def host_address_names(self) -> list[str]:
-        """Of the Elastic IPs that are the hosts' own.
+        """The names of the Elastic IPs for the hosts' own traffic.
 
-        EC2 gives no public address to an instance that starts with two interfaces, or with one that is there already.
-        So each host has an Elastic IP for the first one, unless the user gave it one of his own.
+        EC2 assigns no public IP to an instance that launches with two ENIs or with an existing ENI. Such a host gets an
+        Elastic IP on its primary ENI, unless the user has already associated one.
         """
         if not self.wanted["public_addresses"]:
             return []
         ours = {each["PublicIp"] for each in self.tagged_elastic_ips}
-        served = {
+        associations = {
             each["host"]: each["interface"].get("Association", {})
             for key, each in self.primary_interfaces.items()
             if key == self.primary_interface(each["host"])
@@ -329,22 +341,24 @@ class Pair(ABC):
         return [
             host + HOST_SUFFIX
             for host in self.host_names
-            if served.get(host, {}).get("IpOwnerId", "amazon") == "amazon" or served[host]["PublicIp"] in ours
-            if self.hosts_need_addresses or self.groups or served.get(host, {}).get("PublicIp") in ours
+            if associations.get(host, {}).get("IpOwnerId", "amazon") == "amazon"
+            or associations[host]["PublicIp"] in ours
+            if self.hosts_need_addresses or self.groups or associations.get(host, {}).get("PublicIp") in ours
         ]
 
     @cached_property
     def user_elastic_ips(self) -> list[Raw]:
-        """The user's own, in the order in which they are named."""
+        """The Elastic IPs listed in provision_elastic_ips, in that order."""
         addresses = self.found["addresses"]
         named = self.wanted["elastic_ips"]
         return [each for own in named for each in addresses if own in (each["PublicIp"], each["AllocationId"])]
 
     @cached_property
     def primary_interfaces(self) -> dict[str, Raw]:
-        """The hosts' first ones, by id. One that is being terminated keeps its Elastic IP for a while.
+        """The hosts' primary ENIs by ID.
 
-        That of a lost host waits for the next one.
+        This includes the ENIs of terminating instances, which keep their Elastic IPs for a while, and the ENIs retained
+        for the replacements of lost hosts.
         """
         kept = {
             each["NetworkInterfaceId"]: {"interface": each, "host": name_of(each).removesuffix(HOST_SUFFIX)}
@@ -357,12 +371,12 @@ class Pair(ABC):
         }
 
     def primary_interface(self, host: str) -> str:
-        """Its id, or an empty text if there is no such host."""
+        """Return the ID of a host's primary ENI, or an empty string if the host does not exist."""
         return str(pair_info.primary_interface(self.instances.get(host, {})).get("NetworkInterfaceId", ""))
 
     @cached_property
     def tagged_elastic_ips(self) -> list[Raw]:
-        """The Elastic IPs with its tag, but for the user's."""
+        """The Elastic IPs with the cluster's tag, except those supplied by the user."""
         return [
             each
             for each in tagged(self.found["addresses"], {pair_info.TAG: self.name})
@@ -371,17 +385,17 @@ class Pair(ABC):
 
     @cached_property
     def spare_elastic_ips(self) -> list[Raw]:
-        """Elastic IPs that the pair has and does not need.
+        """The Elastic IPs that the cluster owns but does not need.
 
-        The first release could get one twice, because EC2 did not know the first one yet. And a new host gets a new
-        one, because whoever logs in there has the old host's key for the old address. One that returns has the old key.
-        Before there was any host, a run that failed has got them.
+        The first release could allocate a duplicate, because EC2 did not list the first address yet. The address of a
+        lost host is also spare, because SSH clients associate it with the old host key, unless Auto Scaling restores
+        the host with that key. If no host has existed yet, the addresses come from a failed run and are reused.
         """
         own = {*self.interface_ids, *self.primary_interfaces}
         used = {name_of(each) for each in self.tagged_elastic_ips if each.get("NetworkInterfaceId") in own}
-        there = {*self.instances, *self.groups_by_host}
+        existing = {*self.instances, *self.groups_by_host}
         is_new = not (self.found["instances"] or self.interfaces)
-        kept = {name for name in self.host_address_names if is_new or name.removesuffix(HOST_SUFFIX) in there}
+        kept = {name for name in self.host_address_names if is_new or name.removesuffix(HOST_SUFFIX) in existing}
         return [
             each
             for each in self.tagged_elastic_ips
@@ -391,27 +405,27 @@ class Pair(ABC):
 
     @cached_property
     def owned_elastic_ips(self) -> list[Raw]:
-        """Elastic IPs that were made for the pair, and are given back with it."""
+        """The Elastic IPs that were allocated for the cluster and are released with it."""
         return [each for each in self.tagged_elastic_ips if each not in self.spare_elastic_ips]
 
     @cached_property
     def elastic_ips(self) -> dict[str, Raw]:
-        """By name: the pair's own, and the user's in their places."""
+        """The cluster's Elastic IPs by name. User-supplied addresses take precedence over allocated ones."""
         return {
             **{name_of(each): each for each in self.owned_elastic_ips},
             **dict(zip(self.elastic_ip_names, self.user_elastic_ips)),
         }
 
     def elastic_ip(self, name: str) -> Raw:
-        """Empty if there is none."""
+        """Return the Elastic IP with this name, or an empty mapping."""
         return self.elastic_ips.get(name, {})
 
-    # --- how its hosts are reached
+    # --- access to the hosts
 
     def address_of(self, host: str) -> str:
-        """Where the controller reaches it. Empty if EC2 shows none.
+        """Return the address at which the control node reaches a host, or an empty string if EC2 lists none.
 
-        EC2 may still show the instance with the address that it had before its Elastic IP.
+        The Elastic IP takes precedence, because DescribeInstances may still return the previous public IP.
         """
         if self._has_own_address(host):
             return str(self.elastic_ip(host + HOST_SUFFIX)["PublicIp"])
@@ -420,9 +434,9 @@ class Pair(ABC):
         )
 
     def is_settled(self, obtained: Collection[str] = ()) -> bool:
-        """Whether EC2 shows the whole pair, with the addresses that its hosts keep.
+        """Return whether EC2's eventually consistent responses show the complete cluster with its final addresses.
 
-        obtained: the Elastic IPs that were just made for it.
+        obtained: the Elastic IPs that this run allocated.
         """
         own = [name for name in self.host_address_names if self.hosts_need_addresses or self.elastic_ip(name)]
         return (
@@ -437,7 +451,7 @@ class Pair(ABC):
         return bool(holder) and holder == self.primary_interface(host)
 
     def next_steps(self) -> str:
-        """For whoever is told of troubles: who makes the missing hosts, and how to log in to the others."""
+        """Return advice to append to a problem report: how to restore missing hosts and log in to the others."""
         running = [name for name, each in self.instances.items() if each["State"]["Name"] == "running"]
         idle = [name for name in self.host_names if name not in running]
         port = "" if self.wanted["ssh_port"] == 22 else f"-p {self.wanted['ssh_port']} "
@@ -447,11 +461,11 @@ class Pair(ABC):
         return " ".join(
             [
                 *([f"The playbook site brings {' and '.join(idle)} back."] if idle else []),
-                *([f"To log in: {' or '.join(logins)}. There, sudo evernat status says who serves."] if logins else []),
+                *([f"To log in: {' or '.join(logins)}. sudo evernat status shows the active node."] if logins else []),
             ]
         )
 
-    # --- what the hosts' roles want to know
+    # --- input for the roles that configure the hosts
 
     def subnet_of(self, interface: Raw) -> str:
         return next(each["CidrBlock"] for each in self.found["subnets"] if each["SubnetId"] == interface["SubnetId"])
@@ -465,7 +479,7 @@ class Pair(ABC):
         )
 
     def document(self) -> dict[str, Any]:
-        """The pair as each host is told of it, in the form that parts.py describes. Only of a whole pair."""
+        """Return the cluster document that host_vars.py describes. The cluster must be complete."""
         return {
             "name": self.name,
             "region": self.found["region"],
@@ -476,7 +490,7 @@ class Pair(ABC):
                 for group in self.found["groups"]
                 if group["GroupName"] == f"{self.name}-nat" and pair_info.pair_of(group) == self.name
             ],
-            # The hosts don't wait for routes that are another account's.
+            # In a shared VPC, the hosts must not wait for routes that only the owner can create.
             "route_table_ids": [t for t in self.route_table_ids if not self.owner or t in self.routed_table_ids],
             "nodes": [{**self._node(host), **self.zone_of(host)} for host in self.wanted["hosts"]],
             **self.shared_interface(),
@@ -496,7 +510,7 @@ class Pair(ABC):
         }
 
     def hosts(self) -> list[dict[str, Any]]:
-        """For the inventory: each host that has an address, with its variables. None while the pair is not whole."""
+        """Return an inventory entry for each host that has an address, or none if the cluster is incomplete."""
         if not self.is_complete():
             return []
         document = self.document()
@@ -517,24 +531,24 @@ def is_live(instance: Raw) -> bool:
 
 
 def replaces_hosts(wanted: Raw) -> bool:
-    """Whether AWS is to start a lost host anew. Fencing stops hosts, which Auto Scaling would take for lost ones."""
+    """Return whether Auto Scaling should replace lost hosts. AWS fencing rules that out: a fenced host seems lost."""
     return bool(wanted["replace_hosts"]) and wanted["fencing"] != "aws"
 
 
 def is_absent(host: Raw) -> bool:
-    """Of provision_hosts: whether its clients are served, and it isn't there."""
+    """Return whether an entry of provision_hosts is absent: it has no instance, but its clients are still served."""
     return host.get("state") == "absent"
 
 
 def discovery_filters(wanted: Raw) -> dict[str, Any]:
-    """What nat_pair_info is to look for where this pair is to be: filters of EC2's, by what they find."""
+    """Return the EC2 filters, by resource type, with which discovery finds the resources that the variables name."""
     vpcs = [{"vpc-id": wanted["vpc_id"]}] if wanted["vpc_id"] else []
     if wanted["network"]:
         vpcs.append({"tag:Name": wanted["name"], "cidr": wanted["network"]["cidr"]})
     subnets = [wanted["subnet_id"], *(host.get("subnet_id") for host in wanted["hosts"])]
     owner = wanted["image_owner"]
-    whose = "owner-id" if owner.isdigit() or owner == "self" else "owner-alias"
-    image = {whose: owner, "name": wanted["image_name"], "state": "available"}
+    owner_filter = "owner-id" if owner.isdigit() or owner == "self" else "owner-alias"
+    image = {owner_filter: owner, "name": wanted["image_name"], "state": "available"}
     return {
         "Vpcs": [*vpcs, *_by_tags(wanted["vpc_tags"])],
         "Subnets": [{"subnet-id": each} for each in dict.fromkeys(subnets) if each] + _by_tags(wanted["subnet_tags"]),
@@ -550,15 +564,15 @@ def _by_tags(tags: Mapping[str, Any]) -> list[dict[str, str]]:
 
 
 def consecutive_addresses(first: str, count: int) -> list[str]:
-    """The first address and those that follow it. None if it is not known."""
+    """Return `count` consecutive IP addresses starting at `first`, or an empty list if `first` is empty."""
     start, _dot, last = first.rpartition(".")
     return [f"{start}.{int(last) + more}" for more in range(count)] if first else []
 
 
-def tagged(things: Iterable[Raw], tags: Mapping[str, Any]) -> list[Raw]:
-    """Those that have all of these tags."""
+def tagged(resources: Iterable[Raw], tags: Mapping[str, Any]) -> list[Raw]:
+    """Return the resources that have all of these tags."""
     wanted = {str(key): str(value) for key, value in tags.items()}.items()
-    return [each for each in things if wanted <= pair_info.tags_of(each).items()]
+    return [each for each in resources if wanted <= pair_info.tags_of(each).items()]
 
 
 def format_tags(tags: Mapping[str, Any]) -> str:

@@ -1,7 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Hosts that have clients, and an interface for them, of their own: a ring. PRIVATE to the collection."""
+"""Model the per-zone topology, in which each NAT instance has its own forwarding ENI and client route tables.
+
+A "service" is an egress Elastic IP with its client routes, and its "home" is the instance on which it normally runs. On
+failover it moves to the next instance in a ring (host_vars.Ring). factory.py selects this model. PRIVATE to the
+collection.
+"""
 
 from __future__ import annotations
 
@@ -15,13 +20,16 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 
 
 class PerZonePair(Pair):
+    """A cluster whose Elastic IPs and routes fail over between instances, usually one per Availability Zone."""
+
+    # Parts of the preflight error for variables that describe another topology than the existing cluster has.
     description = "has a host per zone"
     advice = "Give its hosts their route_table_ids in"
-    hosts_need_addresses = True  # an instance that starts with two interfaces gets none
+    hosts_need_addresses = True  # EC2 assigns no public IP to an instance that starts with two ENIs
 
     @cached_property
     def homes(self) -> list[Raw]:
-        """The hosts with clients, absent ones too. Another one is a standby."""
+        """The hosts that have client route tables, including absent hosts. Any other host is only a standby."""
         return [host for host in self.wanted["hosts"] if host.get("route_table_ids")]
 
     @property
@@ -30,7 +38,7 @@ class PerZonePair(Pair):
 
     @property
     def orphaned_interfaces(self) -> list[Raw]:
-        """The interfaces of absent hosts."""
+        """The ENIs of hosts with `state: absent`."""
         return [each for each in self.interfaces if name_of(each) in self.absent_names]
 
     @cached_property
@@ -40,13 +48,13 @@ class PerZonePair(Pair):
         )
 
     def missing_resource_problems(self) -> list[str]:
-        lacking = [f"{name} has no Elastic IP" for name in self.elastic_ip_names if not self.elastic_ip(name)]
-        lacking += [
+        missing = [f"{name} has no Elastic IP" for name in self.elastic_ip_names if not self.elastic_ip(name)]
+        missing += [
             f"{host} lacks {'a private address' if self.addresses_of(host) else 'its interface'} for the clients"
             for host in self._short_of_addresses()
             if host in self.instances
         ]
-        return [f"{each}: run the playbook site" for each in lacking]
+        return [f"{each}: run the playbook site" for each in missing]
 
     @property
     def subnet_id(self) -> str:
@@ -62,7 +70,7 @@ class PerZonePair(Pair):
 
     @cached_property
     def _clients(self) -> list[list[str]]:
-        """Those of each home: named, or else the subnets that use its route tables."""
+        """The client CIDRs of each home: as configured, or else those of the subnets that use its route tables."""
         return [home.get("client_cidrs") or self.cidrs_using(home["route_table_ids"]) for home in self.homes]
 
     @cached_property
@@ -71,32 +79,32 @@ class PerZonePair(Pair):
 
     @cached_property
     def elastic_ip_names(self) -> list[str]:
-        """A service's is called like its home."""
+        """The names of the egress IPs. Each is named after its home."""
         return [self.full_name(home) for home in self.homes]
 
     @property
     def addresses_needed(self) -> tuple[int, str]:
         count = max(len(self.ring.homes_served_by(host)) for host in self.host_names)
-        return count, f"The hosts need an address for each of {count} services"
+        return count, f"The hosts need an address for each of {count} egress IPs"
 
     def matches_topology(self, interface: Raw) -> bool:
-        """It is called like its host."""
+        """Return whether the ENI is named after a host, as all forwarding ENIs in this topology are."""
         return name_of(interface) in (*self.host_names, *self.absent_names)
 
     def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
         if not self.owner:
             return []
         return [
-            f"The VPC {self.vpc_id} belongs to account {self.owner}. With a host per zone, the hosts move the"
-            " clients' routes themselves, and only that account may do so: run this there, or describe a pair with"
-            " a shared interface."
+            f"The VPC {self.vpc_id} belongs to account {self.owner}. With a host per zone, the hosts move the clients'"
+            " routes themselves, and only that account may do so: run this there, or describe a cluster with a"
+            " floating ENI."
         ]
 
     def immutable_setting_problems(self) -> list[str]:
         return []
 
     def ignored_setting_warnings(self) -> list[str]:
-        """A service has one address on a host."""
+        """Warn if provision_eni_ip_count exceeds 1: a service uses exactly one private IP on each host."""
         count = self.wanted["eni_ip_count"]
         text = (
             f"provision_eni_ip_count is {count}, and has no effect where hosts have route_table_ids. For more ports,"
@@ -105,16 +113,16 @@ class PerZonePair(Pair):
         return [text] if count > 1 else []
 
     def missing_address_count(self, subnet: str) -> int:
-        hosts = [host for host, place in self.subnets_of_hosts.items() if place == subnet]
+        hosts = [host for host, subnet_id in self.subnets_of_hosts.items() if subnet_id == subnet]
         return sum(len(self.ring.homes_served_by(host)) - len(self.addresses_of(host)) for host in hosts)
 
     @cached_property
     def _own_interfaces(self) -> dict[str, Raw]:
-        """By host, whose name they have."""
+        """The forwarding ENIs by host name."""
         return {name_of(each): each for each in self.interfaces}
 
     def addresses_of(self, host: str) -> list[str]:
-        """Those of its interface for the clients, the primary one first: EC2 promises no order."""
+        """Return the private IPs of a host's forwarding ENI, primary first. EC2 guarantees no order."""
         interface = self._own_interfaces.get(host)
         if not interface:
             return []
@@ -126,7 +134,7 @@ class PerZonePair(Pair):
         return super().is_complete() and not self._short_of_addresses()
 
     def _short_of_addresses(self) -> list[str]:
-        """The hosts that don't have one for each service that they may get."""
+        """Return the hosts that have fewer private IPs than services that they can run."""
         return [host for host in self.host_names if len(self.addresses_of(host)) < len(self.ring.homes_served_by(host))]
 
     def zone_of(self, host: Raw) -> dict[str, Any]:
@@ -146,18 +154,18 @@ class PerZonePair(Pair):
         }
 
     def _clients_of(self, home: str) -> dict[str, Any]:
-        place, address = self.elastic_ip_names.index(home), self.elastic_ip(home)
+        index, address = self.elastic_ip_names.index(home), self.elastic_ip(home)
         return {
             "public_ip": address["PublicIp"],
             "allocation_id": address["AllocationId"],
-            "route_table_ids": self.homes[place]["route_table_ids"],
-            "client_cidrs": self._clients[place],
+            "route_table_ids": self.homes[index]["route_table_ids"],
+            "client_cidrs": self._clients[index],
         }
 
     def _addresses_by_home(self, host: str) -> list[str]:
-        """In the order of the homes that it serves.
+        """Return a host's private IPs in the order of the homes that it serves.
 
-        One to which a service's Elastic IP leads stays that service's: EC2 promises no order of the further ones.
+        EC2 guarantees no order of secondary IPs, so one that has a service's Elastic IP stays assigned to that service.
         """
         (_own, *others), (first, *more) = self.ring.homes_served_by(host), self.addresses_of(host)
         held = {each: self.elastic_ip(each).get("PrivateIpAddress") for each in others}

@@ -1,7 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A pair that shares one interface. PRIVATE to the collection."""
+"""Model the shared ENI topology: two NAT instances in one Availability Zone with one floating ENI.
+
+The client routes and Elastic IPs point to the ENI, which moves to the standby on failover. factory.py selects this
+model. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -20,9 +24,12 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 
 
 class SharedEniPair(Pair):
+    """A cluster of two instances that share a floating ENI."""
+
     interfaces_wanted = 1
-    description = "has a shared interface"
-    advice = "Take route_table_ids out of"
+    # Parts of the preflight error for variables that describe another topology than the existing cluster has.
+    description = "has a floating ENI"
+    advice = "Remove route_table_ids from"
 
     @cached_property
     def subnet_id(self) -> str:
@@ -38,19 +45,19 @@ class SharedEniPair(Pair):
 
     @cached_property
     def route_table_ids(self) -> list[str]:
-        """Named, found by their tags, or made with the pair."""
+        """The client route tables: given by ID, found by tags, or created with the cluster's VPC."""
         tags = self.wanted["route_table_tags"] or {pair_info.TAG: self.name, "Name": f"{self.name}-private"}
         found = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
         return list(self.wanted["route_table_ids"]) or found
 
     @cached_property
     def client_cidrs(self) -> list[str]:
-        of_network = self.wanted["network"].get("private_cidrs", [])
-        return self.wanted["client_cidrs"] or of_network or self.cidrs_using(self.route_table_ids)
+        private_cidrs = self.wanted["network"].get("private_cidrs", [])
+        return self.wanted["client_cidrs"] or private_cidrs or self.cidrs_using(self.route_table_ids)
 
     @cached_property
     def private_ips(self) -> list[str]:  # type: ignore[override]
-        """EC2 chooses the first one where none was named."""
+        """The private IPs of the floating ENI. EC2 chooses the first unless provision_eni_ip is set."""
         chosen = next((each["PrivateIpAddress"] for each in self.interfaces), "")
         return consecutive_addresses(self.wanted.get("eni_ip") or chosen, self.wanted["eni_ip_count"])
 
@@ -71,14 +78,14 @@ class SharedEniPair(Pair):
             return []
         placed = ", ".join(f"{subnet} is in {zone}" for subnet, zone in zones.items())
         return [
-            "The subnets are not in one availability zone, where the interface could move between the hosts:"
+            "The subnets are not in one availability zone, so the floating ENI cannot move between the hosts:"
             f" {placed}. For a host per zone, give each host its clients' route_table_ids in provision_hosts."
         ]
 
     def immutable_setting_problems(self) -> list[str]:
         return [
-            f"The pair's interface {each['NetworkInterfaceId']} has {each['PrivateIpAddress']} in {each['SubnetId']},"
-            " and neither can be changed: set provision_eni_ip and provision_subnet_id to these, or run the teardown"
+            f"The floating ENI {each['NetworkInterfaceId']} has {each['PrivateIpAddress']} in {each['SubnetId']}, and"
+            " neither can be changed: set provision_eni_ip and provision_subnet_id to these, or run the teardown"
             " first."
             for each in self.interfaces
             if self.private_ips[0] != each["PrivateIpAddress"] or self.subnet_id not in ("", each["SubnetId"])

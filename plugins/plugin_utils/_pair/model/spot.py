@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Which hosts are spot instances. Pure. PRIVATE to the collection."""
+"""Select the NAT instances that run as Spot Instances, and validate provision_spot.
+
+`wanted` holds the provision role's variables. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -12,15 +15,16 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 
 
 def hosts(wanted: Mapping[str, Any]) -> list[str]:
-    """Every second one, by their full names. AWS may take all of a zone back at once, and some host must be left."""
+    """Return the full names of the Spot hosts: every second host, since AWS may reclaim all in an AZ at once."""
     present = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
     return present[1::2] if wanted["spot"] else []
 
 
 def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
+    """Yield an error if Spot is enabled without automatic replacement."""
     if wanted["spot"] and not replaces_hosts(wanted):
         off = "cluster_fencing is aws" if wanted["replace_hosts"] else "provision_replace_hosts is false"
         yield (
-            f"provision_spot is true, and {off}: nobody would bring a host back that AWS has taken back. Leave one of"
-            " the two out."
+            f"provision_spot is true, and {off}: an interrupted Spot Instance would not be replaced. Remove one of the"
+            " two settings."
         )

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The zones of a pair: whose its public addresses are, and what a zone lacks. No I/O. PRIVATE to the collection.
+"""Check that a cluster's zones support its Elastic IPs and instance type. Used by the preflight checks.
 
-Local Zones have a network border group of their own, and no Elastic IP moves between these groups.
+Local Zones have their own network border groups, and an Elastic IP cannot move between groups. No I/O. PRIVATE to the
+collection.
 """
 
 from __future__ import annotations
@@ -19,6 +20,8 @@ WAVELENGTH = "wavelength-zone"
 
 
 class Zones:
+    """The Availability Zones or Local Zones of a cluster's subnets."""
+
     def __init__(self, pair: Pair) -> None:
         self._pair = pair
         self._region: str = pair.found["region"]
@@ -26,7 +29,7 @@ class Zones:
 
     @cached_property
     def _by_subnet(self) -> dict[str, str]:
-        """The zone of each subnet of the pair, as far as it is there. A network that is yet to be made has one zone."""
+        """The zone of each existing cluster subnet. With provision_network, its one zone under an empty key."""
         network = self._pair.wanted["network"]
         if network:
             return {"": network.get("zone", "")}
@@ -38,7 +41,7 @@ class Zones:
 
     @property
     def border_group(self) -> str:
-        """That of the pair."""
+        """The cluster's network border group."""
         return next(map(self._border_group, self._by_subnet.values()), self._region)
 
     @property
@@ -48,15 +51,15 @@ class Zones:
     def _group_of(self, address: Raw) -> str:
         return address.get("NetworkBorderGroup") or self._region
 
-    # --- what is wrong
+    # --- checks
 
     def problems(self) -> Iterator[str]:
-        """Whether the pair's public addresses can be in its zones, and move between them."""
+        """Yield errors if Elastic IPs cannot be used in the cluster's zones or cannot move between them."""
         groups = {subnet: self._border_group(zone) for subnet, zone in self._by_subnet.items()}
         if len({*groups.values()}) > 1:
             placed = ", ".join(f"{subnet} is in {group}" for subnet, group in groups.items())
             yield (
-                "The subnets are in different network border groups, and AWS moves no Elastic IP between these:"
+                "The subnets are in different network border groups, and an Elastic IP cannot move between groups:"
                 f" {placed}. Choose subnets in one group."
             )
         for subnet, zone in self._by_subnet.items():
@@ -67,17 +70,18 @@ class Zones:
                 )
 
     def unusable(self, addresses: Sequence[Raw]) -> Iterator[str]:
-        """A sentence if some of these Elastic IPs belong elsewhere."""
+        """Yield an error if any of these Elastic IPs belongs to another network border group."""
         others = [each for each in addresses if self._group_of(each) != self.border_group]
         if others:
             named = ", ".join(f"{each['PublicIp']} ({self._group_of(each)})" for each in others)
             yield (
-                f"AWS can't use the Elastic IP {named} in {self.border_group}, the network border group of the pair's"
-                " subnet. Name one of that group in provision_elastic_ips, or release it, and site gets another one."
+                f"AWS can't use the Elastic IP {named} in {self.border_group}, the network border group of the"
+                " cluster's subnet. Name one of that group in provision_elastic_ips, or release it, and site"
+                " allocates another one."
             )
 
     def instance_type_problems(self, instance_type: str, hosts: Sequence[str]) -> Iterator[str]:
-        """A sentence if these hosts are to start where this type can't be had."""
+        """Yield an error if these hosts would launch in a zone that does not offer the instance type."""
         offered = sorted(each["Location"] for each in self._pair.found.get("offerings", []))
         subnets = [self._pair.subnets_of_hosts[host] for host in hosts]
         zones = dict.fromkeys(zone for subnet, zone in self._by_subnet.items() if not subnet or subnet in subnets)

@@ -1,4 +1,4 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The order of changes and of teardown."""
+"""Ordered sequences of the AWS API calls that create, update and remove a NAT cluster."""

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The plan for a pair of either kind. PRIVATE to the collection."""
+"""Select the provisioning plan for a cluster's topology. Called by the nat_pair action. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -13,6 +13,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.accoun
 
 
 def build_plan(account: Account, user_data: str = "") -> PairPlan:
-    """user_data: what new hosts run at their first boot."""
-    kind = SharedEniPlan if isinstance(account.pair, SharedEniPair) else PerZonePlan
-    return kind(account, user_data)
+    """Return the plan that creates or updates the cluster. New instances run `user_data` at first boot."""
+    plan_class = SharedEniPlan if isinstance(account.pair, SharedEniPair) else PerZonePlan
+    return plan_class(account, user_data)

@@ -1,7 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How hosts get clients, and an interface for them, of their own. No I/O. PRIVATE to the collection."""
+"""Plan the provisioning steps specific to the per-zone topology; base.py has the common steps.
+
+Each instance keeps its own forwarding ENI, with one private IP for each service (an egress IP and its routes) that it
+can run. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -31,29 +35,35 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes
 
 
 class PerZonePlan(PairPlan):
+    """The provisioning plan for a per-zone cluster."""
+
     pair: PerZonePair
     extra_rules = (security_groups.TUNNEL,)
     reports_public_address = False
 
     def steps(self) -> Plan:
-        yield from self._end_absent_hosts()
+        yield from self._remove_absent_hosts()
         yield from super().steps()
 
-    def _end_absent_hosts(self) -> Plan:
-        """Pacemaker hands over what a host serves while that one shuts down. Nobody may replace it then."""
+    def _remove_absent_hosts(self) -> Plan:
+        """Terminate the hosts with `state: absent` and delete their ENIs.
+
+        Automatic replacement is disabled first. Pacemaker moves a host's services away while it shuts down.
+        """
         replaced = [name for name in self.pair.leaving if name in self.pair.groups_by_host]
         if replaced:
-            yield from labeled(f"have nobody replace {' and '.join(replaced)}", self._let_go(replaced))
+            yield from labeled(f"disable replacement of {' and '.join(replaced)}", self._disable_replacement(replaced))
         ids = {name: each["InstanceId"] for name, each in self.pair.leaving.items()}
         yield [
-            Step(f"end the instance {name}", "ec2", "terminate_instances", {"InstanceIds": [ids[name]]}) for name in ids
+            Step(f"terminate the instance {name}", "ec2", "terminate_instances", {"InstanceIds": [ids[name]]})
+            for name in ids
         ]
         if ids:
             yield query(
                 "describe_instances",
                 {"instance-id": [*ids.values()], "instance-state-name": [*LIVE_STATES, "shutting-down"]},
                 until=lambda answer: not answer["Reservations"],
-                waits_for=f"EC2 to end {' and '.join(ids)}",
+                waits_for=f"EC2 to terminate {' and '.join(ids)}",
                 seconds=self.wanted["timeout"],
             )
         yield [
@@ -63,20 +73,20 @@ class PerZonePlan(PairPlan):
                 "delete_network_interface",
                 {"NetworkInterfaceId": each["NetworkInterfaceId"]},
                 tolerates=["InvalidNetworkInterfaceID.NotFound"],
-                awaits=["InvalidNetworkInterface.InUse", "InvalidParameterValue"],  # its host has just gone
+                awaits=["InvalidNetworkInterface.InUse", "InvalidParameterValue"],  # its instance was just terminated
             )
             for each in self.pair.orphaned_interfaces
         ]
 
-    def _let_go(self, hosts: list[str]) -> Plan:
+    def _disable_replacement(self, hosts: list[str]) -> Plan:
         yield from concurrently(map(disable_replacement, (yield from find(self.pair.name, dict.fromkeys(hosts, "")))))
 
-    def _make_interfaces(self, group: str) -> Plan:
-        """Each host has one for the clients. It stays there."""
-        missing = {name: place for name, place in self.pair.subnets_of_hosts.items() if name not in self.interfaces}
-        made = yield [
+    def _ensure_interfaces(self, group: str) -> Plan:
+        """Create the missing forwarding ENIs: one per host, which never moves."""
+        missing = {name: subnet for name, subnet in self.pair.subnets_of_hosts.items() if name not in self.interfaces}
+        created = yield [
             enis.create(
-                f"make the interface of {name} for its clients",
+                f"create the forwarding ENI of {name}",
                 subnet,
                 f"Clients' interface of the NAT host {name}",
                 group,
@@ -84,30 +94,30 @@ class PerZonePlan(PairPlan):
             )
             for name, subnet in missing.items()
         ]
-        for name, answer in zip(missing, made):
+        for name, answer in zip(missing, created):
             self.interfaces[name] = answer.get("NetworkInterface", {}).get("NetworkInterfaceId", "")
-        yield self._more_addresses()
+        yield self._assign_private_ips()
 
-    def _more_addresses(self) -> list[Step]:
-        """An address for each service: for new interfaces, and for hosts that get a further one to stand in for."""
+    def _assign_private_ips(self) -> list[Step]:
+        """Return the steps that give each ENI one private IP per service, if it is new or its host gains a service."""
         steps = []
         for name, eni in self.interfaces.items():
-            count, there = len(self.pair.ring.homes_served_by(name)), max(len(self.pair.addresses_of(name)), 1)
-            if there < count:
-                text = f"give the interface of {name} an address for further clients"
-                steps.append(assign(text, eni, count, there))
+            count, existing = len(self.pair.ring.homes_served_by(name)), max(len(self.pair.addresses_of(name)), 1)
+            if existing < count:
+                text = f"assign a secondary private IP to the ENI of {name}"
+                steps.append(assign(text, eni, count, existing))
         return steps
 
     def _connect(self) -> Plan:
         yield from self.host_addresses()
         yield from concurrently(map(self._attach, self.pair.host_names))
         own, tables = self.pair.elastic_ip_names, self.pair.route_table_ids
-        rights = self.grant_permissions("move-the-services", iam_policy.per_zone_policy, own, tables)
-        yield from concurrently([self.source_dest_check(), rights])
+        permissions = self.grant_permissions("move-the-services", iam_policy.per_zone_policy, own, tables)
+        yield from concurrently([self.source_dest_check(), permissions])
         yield from self._replace_with_user_elastic_ips()
 
     def _attach(self, name: str) -> Plan:
-        """Each host keeps its interface for the clients."""
+        """Attach a host's forwarding ENI so that it survives the instance's termination."""
         text, host = f"attach the interface of {name} to it", self.instances.get(name, {}).get("InstanceId", "")
         held: Raw = next((each.get("Attachment", {}) for each in self.pair.interfaces if name_of(each) == name), {})
         own, holder = {"NetworkInterfaceId": self.interfaces[name]}, held.get("InstanceId")
@@ -116,9 +126,9 @@ class PerZonePlan(PairPlan):
                 kept = {"AttachmentId": held["AttachmentId"], "DeleteOnTermination": False}
                 yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Attachment": kept})
             return
-        if holder in [each["InstanceId"] for each in self.pair.instances.values()]:  # else it goes with its host
+        if holder in [each["InstanceId"] for each in self.pair.instances.values()]:  # otherwise termination frees it
             yield Step(text, "ec2", "detach_network_interface", {"AttachmentId": held["AttachmentId"]})
-        is_there = functools.partial(_is_held_by, host)
+        is_attached = functools.partial(_is_attached_to, host)
         yield Step(
             text,
             "ec2",
@@ -126,17 +136,21 @@ class PerZonePlan(PairPlan):
             {**own, "InstanceId": host, "DeviceIndex": 1},
             awaits=["InvalidNetworkInterface.InUse", "IncorrectState", "IncorrectInstanceState"],
             unless=query(
-                "describe_network_interfaces", {"network-interface-id": own["NetworkInterfaceId"]}, until=is_there
+                "describe_network_interfaces", {"network-interface-id": own["NetworkInterfaceId"]}, until=is_attached
             ),
         )
 
     def _replace_with_user_elastic_ips(self) -> Plan:
-        """In one call, on the host that serves: clients have NAT all the time, though the hosts learn of it later."""
+        """Swap in the user's Elastic IPs and release the ones that they replace.
+
+        Each swap is one call on the active host's ENI, so clients have no downtime although the hosts are reconfigured
+        later.
+        """
         moves = []
         for each in self.replaced:
             if each.get("NetworkInterfaceId"):
                 own = self.elastic_ips[name_of(each)]
-                text = f"put your {own['PublicIp']} in the place of {each['PublicIp']}"
+                text = f"associate your {own['PublicIp']} in place of {each['PublicIp']}"
                 moves.append(
                     elastic_ips.associate(text, own, each["NetworkInterfaceId"], each["PrivateIpAddress"], takes=True)
                 )
@@ -144,19 +158,19 @@ class PerZonePlan(PairPlan):
         yield from concurrently(self.release({**each, "NetworkInterfaceId": ""} for each in self.replaced))
 
     def _releasable_now(self) -> list[Raw]:
-        """None: clients that have another home now use theirs until the hosts know of it."""
+        """Return nothing: clients reassigned to another host use their old egress IP until the hosts are updated."""
         return []
 
     def routes(self) -> Plan:
-        """The hosts put them when a service starts. Somebody may have led one away since then.
+        """Restore client routes that were changed after their service started, and release unused Elastic IPs.
 
-        A route that leads to one of the hosts is left to them: the other one may be about to serve. Without an Elastic
-        IP nobody serves, and whoever takes it puts the routes as well.
+        The hosts set the routes when a service starts. A route that points to any of them is left alone, because a
+        failover may be in progress. So are the routes of an unassociated Elastic IP: the host that takes it sets them.
         """
         pair = self.pair
         holders = {name: pair.elastic_ip(name).get("NetworkInterfaceId") for name in pair.elastic_ip_names}
         yield from concurrently(
-            set_default_route(f"lead 0.0.0.0/0 of {table} to {holder}", table, NetworkInterfaceId=holder)
+            set_default_route(f"point 0.0.0.0/0 of {table} to {holder}", table, NetworkInterfaceId=holder)
             for home in pair.homes
             for table in home["route_table_ids"]
             if (holder := holders[pair.full_name(home)]) in pair.interface_ids and table not in pair.routed_table_ids
@@ -164,5 +178,5 @@ class PerZonePlan(PairPlan):
         yield from concurrently(self.release(self.unused()))
 
 
-def _is_held_by(instance_id: str, answer: Answer) -> bool:
+def _is_attached_to(instance_id: str, answer: Answer) -> bool:
     return any(each.get("Attachment", {}).get("InstanceId") == instance_id for each in answer["NetworkInterfaces"])

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the module nat_replacement does: it looks, plans for all hosts, and carries that out side by side.
+"""Enable or disable the automatic replacement of lost NAT instances. Called by the nat_replacement action.
 
-PRIVATE to the collection.
+This module discovers each instance's AMI, launch template and Auto Scaling group, plans the changes with
+resources/autoscaling.py, and applies them for all instances concurrently. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -42,31 +43,32 @@ def run(
     revisions: Mapping[str, str],
     apis: Mapping[str, Any],
     check_mode: bool,
-    say: Callable[[Sequence[str]], None],
+    announce: Callable[[Sequence[str]], None],
 ) -> dict[str, Any]:
-    """Returns the module's result, or raises Refused.
+    """Apply the changes and return the module's result, or raise Refused.
 
-    wanted: the variables of the role provision. revisions: what is on the hosts' disks, as far as they were asked.
-    say: is told all steps before the first one.
+    wanted: the provision role's variables.
+    revisions: the fingerprint of the disk contents of each host that was queried.
+    announce: called with the descriptions of all steps before the first one runs.
     """
     names = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
     is_wanted = replaces_hosts(wanted)
-    asked = {name: revisions.get(name, "") for name in names} if is_wanted else {}
+    by_host = {name: revisions.get(name, "") for name in names} if is_wanted else {}
     try:
-        _steps, hosts = execute(find(wanted["name"], asked), apis)
+        _steps, hosts = execute(find(wanted["name"], by_host), apis)
         if is_wanted:
             plans, warnings = _plans(wanted, hosts, apis["ec2"], check_mode)
         else:
             plans, warnings = {host.name: partial(disable_replacement, host) for host in hosts}, []
     except Denied as denied:
-        return {"changed": False, "steps": [], "warnings": [_lacking(wanted["name"], [denied.permission])]}
+        return {"changed": False, "steps": [], "warnings": [_permission_warning(wanted["name"], [denied.permission])]}
     except (Refused, ApiError) as error:
-        raise Refused(f"AWS does not tell who would replace the hosts of {wanted['name']}: {error}") from error
+        raise Refused(f"Could not read the Auto Scaling resources of {wanted['name']}: {error}") from error
     steps = [text for plan in plans.values() for text in preview(plan())]
-    say(steps)
+    announce(steps)
     if not check_mode:
-        steps, problems, rights, unfinished = _execute_all(plans, apis)
-        warnings += [*unfinished, *([_lacking(wanted["name"], rights)] if rights else [])]
+        steps, problems, permissions, unfinished = _execute_all(plans, apis)
+        warnings += [*unfinished, *([_permission_warning(wanted["name"], permissions)] if permissions else [])]
         if problems:
             raise Refused(f"{'. '.join(problems)}.")
     return {"changed": bool(steps), "steps": steps, "warnings": warnings}
@@ -75,10 +77,10 @@ def run(
 def _plans(
     pair: Mapping[str, Any], hosts: Sequence[Host], ec2: Ec2, check_mode: bool
 ) -> tuple[dict[str, Callable[[], Plan]], list[str]]:
-    """What to do for each host, and what else is to be known."""
-    there = [host for host in hosts if host.instance or check_mode]
-    if check_mode:  # nobody asks a host then that has just been made, or would be
-        there = [host if host.images else replace(host, revision="new") for host in there]
+    """Return a plan factory for each host that can be replaced, and warnings about the others."""
+    existing = [host for host in hosts if host.instance or check_mode]
+    if check_mode:  # check mode does not query the revision of a host that is new or does not exist yet
+        existing = [host if host.images else replace(host, revision="new") for host in existing]
     wanted = Wanted(
         pair["name"],
         pair["instance_type"],
@@ -86,23 +88,25 @@ def _plans(
         {str(key): str(value) for key, value in pair["tags"].items()},
         spot.hosts(pair),
     )
-    cut_off = [host.name for host in there if pair["public_addresses"] and host.instance and not _has_elastic_ip(host)]
+    no_eip = [
+        host.name for host in existing if pair["public_addresses"] and host.instance and not _has_elastic_ip(host)
+    ]
     warnings = [
-        f"{' and '.join(cut_off)} would not be replaced if lost, because there is no Elastic IP for the host itself."
+        f"{' and '.join(no_eip)} would not be replaced if lost, because there is no Elastic IP for the host itself."
         ' Release some in this account, or have AWS raise the quota "EC2-VPC Elastic IPs", and run site again. To do'
         " without, set provision_replace_hosts to false."
     ]
     architectures = _architectures(ec2, pair["instance_type"])
     plans: dict[str, Callable[[], Plan]] = {
-        host.name: partial(enable_replacement, _of_its_kind(wanted, host, architectures), host)
-        for host in there
-        if host.name not in cut_off
+        host.name: partial(enable_replacement, _match_architecture(wanted, host, architectures), host)
+        for host in existing
+        if host.name not in no_eip
     }
-    return plans, warnings if cut_off else []
+    return plans, warnings if no_eip else []
 
 
 def _has_elastic_ip(host: Host) -> bool:
-    """EC2 calls itself the owner of a public address that is no Elastic IP."""
+    """Return whether the primary ENI has an Elastic IP. The owner of an auto-assigned public IP is "amazon"."""
     return primary_interface(host.instance).get("Association", {}).get("IpOwnerId", "amazon") != "amazon"
 
 
@@ -111,19 +115,19 @@ def _architectures(ec2: Ec2, instance_type: str) -> list[str]:
     return [each for one in found for each in one["ProcessorInfo"]["SupportedArchitectures"]]
 
 
-def _of_its_kind(wanted: Wanted, host: Host, architectures: Sequence[str]) -> Wanted:
-    """While the hosts change to another architecture one by one, the image of the last ones is for the old one."""
+def _match_architecture(wanted: Wanted, host: Host, architectures: Sequence[str]) -> Wanted:
+    """Keep a host's current instance type if its AMI cannot run on the new one, as during an architecture change."""
     if host.instance.get("Architecture", "") in ("", *architectures):
         return wanted
     return replace(wanted, instance_type=host.instance["InstanceType"], other_types=[])
 
 
 def _next_size(ec2: Ec2, instance_type: str) -> list[str]:
-    """The next larger type of the same family that can be had here. None where EC2 does not tell."""
+    """Return the next larger type of the family that the region offers, as a list. It is empty if the call fails."""
     wanted = larger_types(instance_type)
     try:
-        asked = {"instance-type": wanted}
-        found = ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", asked) if wanted else []
+        filters = {"instance-type": wanted}
+        found = ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", filters) if wanted else []
     except ApiError:
         return []
     offered = {each["InstanceType"] for each in found}
@@ -133,17 +137,17 @@ def _next_size(ec2: Ec2, instance_type: str) -> list[str]:
 def _execute_all(
     plans: Mapping[str, Callable[[], Plan]], apis: Mapping[str, Api]
 ) -> tuple[list[str], list[str], list[str], list[str]]:
-    """All hosts side by side. Returns what was done, what went wrong, the rights that are missing, and warnings."""
+    """Run all plans concurrently, and return (completed steps, errors, missing IAM permissions, warnings)."""
     done: list[str] = []
     problems: list[str] = []
-    rights: list[str] = []
+    permissions: list[str] = []
     warnings: list[str] = []
 
-    def of_host(plan: Callable[[], Plan]) -> None:
+    def execute_one(plan: Callable[[], Plan]) -> None:
         try:
             done.extend(execute(plan(), apis)[0])
         except Denied as denied:
-            rights.append(denied.permission)
+            permissions.append(denied.permission)
         except Unfinished as unfinished:
             warnings.append(str(unfinished))
         except (Refused, ApiError) as error:
@@ -152,13 +156,13 @@ def _execute_all(
     for api in apis.values():
         api.connect()
     with ThreadPoolExecutor(max(1, len(plans))) as pool:
-        for each in [pool.submit(of_host, plan) for plan in plans.values()]:
+        for each in [pool.submit(execute_one, plan) for plan in plans.values()]:
             each.result()
-    return done, list(dict.fromkeys(problems)), list(dict.fromkeys(rights)), warnings
+    return done, list(dict.fromkeys(problems)), list(dict.fromkeys(permissions)), warnings
 
 
-def _lacking(pair: str, rights: Sequence[str]) -> str:
+def _permission_warning(pair: str, permissions: Sequence[str]) -> str:
     return (
-        f"Lost hosts of {pair} are not replaced by themselves yet, because you lack the right"
-        f" {' and '.join(rights)}. The file playbooks/operator-policy.json of this release has what you need."
+        f"Lost hosts of {pair} are not replaced automatically yet, because you lack the IAM permission"
+        f" {' and '.join(permissions)}. The file playbooks/operator-policy.json of this release has what you need."
     )

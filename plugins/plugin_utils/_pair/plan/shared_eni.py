@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How the interface is made that the hosts share. No I/O. PRIVATE to the collection."""
+"""Plan the provisioning steps specific to the shared ENI topology; base.py has the common steps.
+
+They create the floating ENI and point the Elastic IPs and client routes to it. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -14,28 +17,33 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes
 
 
 class SharedEniPlan(PairPlan):
-    def _make_interfaces(self, group: str) -> Plan:
-        """The attachment is the cluster's business: no call here names an instance."""
+    """The provisioning plan for two instances that share a floating ENI."""
+
+    def _ensure_interfaces(self, group: str) -> Plan:
+        """Create or update the floating ENI. Attaching it to an instance is left to Pacemaker."""
         name, ips = self.pair.name, self.pair.private_ips
         found: Raw = next(iter(self.pair.interfaces), {})
-        about, tags = f"Floating interface of the NAT pair {name}", {**self.tags, "Name": name}
-        at = next(iter(ips), "an address that EC2 chooses")
-        text = f"{'change' if found else 'make'} the interface with {at}"
+        description, tags = f"Floating interface of the NAT pair {name}", {**self.tags, "Name": name}
+        address = next(iter(ips), "an address that EC2 chooses")
+        text = f"{'change' if found else 'create'} the floating ENI with {address}"
         if found:
-            yield from self._change(text, found, about, group, tags)
+            yield from self._change(text, found, description, group, tags)
         else:
-            made = yield enis.create(text, self.placement.subnet_id, about, group, tags, ips)
-            found = made.get("NetworkInterface", {})
+            created = yield enis.create(text, self.placement.subnet_id, description, group, tags, ips)
+            found = created.get("NetworkInterface", {})
         self.interfaces = {name: found.get("NetworkInterfaceId", "")}
         self.private_ips = ips or [found.get("PrivateIpAddress", "")]
 
-    def _change(self, text: str, found: Raw, about: str, group: str, tags: dict[str, str]) -> Plan:
+    def _change(self, text: str, found: Raw, description: str, group: str, tags: dict[str, str]) -> Plan:
+        """Update the existing ENI `found` where it differs. `text` labels the steps in the output."""
         own = {"NetworkInterfaceId": found["NetworkInterfaceId"]}
         ips = [each["PrivateIpAddress"] for each in found["PrivateIpAddresses"]]
         missing = [each for each in self.pair.private_ips if each not in ips]
         surplus = [each for each in ips if each not in self.pair.private_ips]
-        if found["Description"] != about:
-            yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Description": {"Value": about}})
+        if found["Description"] != description:
+            yield Step(
+                text, "ec2", "modify_network_interface_attribute", {**own, "Description": {"Value": description}}
+            )
         if [each["GroupId"] for each in found["Groups"]] != [group]:
             yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Groups": [group]})
         if surplus:
@@ -49,16 +57,16 @@ class SharedEniPlan(PairPlan):
     def _connect(self) -> Plan:
         yield from concurrently([*self.release(self.replaced), self.host_addresses()])
         own, tables = [self.pair.name], self.placement.route_table_ids
-        rights = self.grant_permissions("move-the-interface", iam_policy.shared_eni_policy, own, tables)
-        yield from concurrently([self._associations(), self.source_dest_check(), rights])
+        permissions = self.grant_permissions("move-the-interface", iam_policy.shared_eni_policy, own, tables)
+        yield from concurrently([self._associations(), self.source_dest_check(), permissions])
 
     def _associations(self) -> Plan:
-        """Of the interface that the hosts share."""
+        """Associate an Elastic IP with each private IP of the floating ENI."""
         eni, steps = self.interfaces[self.pair.name], []
         for private_ip, name in zip(self.private_ips, self.pair.elastic_ip_names):
             address = self.elastic_ips[name]
             if not eni or (address.get("NetworkInterfaceId"), address.get("PrivateIpAddress")) != (eni, private_ip):
-                text = f"put the Elastic IP {address['PublicIp'] or name} on the interface"
+                text = f"associate the Elastic IP {address['PublicIp'] or name} with the floating ENI"
                 steps.append(elastic_ips.associate(text, address, eni, private_ip))
         yield steps
 
@@ -67,7 +75,7 @@ class SharedEniPlan(PairPlan):
         tables = [] if self.pair.owner else self.placement.route_table_ids or [""]
         yield from concurrently(
             set_default_route(
-                f"lead 0.0.0.0/0 of {table or 'the private route table'} to {eni or 'the interface'}",
+                f"point 0.0.0.0/0 of {table or 'the private route table'} to {eni or 'the floating ENI'}",
                 table,
                 NetworkInterfaceId=eni,
             )

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How a pair is removed: the order of its objects, and the calls. PRIVATE to the collection.
+"""Find and delete a cluster's AWS resources. Called by the nat_pair_removal action. PRIVATE to the collection.
 
-What can't be undone comes last. The hosts go first, so that nothing is changed if EC2 keeps them. Until they are gone,
-the clients' routes stay, and the Elastic IPs are the user's up to the last call.
+The instances are terminated first, so the other resources remain if EC2 refuses. The client routes stay until the
+instances are gone. Releasing the Elastic IPs cannot be undone, so it comes last.
 """
 
 from __future__ import annotations
@@ -44,8 +44,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     target,
 )
 
-TRIAL_TAG = "evernat:trial"  # by which the role trial marks what it starts
-AGAIN = "Run this again once that is mended: the rest goes then, the Elastic IPs last."
+TRIAL_TAG = "evernat:trial"  # marks the resources that the trial role creates
+RETRY_HINT = "Fix this and run teardown again. It removes the remaining resources, Elastic IPs last."
 KINDS = (
     routes,
     autoscaling,
@@ -55,13 +55,13 @@ KINDS = (
     key_pair,
     vpc,
     elastic_ips,
-)  # in this order, after the hosts
+)  # removed in this order, after the instances
 HOST_INTERFACES = "HostInterfaces"
-JUDGES = (instances, elastic_ips, enis, security_groups, iam_role, vpc)
+KINDS_WITH_BLOCKERS = (instances, elastic_ips, enis, security_groups, iam_role, vpc)
 
 
 def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Carry out the task of nat_pair_removal, or raise Failure. Returns the module's result."""
+    """Remove the cluster and return the result of nat_pair_removal, or raise Failure."""
     name = options["name"]
     try:
         found = discover(options, apis)
@@ -69,12 +69,12 @@ def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -
         if refusal:
             raise Failure(refusal)
         steps = [*terminate_hosts(found), *remove_rest(found, found)]
-        against = [*blockers(found), *_missing_rights(apis["ec2"], steps)]
+        problems = [*blockers(found), *_missing_permissions(apis["ec2"], steps)]
     except (ApiError, Refused) as error:
-        raise Failure(f"{name} could not be looked at, and nothing was changed: {error}") from error
-    if against:
+        raise Failure(f"{name} could not be inspected, and nothing was changed: {error}") from error
+    if problems:
         raise Failure(
-            f"Nothing of {name} was removed, because something would stop the removal half-way: {'; '.join(against)}."
+            f"Nothing of {name} was removed, because something would stop the removal half-way: {'; '.join(problems)}."
         )
     notes = terraform.removal_notes(name, found.terraform)
     result = {"changed": bool(steps), "goes": summarize(found), **({"notes": notes} if notes else {})}
@@ -82,43 +82,43 @@ def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -
         try:
             _remove(found, options, apis)
         except (ApiError, Refused) as error:
-            raise Failure(f"{name} is removed in part: {str(error).rstrip('.')}. {AGAIN}") from error
+            raise Failure(f"{name} was only partly removed: {str(error).rstrip('.')}. {RETRY_HINT}") from error
     return result
 
 
-# --- the order
+# --- planning
 
 
 def terminate_hosts(found: TeardownScope) -> list[Step]:
-    """First they lose their rights: one that goes a moment later would take over what the other one served."""
-    rights = iam_role.revoke_permissions(found) if found.live_instances() else ()
-    return [*rights, *autoscaling.suspend_launches(found), *instances.terminate(found)]
+    """Return the steps that terminate the hosts. Permissions are revoked first, so the last host cannot take over."""
+    revocations = iam_role.revoke_permissions(found) if found.live_instances() else ()
+    return [*revocations, *autoscaling.suspend_launches(found), *instances.terminate(found)]
 
 
 def remove_rest(found: TeardownScope, before: TeardownScope) -> list[Step]:
-    """before: the same before the hosts went."""
+    """Return the steps that remove all other resources. `before` is the scope before the hosts were terminated."""
     return [step for kind in KINDS for step in kind.remove(found, before)]
 
 
 def blockers(found: TeardownScope) -> list[str]:
-    """Why the removal would end half-way."""
-    return [text for kind in JUDGES for text in kind.blockers(found)]
+    """Return the reasons why the teardown would fail partway."""
+    return [text for kind in KINDS_WITH_BLOCKERS for text in kind.blockers(found)]
 
 
 def summarize(found: TeardownScope) -> list[str]:
-    """What goes, what hurts most first, and what stays of it."""
+    """List what the teardown removes, most disruptive first, and the Elastic IPs that it keeps."""
     released, kept = elastic_ips.to_release(found, found)
     own = found.of("NetworkInterfaces")
-    most = {
+    major = {
         "default route": routes.tables_routed_to(found, found.interface_ids()),
         "Elastic IP": [each["PublicIp"] for each in released],
         "instance": [describe_instance(each) for each in found.live_instances()],
         "network interface": [f"{each['NetworkInterfaceId']} ({each['PrivateIpAddress']})" for each in own],
     }
-    wording = {"default route": " of {}: these clients have no internet then", "Elastic IP": " {}, for good"}
+    wording = {"default route": " of {}: these clients lose internet access", "Elastic IP": " {}, permanently"}
     lines = [
         f"{what}{'s' if len(each) > 1 else ''}{wording.get(what, ' {}').format(join_words(each))}"
-        for what, each in most.items()
+        for what, each in major.items()
         if each
     ]
     others = [
@@ -132,49 +132,51 @@ def summarize(found: TeardownScope) -> list[str]:
 
 
 def _untagged_addresses(found: TeardownScope) -> set[str]:
-    """The user's own ones on the pair's interfaces."""
-    places = (each for raw in found.of("NetworkInterfaces") for each in raw.get("PrivateIpAddresses", []))
-    associations = [each.get("Association") or {} for each in places]
+    """Return the user-supplied Elastic IPs on the cluster's ENIs."""
+    private_ips = (each for raw in found.of("NetworkInterfaces") for each in raw.get("PrivateIpAddresses", []))
+    associations = [each.get("Association") or {} for each in private_ips]
     tagged = {each["PublicIp"] for each in found.of("Addresses")}
     return {each["PublicIp"] for each in associations if each.get("AllocationId")} - tagged
 
 
-# --- looking
+# --- discovery
 
 
 def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownScope:
-    """Raises ApiError."""
+    """Find the cluster's resources and everything that depends on them. May raise ApiError."""
     ec2, name = apis["ec2"], options["name"]
     tags = [TRIAL_TAG] if options["only_trial"] else [TAG, TRIAL_TAG]
 
     def tagged(operation: str, kind: str) -> list[Raw]:
-        return [each for tag in tags for each in _listed(ec2, operation, kind, f"tag:{tag}", [name])]
+        return [each for tag in tags for each in _list_matching(ec2, operation, kind, f"tag:{tag}", [name])]
 
-    asked = {kind: operation for each in (instances, *KINDS) for kind, operation in getattr(each, "TAGGED", {}).items()}
-    own = ec2.concurrently({kind: partial(tagged, operation, kind) for kind, operation in asked.items()})
+    operations = {
+        kind: operation for each in (instances, *KINDS) for kind, operation in getattr(each, "TAGGED", {}).items()
+    }
+    own = ec2.concurrently({kind: partial(tagged, operation, kind) for kind, operation in operations.items()})
     iam = {}
     if not options["only_trial"]:
         _steps, others = execute(autoscaling.find_resources(name), apis)
         own[HOST_INTERFACES] = others.pop(autoscaling.RETAINED_ENIS)
         own.update(others)
-        iam = _of_iam(apis["iam"], f"{name}-{ec2.region()}", name)
-    own, of_terraform = terraform.removable(own)
+        iam = _iam_resources(apis["iam"], f"{name}-{ec2.region()}", name)
+    own, excluded = terraform.removable(own)
     kept = own.pop(HOST_INTERFACES, [])
     profiles = [iam["profile"]["Arn"]] if iam.get("profile") else []
-    living = [each["InstanceId"] for each in TeardownScope(name, tags, own).live_instances()]
-    around = {each["VpcId"] for each in own["NetworkInterfaces"]}
-    of_groups, vpcs = [each["GroupId"] for each in own["SecurityGroups"]], [each["VpcId"] for each in own["Vpcs"]]
+    live_ids = [each["InstanceId"] for each in TeardownScope(name, tags, own).live_instances()]
+    eni_vpcs = {each["VpcId"] for each in own["NetworkInterfaces"]}
+    group_ids, vpcs = [each["GroupId"] for each in own["SecurityGroups"]], [each["VpcId"] for each in own["Vpcs"]]
     elastic_ips = [each["AllocationId"] for each in own["Addresses"]]
 
     def where(operation: str, kind: str, *filters: tuple[str, Iterable[str]]) -> list[Raw]:
-        return [each for key, values in filters for each in _listed(ec2, operation, kind, key, values)]
+        return [each for key, values in filters for each in _list_matching(ec2, operation, kind, key, values)]
 
-    rules = (("ip-permission.group-id", of_groups), ("egress.ip-permission.group-id", of_groups))
-    near = (("group-id", of_groups), ("vpc-id", vpcs))
-    beside = ec2.concurrently(
+    rules = (("ip-permission.group-id", group_ids), ("egress.ip-permission.group-id", group_ids))
+    near = (("group-id", group_ids), ("vpc-id", vpcs))
+    related = ec2.concurrently(
         {
-            "protected": lambda: {each: [*_protection(ec2, each)] for each in living},
-            "all_tables": lambda: where("describe_route_tables", "RouteTables", ("vpc-id", around)),
+            "protected": lambda: {each: [*_protection(ec2, each)] for each in live_ids},
+            "all_tables": lambda: where("describe_route_tables", "RouteTables", ("vpc-id", eni_vpcs)),
             "referring_groups": lambda: where("describe_security_groups", "SecurityGroups", *rules),
             "near": lambda: where("describe_network_interfaces", "NetworkInterfaces", *near),
             "vpc_dependents": lambda: [
@@ -187,12 +189,12 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
         }
     )
     return TeardownScope(
-        name, tags, own, options["elastic_ips"], retained_interfaces=kept, terraform=of_terraform, **iam, **beside
+        name, tags, own, options["elastic_ips"], retained_interfaces=kept, terraform=excluded, **iam, **related
     )
 
 
-def _listed(ec2: Ec2, operation: str, kind: str, key: str, values: Iterable[str]) -> list[Raw]:
-    """What has one of these values. EC2 takes an empty list of them for no filter."""
+def _list_matching(ec2: Ec2, operation: str, kind: str, key: str, values: Iterable[str]) -> list[Raw]:
+    """List the resources that match any of the values. Skip the call if there are none: EC2 would ignore the filter."""
     if not values:
         return []
     filters = {key: sorted(values)}
@@ -213,8 +215,8 @@ def _reverse_names(ec2: Ec2, allocation_ids: list[str]) -> dict[str, str]:
     return {each["AllocationId"]: each["PtrRecord"] for each in answer["Addresses"] if each.get("PtrRecord")}
 
 
-def _of_iam(iam: Iam, name: str, pair: str) -> dict[str, Raw]:
-    """The role and the instance profile of this name, unless they are another one's."""
+def _iam_resources(iam: Iam, name: str, pair: str) -> dict[str, Raw]:
+    """Return the IAM role and instance profile with this name, if they have the cluster's tag."""
     found = iam.role(name)
     own = {kind: found[kind] for kind in ("role", "profile") if tags_of(found[kind]).get(TAG) == pair}
     if "role" in own:
@@ -222,32 +224,32 @@ def _of_iam(iam: Iam, name: str, pair: str) -> dict[str, Raw]:
     return own
 
 
-def _missing_rights(ec2: Ec2, steps: Iterable[Step]) -> Iterator[str]:
-    """IAM has no rehearsal."""
+def _missing_permissions(ec2: Ec2, steps: Iterable[Step]) -> Iterator[str]:
+    """Dry-run the EC2 steps and yield an error for each that is denied. IAM has no dry run."""
     for step in steps:
         if step.service == "ec2":
             try:
                 ec2.request(step.operation, DryRun=True, **step.parameters)
             except ApiError as error:
                 if error.code == DENIED:
-                    yield f"you lack the right {step.permission} for {target(step)}"
+                    yield f"you lack the IAM permission {step.permission} for {target(step)}"
                 elif error.lost or error.busy:
                     raise
 
 
-# --- carrying out
+# --- execution
 
 
 def _remove(found: TeardownScope, options: Mapping[str, Any], apis: Mapping[str, Any]) -> None:
     now, instances = found, found.of("Instances")
-    execute(_in_turn(terminate_hosts(found)), apis)
+    execute(_sequentially(terminate_hosts(found)), apis)
     if any(each["State"]["Name"] != "terminated" for each in instances):
         execute(_wait_until_gone([each["InstanceId"] for each in instances], options["wait_timeout"]), apis)
         now = discover(options, apis)
-    execute(_in_turn(remove_rest(now, found)), apis)
+    execute(_sequentially(remove_rest(now, found)), apis)
 
 
-def _in_turn(steps: Iterable[Step]) -> Plan:
+def _sequentially(steps: Iterable[Step]) -> Plan:
     for step in steps:
         yield [step]
 

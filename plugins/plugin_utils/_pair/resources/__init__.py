@@ -1,4 +1,4 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""One module for each type of AWS resource."""
+"""One module per AWS resource type, with its desired state, checks and API calls. The plan package sets the order."""

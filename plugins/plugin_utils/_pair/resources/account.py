@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A pair beside the account where it is to be made, and who makes it. No I/O. PRIVATE to the collection."""
+"""Bundle the inputs of the preflight checks and provisioning plans: cluster, AWS account and control node.
+
+The nat_pair action builds these objects after discovery. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -17,24 +20,26 @@ Raw = Mapping[str, Any]
 
 
 class Controller(NamedTuple):
-    """Who may log in to the hosts where nobody was named, and whose key they take."""
+    """The Ansible control node, whose public IP and SSH key are the defaults for access to the instances."""
 
-    address: str = ""  # as the internet sees it; empty if that was not found out
-    url: str = ""  # that was asked for it
-    has_bastion: bool = False  # or whatever else ssh was told of how to reach the hosts
+    address: str = ""  # public IP; empty if unknown
+    url: str = ""  # the service that was queried for the public IP
+    has_bastion: bool = False  # whether SSH is configured with a bastion or another indirect route to the instances
     public_key: str = ""
-    key_files: Sequence[str] = ()
+    key_files: Sequence[str] = ()  # the files that were searched for the public key
 
     def may_log_in(self, cidrs: Iterable[str]) -> bool:
         return any(not cidr_problem(f"{self.address}/32", cidr) for cidr in cidrs)
 
 
 class Account:
+    """A cluster with the account resources that its instances need: AMI, instance type, key and security groups."""
+
     def __init__(self, pair: Pair, controller: Controller) -> None:
         self.pair = pair
         self.controller = controller
         self.region: str = pair.found["region"]
-        self.missing = [name for name in pair.host_names if name not in pair.instances]
+        self.missing = [name for name in pair.host_names if name not in pair.instances]  # hosts to launch
         self.zones = Zones(pair)
         self.instance_type: Raw = next(iter(pair.found["types"]), {})
         by_name = {group["GroupName"]: group for group in pair.vpc["groups"]}
@@ -52,7 +57,7 @@ class Account:
 
     @property
     def admin_cidrs(self) -> list[str]:
-        """If this controller's address was not told now, those who could log in until now still can."""
+        """The networks allowed to use SSH. If none is set and the control node's IP is unknown, the current ones."""
         if self.pair.wanted["admin_cidrs"] or self.controller.has_bastion:
             return list(self.pair.wanted["admin_cidrs"])
         if self.controller.address:
@@ -61,7 +66,7 @@ class Account:
 
     @property
     def image(self) -> Raw:
-        """The newest one that the type can run; the one that was named, whatever it is."""
+        """The AMI given by ID, whatever its architecture, or else the newest one that the instance type can run."""
         images = self.pair.found["images"]
         if not self.pair.wanted["image_id"]:
             images = [each for each in images if each["Architecture"] in self.architectures]

@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What AWS needs to start a lost host anew, by itself. No I/O. PRIVATE to the collection.
+"""Plan the resources with which Auto Scaling replaces a lost NAT instance. Used by the plans, including teardown.
 
-Each host has an image of its disk, a launch template with that image and the host's first interface, and an Auto
-Scaling group of one instance. So the next instance is for the cluster the old host after a long boot.
+Each host has an AMI of its disk, a launch template with that AMI and the host's primary ENI, and an Auto Scaling group
+of one instance. To the cluster, a replacement is therefore the same node after a long reboot. No I/O. PRIVATE to the
+collection.
 """
 
 from __future__ import annotations
@@ -33,80 +34,81 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 
 Raw = Mapping[str, Any]
 
-REVISION_TAG = "evernat:revision"  # of an image: what was on the host's disk
-TYPES_TAG = "evernat:types"  # of a group: the instance types that it was made for
-OPTIONAL = {"InstanceMarketOptions"}  # of a launch template
-METADATA = ("HttpEndpoint", "HttpTokens", "HttpPutResponseHopLimit")
+REVISION_TAG = "evernat:revision"  # on an AMI: the fingerprint of the disk contents that it captured
+TYPES_TAG = "evernat:types"  # on an Auto Scaling group: the instance types that it was configured with
+OPTIONAL_KEYS = {"InstanceMarketOptions"}  # launch template keys whose presence must match too
+METADATA_KEYS = ("HttpEndpoint", "HttpTokens", "HttpPutResponseHopLimit")  # IMDS options copied from the instance
 SIZES = ("nano", "micro", "small", "medium", "large", "xlarge", "2xlarge", "3xlarge", "4xlarge", "6xlarge", "8xlarge")
 SPOT = {"MarketType": "spot"}
-PATIENCE = 1800.0  # seconds, for what AWS does in its own time: images, and changes of a group
-GRACE = 300  # seconds, for which a new host may boot before its status counts
-RETAINED_ENIS = "NetworkInterfaces"  # the hosts' first ones
-GONE_IMAGES = ("failed", "error", "invalid")
-BUSY_GROUP = ("ScalingActivityInProgress", "ResourceInUse", "ResourceContention")
-EXISTS = "AlreadyExists"  # a group, if the answer to the first call was lost
+WAIT_SECONDS = 1800.0  # timeout for slow AWS operations: creating an AMI or changing a group
+GRACE_SECONDS = 300  # boot time of a new instance before health checks count
+RETAINED_ENIS = "NetworkInterfaces"  # key of the hosts' primary ENIs in the result of find_resources()
+FAILED_IMAGE_STATES = ("failed", "error", "invalid")
+BUSY_ERRORS = ("ScalingActivityInProgress", "ResourceInUse", "ResourceContention")
+EXISTS = "AlreadyExists"  # error from a retried group creation whose first response was lost
 
 
 @dataclass(frozen=True)
 class Wanted:
-    """Of all hosts of a pair."""
+    """The replacement settings common to all hosts of a cluster."""
 
     pair: str
     instance_type: str
-    other_types: Sequence[str]  # that are taken if the first one is sold out
+    other_types: Sequence[str]  # fallbacks if instance_type has insufficient capacity
     tags: Mapping[str, str]
     spot: Sequence[str] = ()  # the names of the hosts that are spot instances
 
 
 @dataclass(frozen=True)
 class Host:
-    """What AWS has of a host. What is not there is empty."""
+    """The AWS resources of one host. Missing resources are empty."""
 
     name: str
-    revision: str = ""  # of its disk, as it told; empty if it was not asked
+    revision: str = ""  # fingerprint of the disk contents; empty if the host was not queried
     instance: Raw = field(default_factory=dict)
     images: Sequence[Raw] = ()
     snapshots: Sequence[Raw] = ()
     template: Raw = field(default_factory=dict)
     template_data: Raw = field(default_factory=dict)
     group: Raw = field(default_factory=dict)
-    interfaces: Sequence[Raw] = ()  # that were kept of it and of its predecessors
+    interfaces: Sequence[Raw] = ()  # retained primary ENIs of this instance and its predecessors
 
     @property
     def is_spot(self) -> bool:
         return self.instance.get("InstanceLifecycle") == SPOT["MarketType"]
 
     def unused_images(self) -> list[Raw]:
-        """Without the one that the instance was started from: no group takes an instance whose AMI is gone."""
+        """Return the AMIs except the instance's own: a group rejects an instance whose AMI is deregistered."""
         return [each for each in self.images if each["ImageId"] != self.instance.get("ImageId")]
 
 
 def larger_types(instance_type: str) -> list[str]:
-    """What the larger types of the same family would be called, the next one first."""
+    """Return the possible names of the larger types in the same family, in ascending order."""
     family, _dot, size = instance_type.partition(".")
     return [f"{family}.{each}" for each in SIZES[SIZES.index(size) + 1 :]] if size in SIZES else []
 
 
-# --- what is there -------------------------------------------------------------------------------------------------
+# --- discovery
 
 
 def find_resources(pair: str) -> Plan:
-    """Returns what AWS has to start lost hosts of a pair anew, by AWS's names. Without a template there is no group.
+    """Return a cluster's replacement resources, keyed as in AWS responses.
 
-    The result includes the resources of a Terraform cluster with the same name.
+    Groups are queried only if there is a launch template, which every group needs. The result includes the resources of
+    a Terraform cluster with the same name.
     """
-    of_pair = {f"tag:{TAG}": pair}
-    asked = {
+    tag_filter = {f"tag:{TAG}": pair}
+    queries = {
         RETAINED_ENIS: query("describe_network_interfaces", {f"tag:{HOST_TAG}": pair}),
-        "Images": query("describe_images", of_pair, {"Owners": ["self"]}),
-        "Snapshots": query("describe_snapshots", of_pair, {"OwnerIds": ["self"]}),
-        "LaunchTemplates": query("describe_launch_templates", of_pair),
+        "Images": query("describe_images", tag_filter, {"Owners": ["self"]}),
+        "Snapshots": query("describe_snapshots", tag_filter, {"OwnerIds": ["self"]}),
+        "LaunchTemplates": query("describe_launch_templates", tag_filter),
     }
-    answers = yield [*asked.values()]
-    found = {kind: answer.get(kind, []) for kind, answer in zip(asked, answers)}
+    answers = yield [*queries.values()]
+    found = {kind: answer.get(kind, []) for kind, answer in zip(queries, answers)}
     operation = "describe_auto_scaling_groups"
     groups = (
-        (yield Step("", "autoscaling", operation, describe_parameters(operation, of_pair)))
+        (yield Step("", "autoscaling", operation, describe_parameters(operation, tag_filter)))
         if found["LaunchTemplates"]
         else {}
     )
@@ -114,10 +116,10 @@ def find_resources(pair: str) -> Plan:
 
 
 def find(pair: str, revisions: Mapping[str, str]) -> Plan:
-    """Returns the hosts of these names, each with what is on its disk. Without names: all that AWS would replace."""
+    """Return a Host for each name in `revisions` or, if that is empty, for each host with replacement resources."""
     found = yield from find_resources(pair)
-    living = {f"tag:{TAG}": pair, "instance-state-name": [*LIVE_STATES]}
-    found, _terraform = split({**found, "Instances": instances_in((yield query("describe_instances", living)))})
+    filters = {f"tag:{TAG}": pair, "instance-state-name": [*LIVE_STATES]}
+    found, _terraform = split({**found, "Instances": instances_in((yield query("describe_instances", filters)))})
     known = {each["LaunchTemplateName"] for each in found["LaunchTemplates"]}
     known |= {name_of(each) for each in (*found["Images"], *found["AutoScalingGroups"])}
     hosts = []
@@ -130,7 +132,7 @@ def find(pair: str, revisions: Mapping[str, str]) -> Plan:
             images=[each for each in found["Images"] if name_of(each) == name],
             snapshots=[each for each in found["Snapshots"] if name_of(each) == name],
             template=template,
-            template_data=(yield from _data_of(template)) if template else {},
+            template_data=(yield from _read_template(template)) if template else {},
             group=next((each for each in found["AutoScalingGroups"] if each["AutoScalingGroupName"] == name), {}),
             interfaces=[each for each in found[RETAINED_ENIS] if name_of(each) == name + HOST_SUFFIX],
         )
@@ -138,25 +140,25 @@ def find(pair: str, revisions: Mapping[str, str]) -> Plan:
     return hosts
 
 
-def _data_of(template: Raw) -> Plan:
-    asked = {"LaunchTemplateId": template["LaunchTemplateId"], "Versions": ["$Default"]}
-    answer = yield Step("", "ec2", "describe_launch_template_versions", asked)
+def _read_template(template: Raw) -> Plan:
+    parameters = {"LaunchTemplateId": template["LaunchTemplateId"], "Versions": ["$Default"]}
+    answer = yield Step("", "ec2", "describe_launch_template_versions", parameters)
     return answer["LaunchTemplateVersions"][0]["LaunchTemplateData"]
 
 
-# --- to have a host replaced ----------------------------------------------------------------------------------------
+# --- enabling replacement
 
 
 def enable_replacement(wanted: Wanted, host: Host) -> Plan:
-    """Have AWS start this host anew if it is lost."""
-    image = yield from _image(wanted, host)
+    """Create or update the resources that replace this host if it is lost, and delete outdated ones."""
+    image = yield from _ensure_image(wanted, host)
     if image is None:
         return
     interface = primary_interface(host.instance)
     yield from _keep_interface(wanted, host, interface)
-    yield from _template(wanted, host, interface, image)
-    yield from _group(wanted, host)
-    yield from _membership(host)
+    yield from _ensure_template(wanted, host, interface, image)
+    yield from _ensure_group(wanted, host)
+    yield from _ensure_membership(host)
     old = [each for each in host.unused_images() if each["ImageId"] != image.get("ImageId")]
     yield from _remove_images(host, old)
     yield from _remove_snapshots(host, [image, *(each for each in host.images if each not in old)])
@@ -166,10 +168,10 @@ def enable_replacement(wanted: Wanted, host: Host) -> Plan:
             yield Step(text, "ec2", "delete_network_interface", {"NetworkInterfaceId": each["NetworkInterfaceId"]})
 
 
-def _image(wanted: Wanted, host: Host) -> Plan:
-    """Returns the image of what is on the disk now. None if there is none, and nobody knows what is on the disk."""
-    there = [each for each in host.images if each["State"] not in GONE_IMAGES]
-    same = [each for each in there if host.revision in ("", tags_of(each).get(REVISION_TAG))]
+def _ensure_image(wanted: Wanted, host: Host) -> Plan:
+    """Return an AMI of the current disk, creating it if needed. Return None if there is neither AMI nor revision."""
+    usable = [each for each in host.images if each["State"] not in FAILED_IMAGE_STATES]
+    same = [each for each in usable if host.revision in ("", tags_of(each).get(REVISION_TAG))]
     newest = max(same, key=lambda each: str(each["CreationDate"]), default=None)
     if newest and newest["State"] == "available":
         return newest
@@ -186,8 +188,9 @@ def _image(wanted: Wanted, host: Host) -> Plan:
             "NoReboot": True,
             "TagSpecifications": tag_specifications(tags, "image", "snapshot"),
         }
-        # It is there already if the answer to the first call was lost.
+        # A retry finds the AMI already there if the first response was lost.
         known = ("InvalidAMIName.Duplicate",)
+        # The nat_replacement action recognizes this step by the start of its text.
         yield Step(f"make an image of {host.name}", "ec2", "create_image", arguments, tolerates=known)
     else:
         name = newest["Name"]
@@ -198,22 +201,22 @@ def _image(wanted: Wanted, host: Host) -> Plan:
         {"Owners": ["self"], "Filters": [{"Name": "name", "Values": [name]}]},
         until=lambda answer: bool(answer["Images"]) and answer["Images"][0]["State"] != "pending",
         waits_for=f"EC2 to finish the image of {host.name}. Run this again later",
-        seconds=PATIENCE,
+        seconds=WAIT_SECONDS,
     )
     if not answer.get("Images"):
         return newest or {}
-    made: Raw = answer["Images"][0]
-    if made["State"] != "available":
-        why = made.get("StateReason", {}).get("Message", "it gives no reason")
-        raise Refused(f"EC2 could not make an image of {host.name}: {why}")
-    return made
+    created: Raw = answer["Images"][0]
+    if created["State"] != "available":
+        why = created.get("StateReason", {}).get("Message", "it gives no reason")
+        raise Refused(f"EC2 could not create an image of {host.name}: {why}")
+    return created
 
 
 def _keep_interface(wanted: Wanted, host: Host, interface: Raw) -> Plan:
-    """A lost host's successor gets it, with its addresses."""
+    """Tag the primary ENI and retain it on termination, so that a replacement inherits it and its addresses."""
     attachment, own = interface.get("Attachment", {}), interface.get("NetworkInterfaceId", "")
     tags = {HOST_TAG: wanted.pair, "Name": host.name + HOST_SUFFIX}
-    text = f"keep the first interface of {host.name} for the next host of this name"
+    text = f"retain the primary ENI of {host.name} for its replacement"
     found: Mapping[str, str] = next(
         (tags_of(each) for each in host.interfaces if each["NetworkInterfaceId"] == own), {}
     )
@@ -233,34 +236,37 @@ def _on_termination(text: str, interface: Raw, deletes: bool) -> Step:
     return Step(text, "ec2", "modify_network_interface_attribute", place)
 
 
-def _template(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> Plan:
-    data = _launch(wanted, host, interface, image)
+def _ensure_template(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> Plan:
+    data = _template_data(wanted, host, interface, image)
     name = {"LaunchTemplateName": host.name}
     if not host.template:
         more = {"TagSpecifications": tag_specifications(_tags(wanted, host), "launch-template")}
         yield Step(
-            f"make the launch template {host.name}",
+            f"create the launch template {host.name}",
             "ec2",
             "create_launch_template",
             {**name, "LaunchTemplateData": data, **more},
             tolerates=("InvalidLaunchTemplateName.AlreadyExistsException",),
         )
-    elif not _includes(host.template_data, data) or host.template_data.keys() & OPTIONAL != data.keys() & OPTIONAL:
-        text = f"have the launch template {host.name} start the host as it is now"
-        made = yield Step(text, "ec2", "create_launch_template_version", {**name, "LaunchTemplateData": data})
-        version = str(made.get("LaunchTemplateVersion", {}).get("VersionNumber", ""))
+    elif (
+        not _includes(host.template_data, data)
+        or host.template_data.keys() & OPTIONAL_KEYS != data.keys() & OPTIONAL_KEYS
+    ):
+        text = f"update the launch template {host.name}"
+        created = yield Step(text, "ec2", "create_launch_template_version", {**name, "LaunchTemplateData": data})
+        version = str(created.get("LaunchTemplateVersion", {}).get("VersionNumber", ""))
         yield Step("", "ec2", "modify_launch_template", {**name, "DefaultVersion": version})
 
 
-def _launch(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> dict[str, Any]:
-    """What the template holds. It names no key pair: no launch works with a deleted one, and its key is on the disk."""
+def _template_data(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> dict[str, Any]:
+    """Return the launch template data. It has no key pair: the key is on the disk, and a deleted one fails launches."""
     instance = host.instance
     options = instance.get("MetadataOptions", {})
     return {
         "ImageId": image.get("ImageId", ""),
         "InstanceType": wanted.instance_type,
         "IamInstanceProfile": {"Arn": instance.get("IamInstanceProfile", {}).get("Arn", "")},
-        "MetadataOptions": {key: options[key] for key in METADATA if key in options},
+        "MetadataOptions": {key: options[key] for key in METADATA_KEYS if key in options},
         "NetworkInterfaces": [
             {
                 "DeviceIndex": 0,
@@ -269,22 +275,22 @@ def _launch(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> dict[str,
             }
         ],
         "TagSpecifications": tag_specifications(_tags(wanted, host), "instance", "volume"),
-        **({"InstanceMarketOptions": SPOT} if host.name in wanted.spot and _changes_kind(wanted, host) else {}),
+        **({"InstanceMarketOptions": SPOT} if host.name in wanted.spot and _changes_market(wanted, host) else {}),
     }
 
 
-def _changes_kind(wanted: Wanted, host: Host) -> bool:
-    """Whether the next instance is to be a spot instance and this one is none, or the other way round.
+def _changes_market(wanted: Wanted, host: Host) -> bool:
+    """Return whether the replacement switches between On-Demand and Spot.
 
-    Then the launch template says what the next one is. A group that says it would replace this instance at once, and in
-    vain: it starts the new one first, which needs the same interface.
+    In that case the launch template sets the purchase option. If the group set it, the group would try to replace the
+    instance at once and fail, because it launches the new instance first and that needs the same ENI.
     """
     return bool(host.instance) and host.is_spot != (host.name in wanted.spot)
 
 
-def _group(wanted: Wanted, host: Host) -> Plan:
-    """It begins empty, and gets the host that runs."""
-    changes = _changes_kind(wanted, host)
+def _ensure_group(wanted: Wanted, host: Host) -> Plan:
+    """Create or update the Auto Scaling group. It starts empty; the running instance is attached afterwards."""
+    changes = _changes_market(wanted, host)
     types = list(dict.fromkeys([wanted.instance_type, *([] if changes else wanted.other_types)]))
     is_spot = host.name in wanted.spot and not changes
     zone = host.instance.get("Placement", {}).get("AvailabilityZone", "")
@@ -296,8 +302,8 @@ def _group(wanted: Wanted, host: Host) -> Plan:
     ]
     place = {"AvailabilityZones": [zone]}
     if not host.group:
-        size = {"MinSize": 0, "MaxSize": 1, "DesiredCapacity": 0, "HealthCheckGracePeriod": GRACE}
-        text, operation = f"make the Auto Scaling group {host.name}", "create_auto_scaling_group"
+        size = {"MinSize": 0, "MaxSize": 1, "DesiredCapacity": 0, "HealthCheckGracePeriod": GRACE_SECONDS}
+        text, operation = f"create the Auto Scaling group {host.name}", "create_auto_scaling_group"
         yield from _with_types(text, operation, {**name, **size, **place, "Tags": listed}, types, is_spot)
         return
     if not tags.items() <= tags_of(host.group).items() or host.group["AvailabilityZones"] != [zone]:
@@ -306,12 +312,15 @@ def _group(wanted: Wanted, host: Host) -> Plan:
         yield Step("", "autoscaling", "create_or_update_tags", {"Tags": listed})
     suspended = [each["ProcessName"] for each in host.group.get("SuspendedProcesses", [])]
     if suspended:
-        text = f"have the Auto Scaling group {host.name} work again"
+        text = f"resume the Auto Scaling group {host.name}"
         yield Step(text, "autoscaling", "resume_processes", {**name, "ScalingProcesses": suspended})
 
 
 def _with_types(text: str, operation: str, arguments: Raw, types: Sequence[str], is_spot: bool) -> Plan:
-    """With several types, in their order. AWS nowhere says that it takes an existing interface then: it may refuse."""
+    """Create or update a group with a prioritized list of instance types, falling back to the plain template.
+
+    AWS does not document that a mixed instances policy works with an existing ENI, so it may reject the call.
+    """
     template = {"LaunchTemplateName": arguments["AutoScalingGroupName"], "Version": "$Default"}
     plain = {**arguments, "LaunchTemplate": template}
     if len(types) > 1 or is_spot:
@@ -335,36 +344,36 @@ def _with_types(text: str, operation: str, arguments: Raw, types: Sequence[str],
     yield Step(text, "autoscaling", operation, plain, tolerates=(EXISTS,))
 
 
-def _membership(host: Host) -> Plan:
+def _ensure_membership(host: Host) -> Plan:
     member = _member(host)
     own = {"AutoScalingGroupName": host.name, "InstanceIds": [host.instance.get("InstanceId")]}
     if member.get("LifecycleState") == "Standby":
-        # It has run for a while, or nobody could have verified it.
-        text = f"have the Auto Scaling group {host.name} look after the host again"
+        # The instance has passed verification, so it has been running for a while.
+        text = f"move {host.name} out of Standby in its Auto Scaling group"
         yield Step(text, "autoscaling", "exit_standby", own, tolerates=("ValidationError",))
     elif not member:
-        text = f"take {host.name} into its Auto Scaling group"
+        text = f"attach {host.name} to its Auto Scaling group"
         answer = yield Step(text, "autoscaling", "attach_instances", own, tolerates=("ValidationError",))
-        told = answer.get("refused", "")
-        if told and not ("already" in told and host.name in told):  # the answer to a first call was lost
+        error = answer.get("refused", "")
+        if error and not ("already" in error and host.name in error):  # "already": a retry after a lost response
             raise Unfinished(
-                f"{host.name} would not be replaced if lost, because its Auto Scaling group doesn't take it:"
-                f" {told.rstrip('.')}. If the AMI that it was started from is gone, terminate this host"
-                " while the others serve, and run site again."
+                f"{host.name} would not be replaced if lost, because its Auto Scaling group rejected it:"
+                f" {error.rstrip('.')}. If the AMI that it was started from is gone, terminate this host while the"
+                " others are running, and run site again."
             )
 
 
 def _member(host: Host) -> Raw:
-    """The host as its group knows it."""
+    """Return the instance's entry in its Auto Scaling group, or an empty mapping."""
     own = host.instance.get("InstanceId")
     return next((each for each in host.group.get("Instances", []) if each["InstanceId"] == own), {})
 
 
-# --- to leave that to people ---------------------------------------------------------------------------------------
+# --- disabling replacement
 
 
 def disable_replacement(host: Host) -> Plan:
-    """Nobody replaces the host from now on. It goes on running."""
+    """Delete a host's replacement resources and leave its instance running."""
     name = {"AutoScalingGroupName": host.name}
     if host.group:
         text = f"delete the Auto Scaling group {host.name}, and leave the host running"
@@ -373,7 +382,7 @@ def disable_replacement(host: Host) -> Plan:
             more = {"InstanceIds": members, "ShouldDecrementDesiredCapacity": True}
             yield Step(text, "autoscaling", "detach_instances", {**name, **more}, tolerates=("ValidationError",))
             text = ""
-        yield Step(text, "autoscaling", "delete_auto_scaling_group", name, awaits=BUSY_GROUP, seconds=PATIENCE)
+        yield Step(text, "autoscaling", "delete_auto_scaling_group", name, awaits=BUSY_ERRORS, seconds=WAIT_SECONDS)
     if host.template:
         text = f"delete the launch template {host.name}"
         yield Step(text, "ec2", "delete_launch_template", {"LaunchTemplateName": host.name})
@@ -381,7 +390,7 @@ def disable_replacement(host: Host) -> Plan:
     yield from _remove_snapshots(host, [each for each in host.images if each not in host.unused_images()])
     interface = primary_interface(host.instance)
     if interface and not interface["Attachment"].get("DeleteOnTermination", True):
-        yield _on_termination(f"let the first interface of {host.name} go with the host", interface, deletes=True)
+        yield _on_termination(f"delete the primary ENI of {host.name} on termination", interface, deletes=True)
 
 
 def _remove_images(host: Host, images: Iterable[Raw]) -> Plan:
@@ -392,7 +401,7 @@ def _remove_images(host: Host, images: Iterable[Raw]) -> Plan:
 
 
 def _remove_snapshots(host: Host, images: Iterable[Raw]) -> Plan:
-    """But for those of these images. EC2 keeps an image's when that goes."""
+    """Delete the host's snapshots except those of `images`. EC2 keeps the snapshots of a deregistered AMI."""
     used = {snapshot for each in images for snapshot in snapshots_of(each)}
     for each in host.snapshots:
         if each["SnapshotId"] not in used:
@@ -410,7 +419,7 @@ def _tags(wanted: Wanted, host: Host) -> dict[str, str]:
 
 
 def _includes(found: Any, wanted: Any) -> bool:
-    """Whether all that is wanted is in what AWS tells, which may add its own defaults. Lists have no order."""
+    """Return whether `found` contains all of `wanted`, ignoring list order and the defaults that AWS adds."""
     if isinstance(wanted, Mapping):
         return isinstance(found, Mapping) and all(_includes(found.get(key), value) for key, value in wanted.items())
     if isinstance(wanted, (list, tuple)):
@@ -423,29 +432,29 @@ def _as_text(value: Any) -> str:
     return json.dumps(value, sort_keys=True, default=str)
 
 
-# --- to remove it with its pair
+# --- teardown
 
 
 def suspend_launches(found: TeardownScope) -> Iterator[Step]:
-    """Nobody starts hosts that are ended."""
+    """Stop the groups from replacing the instances that teardown terminates."""
     for each in found.of("AutoScalingGroups"):
-        yield _of_group("suspend_processes", each, ScalingProcesses=["Launch"])
+        yield _group_step("suspend_processes", each, ScalingProcesses=["Launch"])
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     yield from (
-        _of_group("delete_auto_scaling_group", each, ForceDelete=True) for each in found.of("AutoScalingGroups")
+        _group_step("delete_auto_scaling_group", each, ForceDelete=True) for each in found.of("AutoScalingGroups")
     )
     for each in found.of("LaunchTemplates"):
         yield ec2("delete_launch_template", LaunchTemplateId=each["LaunchTemplateId"])
     yield from (ec2("deregister_image", ImageId=each["ImageId"]) for each in found.of("Images"))
     yield from (ec2("delete_snapshot", SnapshotId=each["SnapshotId"]) for each in found.of("Snapshots"))
     for each in found.retained_interfaces:
-        if not (each.get("Attachment") or {}).get("DeleteOnTermination"):  # else it goes with its host
+        if not (each.get("Attachment") or {}).get("DeleteOnTermination"):  # otherwise EC2 deletes it
             yield ec2("delete_network_interface", NetworkInterfaceId=each["NetworkInterfaceId"])
 
 
-def _of_group(operation: str, group: Raw, **parameters: Any) -> Step:
+def _group_step(operation: str, group: Raw, **parameters: Any) -> Step:
     return call("autoscaling", operation, {"AutoScalingGroupName": group["AutoScalingGroupName"], **parameters})
 
 

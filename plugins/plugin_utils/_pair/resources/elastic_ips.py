@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Elastic IPs: how they are got, put on an interface, and given back. No I/O. PRIVATE to the collection."""
+"""Plan the allocation, association and release of a cluster's Elastic IPs, and check their quota.
+
+The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -23,31 +26,31 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.accoun
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
 Raw = Mapping[str, Any]
-TAGGED = {"Addresses": "describe_addresses"}
-QUOTA = "AddressLimitExceeded"
+TAGGED = {"Addresses": "describe_addresses"}  # response key and API call with which teardown finds them by tag
+QUOTA_ERROR = "AddressLimitExceeded"
 
 
 def allocate(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
-    """Returns the new one, or why EC2 gives none: {"refused": ...}. border_group: of a Local Zone."""
-    named = {f"tag:{TAG}": escape_filter(tags[TAG]), "tag:Name": escape_filter(name)}
+    """Allocate an Elastic IP and return it, or {"refused": ...} at the quota. Set `border_group` for a Local Zone."""
+    filters = {f"tag:{TAG}": escape_filter(tags[TAG]), "tag:Name": escape_filter(name)}
     wanted = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
     answer = yield Step(
-        f"get an Elastic IP for {name}",
+        f"allocate an Elastic IP for {name}",
         "ec2",
         "allocate_address",
         {**wanted, **({"NetworkBorderGroup": border_group} if border_group else {})},
-        tolerates=[QUOTA],
-        unless=query("describe_addresses", named, until=lambda answer: bool(_free(answer))),
+        tolerates=[QUOTA_ERROR],
+        unless=query("describe_addresses", filters, until=lambda answer: bool(_unassociated(answer))),
     )
-    return _free(answer) or answer
+    return _unassociated(answer) or answer
 
 
-def _free(answer: Answer) -> Raw:
+def _unassociated(answer: Answer) -> Raw:
     return next((each for each in answer.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {})
 
 
 def associate(text: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
-    """takes: also from another interface."""
+    """Return the step that associates an Elastic IP. `takes` allows reassociation from another ENI."""
     place = {"AllocationId": address["AllocationId"], "NetworkInterfaceId": interface, "AllowReassociation": takes}
     return Step(text, "ec2", "associate_address", {**place, **({"PrivateIpAddress": private_ip} if private_ip else {})})
 
@@ -62,12 +65,12 @@ def release(address: Raw, is_in_use: bool) -> Plan:
 
 
 def untag(address: Raw, text: str) -> Plan:
-    """It stays where it is, without the pair's tag."""
+    """Remove the cluster's tag from an Elastic IP without changing its association."""
     tag = tag_list({TAG: pair_of(address)})
     yield Step(text, "ec2", "delete_tags", {"Resources": [address["AllocationId"]], "Tags": tag})
 
 
-# --- what is wrong with them
+# --- preflight checks
 
 
 def problems(account: Account) -> Iterator[str]:
@@ -79,41 +82,43 @@ def problems(account: Account) -> Iterator[str]:
             f"There is no Elastic IP {', '.join(unknown)} (provision_elastic_ips) in {account.region}: name each by"
             " its address or its allocation id (eipalloc-...)."
         )
-    missing, quota, room = _missing(account, pair.hosts_need_addresses), _quota(account), _room(account)
-    if quota and missing > room:
+    missing, quota, free = _missing(account, pair.hosts_need_addresses), _quota(account), _remaining_quota(account)
+    if quota and missing > free:
         yield (
-            f"{pair.name} needs {missing} more Elastic IPs, and the account has room for {room} in {account.region}:"
+            f"{pair.name} needs {missing} more Elastic IPs, and the account has room for {free} in {account.region}:"
             f' release some, or have AWS raise the quota "EC2-VPC Elastic IPs", which is {quota}.'
         )
     yield from account.zones.unusable([*pair.elastic_ips.values()])
     ours = {each["PublicIp"] for each in (*pair.owned_elastic_ips, *pair.user_elastic_ips)}
-    places = (each for interface in pair.interfaces for each in interface["PrivateIpAddresses"])
+    private_ips = (each for interface in pair.interfaces for each in interface["PrivateIpAddresses"])
     foreign = [
-        public for each in places if (public := each.get("Association", {}).get("PublicIp")) not in (None, *ours)
+        public for each in private_ips if (public := each.get("Association", {}).get("PublicIp")) not in (None, *ours)
     ]
     if foreign:
         yield (
-            f"The pair's interface has the Elastic IP {', '.join(foreign)}, which was not made for the pair: name"
-            " it in provision_elastic_ips to keep it there, or take it off."
+            f"The cluster's ENI has the Elastic IP {', '.join(foreign)}, which was not allocated for the cluster: name"
+            " it in provision_elastic_ips to keep it there, or disassociate it."
         )
-    served = []
+    conflicts = []
     for name, address in pair.elastic_ips.items():
         own = pair.primary_interfaces if name in pair.host_address_names else pair.interface_ids
         holder = address.get("NetworkInterfaceId")
         if holder and holder not in own:
-            served.append(f"{address['PublicIp']} is associated with {holder}")
-    if served:
-        yield f"The pair's Elastic IP {', '.join(served)}. Disassociate it there first."
+            conflicts.append(f"{address['PublicIp']} is associated with {holder}")
+    if conflicts:
+        yield f"The cluster's Elastic IP {', '.join(conflicts)}. Disassociate it there first."
 
 
 def _quota(account: Account) -> int:
-    """How many the account may have here. Zero if EC2 doesn't tell."""
+    """Return the account's Elastic IP quota in this region, or 0 if it is unknown."""
     return account.pair.found.get("elastic_ip_quota") or 0
 
 
-def _room(account: Account) -> int:
+def _remaining_quota(account: Account) -> int:
     found = account.pair.found
-    used = [each for each in (*found["addresses"], *found.get("terraform", {}).get("addresses", ())) if _counts(each)]
+    used = [
+        each for each in (*found["addresses"], *found.get("terraform", {}).get("addresses", ())) if _uses_quota(each)
+    ]
     return max(0, _quota(account) - len(used) + len(account.pair.spare_elastic_ips))
 
 
@@ -124,20 +129,20 @@ def _missing(account: Account, with_hosts: bool) -> int:
 
 
 def has_quota_for_hosts(account: Account) -> bool:
-    """Whether each host can have one of its own."""
-    return not _quota(account) or _missing(account, with_hosts=True) <= _room(account)
+    """Return whether the quota allows an additional Elastic IP for each host."""
+    return not _quota(account) or _missing(account, with_hosts=True) <= _remaining_quota(account)
 
 
-def _counts(address: Raw) -> bool:
-    """Whether it uses up the quota: addresses of AWS's own services and of the user's own pools don't."""
+def _uses_quota(address: Raw) -> bool:
+    """Return whether an address counts against the quota. Service-managed and BYOIP addresses do not."""
     return not address.get("ServiceManaged") and address.get("PublicIpv4Pool", "amazon") == "amazon"
 
 
-# --- to remove them
+# --- teardown
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
-    """Last of all, because nobody gets one back."""
+    """Release or untag the Elastic IPs. Teardown does this last, because a release cannot be undone."""
     released, kept = to_release(found, before)
     tags = [{"Key": tag, "Value": found.name} for tag in found.tags]
     yield from (ec2("delete_tags", Resources=[each["AllocationId"]], Tags=tags) for each in kept)
@@ -145,24 +150,24 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 
 
 def to_release(found: TeardownScope, before: TeardownScope) -> tuple[list[Raw], list[Raw]]:
-    """Those that go, and those that stay without the tag: the user's own, and those in use elsewhere."""
+    """Return (addresses to release, addresses to untag). The latter are user-supplied or in use elsewhere."""
     released: list[Raw] = []
     kept: list[Raw] = []
-    own = before.interface_ids() | _first_interface_ids(before) | {None, ""}
+    own = before.interface_ids() | _primary_interface_ids(before) | {None, ""}
     for address in found.of("Addresses"):
         is_users = {address["PublicIp"], address["AllocationId"]} & set(found.users_addresses)
         (kept if is_users or address.get("NetworkInterfaceId") not in own else released).append(address)
     return released, kept
 
 
-def _first_interface_ids(found: TeardownScope) -> set[str]:
-    """Of the hosts. They don't have the pair's own tag."""
-    firsts = [*found.retained_interfaces, *map(primary_interface, found.of("Instances"))]
-    return {each["NetworkInterfaceId"] for each in firsts if each}
+def _primary_interface_ids(found: TeardownScope) -> set[str]:
+    """Return the IDs of the hosts' primary ENIs, which do not have the cluster's tag."""
+    primaries = [*found.retained_interfaces, *map(primary_interface, found.of("Instances"))]
+    return {each["NetworkInterfaceId"] for each in primaries if each}
 
 
 def blockers(found: TeardownScope) -> Iterator[str]:
-    """EC2 does not release one that has a reverse DNS name."""
+    """Yield an error for each Elastic IP with a reverse DNS record, which prevents its release."""
     for address in to_release(found, found)[0]:
         name = found.reverse_names.get(address["AllocationId"], "").rstrip(".")
         if name:

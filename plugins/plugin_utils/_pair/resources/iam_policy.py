@@ -1,11 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What the hosts of a pair may do in AWS: the policies of their IAM role. No I/O. PRIVATE to the collection.
+"""Build the policies of the NAT instances' IAM role, for the provisioning plans. No I/O. PRIVATE to the collection.
 
-Each names the pair's own objects, so that one pair can't touch another one. Instances are named by the pair's tag:
-whoever takes a lost host's place has another id, and must be able to serve at once. A Terraform cluster may have the
-same name, or take over an Elastic IP, so resources with its owner tag are excluded.
+Each policy names the cluster's own resources, so one cluster cannot change another. Instances are matched by the
+cluster's tag, because a replacement has a new ID and must be able to take over at once. A Terraform cluster may have
+the same name, or take over an Elastic IP, so resources with its owner tag are excluded.
 """
 
 from __future__ import annotations
@@ -21,30 +21,30 @@ Raw = Mapping[str, Any]
 Document = dict[str, Any]
 
 
-# Of the interface, which the slow check looks at.
+# Suffixes of the ec2:Describe* actions with which the instances' drift check inspects the path through the VPC.
 VPC_PATH_KINDS = ("RouteTables", "NetworkAcls", "SecurityGroups", "Subnets", "VpcBlockPublicAccessExclusions")
-NOT_TERRAFORMS = {"Null": {f"aws:ResourceTag/{OWNER_TAG}": "true"}}
+EXCLUDE_TERRAFORM = {"Null": {f"aws:ResourceTag/{OWNER_TAG}": "true"}}
 
 
 class Resources(NamedTuple):
-    """What the policy names: ids, or ARNs. groups: the Auto Scaling groups that replace lost hosts, by their names."""
+    """The resources that a policy names, as IDs or ARNs. `groups` are Auto Scaling groups, whose ID is their name."""
 
     interfaces: Sequence[str]
     elastic_ips: Sequence[str]
     route_tables: Sequence[str]
     groups: Sequence[str] = ()
-    instances: str = ""  # all of the region
+    instances: str = ""  # wildcard ARN for all instances in the region
 
-    def as_arns(self, start: str) -> Resources:
-        """By their ARNs. start: of EC2's in the region."""
+    def as_arns(self, prefix: str) -> Resources:
+        """Return a copy with ARNs instead of IDs. `prefix` is "arn:PARTITION:ec2:REGION:ACCOUNT:"."""
         kinds = {
-            f"{start}network-interface/": self.interfaces,
-            f"{start}elastic-ip/": self.elastic_ips,
-            f"{start}route-table/": self.route_tables,
-            f"{start.replace(':ec2:', ':autoscaling:')}autoScalingGroup:*:autoScalingGroupName/": self.groups,
+            f"{prefix}network-interface/": self.interfaces,
+            f"{prefix}elastic-ip/": self.elastic_ips,
+            f"{prefix}route-table/": self.route_tables,
+            f"{prefix.replace(':ec2:', ':autoscaling:')}autoScalingGroup:*:autoScalingGroupName/": self.groups,
         }
         return Resources(
-            *([f"{kind}{each}" for each in sorted(ids)] for kind, ids in kinds.items()), f"{start}instance/*"
+            *([f"{kind}{each}" for each in sorted(ids)] for kind, ids in kinds.items()), f"{prefix}instance/*"
         )
 
 
@@ -54,50 +54,55 @@ def trust_policy(partition: str) -> Document:
     return {"Version": "2012-10-17", "Statement": [allowed]}
 
 
-def shared_eni_policy(wanted: Raw, objects: Resources) -> Document:
+def shared_eni_policy(wanted: Raw, resources: Resources) -> Document:
     repairs = wanted["repair_drift"]
     moves = ["ec2:AttachNetworkInterface", "ec2:DetachNetworkInterface"]
-    statements, on_hosts = [_allow("MoveTheInterface", moves, [*objects.interfaces])], [*moves]
-    if "elastic_ip" in repairs and objects.elastic_ips:
-        places = [*objects.interfaces, *objects.elastic_ips]
-        statements.append({**_allow("RepairTheElasticIp", "ec2:AssociateAddress", places), "Condition": NOT_TERRAFORMS})
-        on_hosts.append("ec2:AssociateAddress")
-    if "route" in repairs and objects.route_tables:
+    statements, instance_actions = [_allow("MoveTheInterface", moves, [*resources.interfaces])], [*moves]
+    if "elastic_ip" in repairs and resources.elastic_ips:
+        arns = [*resources.interfaces, *resources.elastic_ips]
+        statements.append(
+            {**_allow("RepairTheElasticIp", "ec2:AssociateAddress", arns), "Condition": EXCLUDE_TERRAFORM}
+        )
+        instance_actions.append("ec2:AssociateAddress")
+    if "route" in repairs and resources.route_tables:
         routes = ["ec2:CreateRoute", "ec2:ReplaceRoute"]
-        statements.append(_allow("RepairTheRoutes", routes, [*objects.route_tables]))
-    looks = ["NetworkInterfaces", "InstanceStatus", *(VPC_PATH_KINDS if wanted["drift_check"] else [])]
-    return _document(wanted, objects, looks, statements, on_hosts)
+        statements.append(_allow("RepairTheRoutes", routes, [*resources.route_tables]))
+    reads = ["NetworkInterfaces", "InstanceStatus", *(VPC_PATH_KINDS if wanted["drift_check"] else [])]
+    return _document(wanted, resources, reads, statements, instance_actions)
 
 
-def per_zone_policy(wanted: Raw, objects: Resources) -> Document:
+def per_zone_policy(wanted: Raw, resources: Resources) -> Document:
     moves = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
-    places = [*objects.elastic_ips, *objects.interfaces]
-    keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **NOT_TERRAFORMS}
+    arns = [*resources.elastic_ips, *resources.interfaces]
+    keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **EXCLUDE_TERRAFORM}
     statements = [
-        {**_allow("MoveTheElasticIps", moves, places), "Condition": NOT_TERRAFORMS},
-        _allow("LeadTheClientsHere", ["ec2:CreateRoute", "ec2:ReplaceRoute"], [*objects.route_tables]),
-        {**_allow("SayWhoServes", "ec2:CreateTags", [*objects.elastic_ips]), "Condition": keys},
+        {**_allow("MoveTheElasticIps", moves, arns), "Condition": EXCLUDE_TERRAFORM},
+        _allow("LeadTheClientsHere", ["ec2:CreateRoute", "ec2:ReplaceRoute"], [*resources.route_tables]),
+        {**_allow("SayWhoServes", "ec2:CreateTags", [*resources.elastic_ips]), "Condition": keys},
     ]
-    on_hosts = [*moves]
-    if objects.groups:
-        # An Auto Scaling group starts a host with its first interface alone. The host attaches the other one itself.
+    instance_actions = [*moves]
+    if resources.groups:
+        # Auto Scaling launches an instance with only its primary ENI. The instance attaches the forwarding ENI itself.
         attach = "ec2:AttachNetworkInterface"
-        statements.append(_allow("TakeTheClientsInterface", attach, [*objects.interfaces]))
-        on_hosts.append(attach)
-    looks = ["Addresses", *(["NetworkInterfaces", *VPC_PATH_KINDS] if wanted["drift_check"] else [])]
-    return _document(wanted, objects, looks, statements, on_hosts)
+        statements.append(_allow("TakeTheClientsInterface", attach, [*resources.interfaces]))
+        instance_actions.append(attach)
+    reads = ["Addresses", *(["NetworkInterfaces", *VPC_PATH_KINDS] if wanted["drift_check"] else [])]
+    return _document(wanted, resources, reads, statements, instance_actions)
 
 
 def _document(
-    wanted: Raw, objects: Resources, looks: list[str], moves: list[Document], on_hosts: list[str]
+    wanted: Raw, resources: Resources, reads: list[str], moves: list[Document], instance_actions: list[str]
 ) -> Document:
-    """With what hosts of both kinds may be told to do. on_hosts: the actions that concern an instance, too."""
-    fences, is_replaced = wanted["fencing"] == "aws", bool(objects.groups)
-    looks += ["Instances", "InstanceAttribute"] if fences else []
-    looks += ["InstanceStatus"] if is_replaced and "InstanceStatus" not in looks else []
-    looked = [f"ec2:Describe{each}" for each in looks]
+    """Complete a policy with the statements for the optional features of both topologies.
+
+    reads: suffixes of ec2:Describe* actions. instance_actions: actions that also need permission on an instance.
+    """
+    fences, is_replaced = wanted["fencing"] == "aws", bool(resources.groups)
+    reads += ["Instances", "InstanceAttribute"] if fences else []
+    reads += ["InstanceStatus"] if is_replaced and "InstanceStatus" not in reads else []
+    read_actions = [f"ec2:Describe{each}" for each in reads]
     statements = [
-        _allow("Look", [*looked, *(["autoscaling:DescribeAutoScalingInstances"] if is_replaced else [])], "*")
+        _allow("Look", [*read_actions, *(["autoscaling:DescribeAutoScalingInstances"] if is_replaced else [])], "*")
     ]
     statements += moves
     if wanted["topic_arn"]:
@@ -107,14 +112,14 @@ def _document(
         statements.append({**_allow("TellCloudWatch", "cloudwatch:PutMetricData", "*"), "Condition": namespace})
     if {"source_dest_check", "delete_on_termination"} & {*wanted["repair_drift"]}:
         attributes = "ec2:ModifyNetworkInterfaceAttribute"
-        statements.append(_allow("RepairTheInterfaces", attributes, [*objects.interfaces]))
-        on_hosts.append(attributes)
+        statements.append(_allow("RepairTheInterfaces", attributes, [*resources.interfaces]))
+        instance_actions.append(attributes)
     if is_replaced:
         standby = ["autoscaling:EnterStandby", "autoscaling:ExitStandby"]
-        statements.append(_allow("StayWhenStopped", standby, [*objects.groups]))
-    of_pair = {"StringEquals": {f"aws:ResourceTag/{TAG}": wanted["name"]}, **NOT_TERRAFORMS}
-    on_hosts += ["ec2:StopInstances"] if fences else []
-    statements.append({**_allow("OfThePairsHosts", on_hosts, objects.instances), "Condition": of_pair})
+        statements.append(_allow("StayWhenStopped", standby, [*resources.groups]))
+    in_cluster = {"StringEquals": {f"aws:ResourceTag/{TAG}": wanted["name"]}, **EXCLUDE_TERRAFORM}
+    instance_actions += ["ec2:StopInstances"] if fences else []
+    statements.append({**_allow("OfThePairsHosts", instance_actions, resources.instances), "Condition": in_cluster})
     return {"Version": "2012-10-17", "Statement": statements}
 
 
@@ -123,7 +128,7 @@ def _allow(sid: str, actions: str | list[str], resources: str | list[str]) -> Do
 
 
 def is_same(one: Any, other: Any) -> bool:
-    """Whether two policies say the same. The order of their lists has no meaning."""
+    """Return whether two policies are equal, ignoring the order of lists."""
     return bool(_sorted(one) == _sorted(other))
 
 

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The hosts' IAM role, with its instance profile and rights: how they are made and changed. PRIVATE to the collection.
+"""Plan the creation, update and deletion of the NAT instances' IAM role and instance profile.
 
-No I/O. What its policies say is in policy.py.
+The provisioning plans and teardown call this module. iam_policy.py builds the policy documents. No I/O. PRIVATE to the
+collection.
 """
 
 from __future__ import annotations
@@ -23,59 +24,59 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     describe_instance,
 )
 
-EXISTS = "EntityAlreadyExists"  # if the answer to a first call was lost
+EXISTS = "EntityAlreadyExists"  # error from a retried call whose first response was lost
 
 
 def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
-    """Make the role, or change what differs."""
+    """Create the IAM role, or update the properties that differ."""
     pair, wanted, found = account.pair, account.pair.wanted, account.pair.found["role"]
-    there, name, about = found["role"], pair.iam_name, f"The hosts of the NAT pair {pair.name}"
+    role, name, description = found["role"], pair.iam_name, f"The hosts of the NAT pair {pair.name}"
     managed, trust = (
         managed_policies.plan(wanted["managed_policies"], found),
         iam_policy.trust_policy(account.partition),
     )
     boundary, tags = wanted["permissions_boundary"], {**tags, **managed.tags}
 
-    def ask(operation: str, **parameters: Any) -> Step:
-        text = f"{'change' if there else 'make'} the IAM role {name}"
+    def step(operation: str, **parameters: Any) -> Step:
+        text = f"{'change' if role else 'create'} the IAM role {name}"
         given = {key: value for key, value in parameters.items() if value}
         return Step(text, "iam", operation, {"RoleName": name, **given}, tolerates=[EXISTS])
 
-    if not there:
+    if not role:
         more = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": tag_list(tags)}
-        yield ask("create_role", Description=about, AssumeRolePolicyDocument=json.dumps(trust), **more)
+        yield step("create_role", Description=description, AssumeRolePolicyDocument=json.dumps(trust), **more)
     else:
-        if there.get("Description") != about:
-            yield ask("update_role", Description=about)
-        if not iam_policy.is_same(there["AssumeRolePolicyDocument"], trust):
-            yield ask("update_assume_role_policy", PolicyDocument=json.dumps(trust))
-        if boundary not in ("", there.get("PermissionsBoundary", {}).get("PermissionsBoundaryArn")):
-            yield ask("put_role_permissions_boundary", PermissionsBoundary=boundary)
-        if missing_tags(there, tags):
-            yield ask("tag_role", Tags=tag_list(missing_tags(there, tags)))
+        if role.get("Description") != description:
+            yield step("update_role", Description=description)
+        if not iam_policy.is_same(role["AssumeRolePolicyDocument"], trust):
+            yield step("update_assume_role_policy", PolicyDocument=json.dumps(trust))
+        if boundary not in ("", role.get("PermissionsBoundary", {}).get("PermissionsBoundaryArn")):
+            yield step("put_role_permissions_boundary", PermissionsBoundary=boundary)
+        if missing_tags(role, tags):
+            yield step("tag_role", Tags=tag_list(missing_tags(role, tags)))
     before = found.get("managed", [])
-    yield [ask("attach_role_policy", PolicyArn=arn) for arn in managed.attached if arn not in before]
-    yield [ask("detach_role_policy", PolicyArn=arn) for arn in before if arn not in managed.attached]
+    yield [step("attach_role_policy", PolicyArn=arn) for arn in managed.attached if arn not in before]
+    yield [step("detach_role_policy", PolicyArn=arn) for arn in before if arn not in managed.attached]
 
 
 def ensure_profile(account: Account, tags: Mapping[str, str]) -> Plan:
-    """By it, the hosts get the role."""
+    """Create the instance profile if needed, and make the cluster's role its only role."""
     name, found = account.pair.iam_name, account.pair.found["role"]["profile"]
     roles = [each["RoleName"] for each in found.get("Roles", [])]
-    text, own = f"make the instance profile {name}", {"InstanceProfileName": name}
+    text, own = f"create the instance profile {name}", {"InstanceProfileName": name}
     if name in roles:
         return
     if not found:
         path = {"Path": account.role_path} if account.role_path else {}
         yield Step(text, "iam", "create_instance_profile", {**own, **path, "Tags": tag_list(tags)}, tolerates=[EXISTS])
-    for other in roles:  # it takes one
+    for other in roles:  # a profile holds only one role
         yield Step(text, "iam", "remove_role_from_instance_profile", {**own, "RoleName": other})
-    full = ["LimitExceeded"]  # of this very role, if the answer to a first call was lost
+    full = ["LimitExceeded"]  # the profile already has this role if the first response was lost
     yield Step(text, "iam", "add_role_to_instance_profile", {**own, "RoleName": name}, tolerates=full)
 
 
 def ensure_policy(account: Account, name: str, document: iam_policy.Document) -> Plan:
-    """What the hosts may do with the pair's objects, and with no others. name: of the policy."""
+    """Set the role's inline policy `name` to `document` if it differs."""
     pair = account.pair
     if not iam_policy.is_same(pair.found["role"].get("policies", {}).get(name), document):
         wanted = {"RoleName": pair.iam_name, "PolicyName": name, "PolicyDocument": json.dumps(document)}
@@ -86,12 +87,12 @@ def problems(account: Account) -> Iterator[str]:
     path = account.pair.found["role"]["role"].get("Path", "")
     if path and account.role_path not in ("", path):
         yield (
-            f"The pair's IAM role {account.pair.iam_name} has the path {path}, and none can be changed: set"
+            f"The cluster's IAM role {account.pair.iam_name} has the path {path}, which cannot be changed: set"
             " provision_role_path to it, or run the teardown first."
         )
 
 
-# --- to remove them
+# --- teardown
 
 
 def revoke_permissions(found: TeardownScope) -> Iterator[Step]:
@@ -116,7 +117,7 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 def blockers(found: TeardownScope) -> Iterator[str]:
     for instance in found.profile_users:
         if instance["State"]["Name"] not in TERMINATED_STATES and not found.owns(instance):
-            yield f"{describe_instance(instance)} has the pair's instance profile"
+            yield f"{describe_instance(instance)} has the cluster's instance profile"
 
 
 def removal_summary(found: TeardownScope) -> Iterator[str]:

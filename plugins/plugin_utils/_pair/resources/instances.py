@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The hosts' instances: how they are started, changed and waited for. No I/O. PRIVATE to the collection."""
+"""Plan the launch, update and termination of the NAT instances, and check their instance type and AMI.
+
+The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -41,18 +44,21 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 Raw = Mapping[str, Any]
-TAGGED = {"Instances": "describe_instances"}
-INTERFACES_NEEDED = 2  # the primary one, and the one that forwards
-# IMDSv2 only, and answers that reach no further than the host itself.
+TAGGED = {"Instances": "describe_instances"}  # response key and API call with which teardown finds them by tag
+INTERFACES_NEEDED = 2  # the primary ENI and the forwarding ENI
+# Require IMDSv2, with a hop limit that keeps responses on the instance.
 METADATA = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
-PROFILE_SECONDS = 120.0  # IAM takes longest to tell EC2 of a new instance profile
-# The attributes that protect an instance, each with what takes it off.
+PROFILE_SECONDS = 120.0  # launch timeout; a new instance profile is the slowest resource to propagate to EC2
+# The attributes that protect an instance, and the AWS CLI option that clears each.
 PROTECTION = {"disableApiTermination": "--no-disable-api-termination", "disableApiStop": "--no-disable-api-stop"}
-STARTED = ("Pending", "InService")  # of a group's instances
+STARTED_STATES = ("Pending", "InService")  # Auto Scaling lifecycle states
 
 
 class Hosts:
-    """user_data: what new ones run at their first boot. has_public_address: EC2 tells one of each that runs."""
+    """The plans that launch, update and wait for a cluster's instances.
+
+    user_data: run by new instances at first boot. has_public_address: whether to wait for EC2 to list a public IP.
+    """
 
     def __init__(self, account: Account, user_data: str, has_public_address: bool) -> None:
         self.account = account
@@ -61,13 +67,10 @@ class Hosts:
         self._user_data = user_data
         self._address = "PublicIpAddress" if has_public_address else "PrivateIpAddress"
 
-    # --- to start them
+    # --- launching
 
     def dry_run(self) -> Plan:
-        """EC2 is asked whether it would start a host in each subnet. That also tells an organisation's policies.
-
-        Returns why it would not.
-        """
+        """Dry-run a launch in each subnet and return the errors. This also detects denials by organization policies."""
         group = self.account.hosts_group.get("GroupId", "")
         by_subnet = {self.pair.subnets_of_hosts[name]: name for name in reversed(self.account.missing)}
         wanted = [self._options(name, subnet, group, is_dry_run=True) for subnet, name in by_subnet.items()]
@@ -75,40 +78,40 @@ class Hosts:
         return [problem for problem in map(launch_error, wanted, answers) if problem]
 
     def start(self, name: str, subnet: str, group: str) -> Plan:
-        """Returns the ids of what was started. group: the id of the hosts' security group."""
+        """Launch a host and return the IDs of the new instances. `group` is the ID of the hosts' security group."""
         text = f"start the instance {name}"
         if name in self.pair.groups_by_host:
-            started = yield from self._by_group(text, name)
+            started = yield from self._launch_by_group(text, name)
             if started:
                 return started
-        # Another run may have started it since this one looked.
+        # A concurrent run may have launched it since discovery.
         own = {f"tag:{TAG}": self.pair.name, "tag:Name": name, "iam-instance-profile.arn": self.profile_arn}
-        there = yield query("describe_instances", {**own, "instance-state-name": [*LIVE_STATES]})
-        if instances_in(there):
+        existing = yield query("describe_instances", {**own, "instance-state-name": [*LIVE_STATES]})
+        if instances_in(existing):
             return []
         wanted = launch_parameters(self._options(name, subnet, group, is_dry_run=False))
-        made = yield from launch_with_fallback(Step(text, "ec2", "run_instances", wanted, seconds=PROFILE_SECONDS))
-        return [each["InstanceId"] for each in made.get("Instances", [])]
+        launched = yield from launch_with_fallback(Step(text, "ec2", "run_instances", wanted, seconds=PROFILE_SECONDS))
+        return [each["InstanceId"] for each in launched.get("Instances", [])]
 
-    def _by_group(self, text: str, name: str) -> Plan:
-        """The Auto Scaling group of a lost host starts the next one. Returns its id, or nothing without a group."""
+    def _launch_by_group(self, text: str, name: str) -> Plan:
+        """Have a lost host's Auto Scaling group launch its replacement. Return the IDs, or none without a group."""
         own = {"AutoScalingGroupName": name}
 
         def members(answer: Answer) -> list[str]:
             instances = [each for group in answer["AutoScalingGroups"] for each in group["Instances"]]
-            return [each["InstanceId"] for each in instances if each["LifecycleState"] in STARTED]
+            return [each["InstanceId"] for each in instances if each["LifecycleState"] in STARTED_STATES]
 
-        asked = Step(text, "autoscaling", "describe_auto_scaling_groups", {"AutoScalingGroupNames": [name]})
-        found = yield asked
+        describe = Step(text, "autoscaling", "describe_auto_scaling_groups", {"AutoScalingGroupNames": [name]})
+        found = yield describe
         if not found.get("AutoScalingGroups"):
             return []
         if not members(found) and not found["AutoScalingGroups"][0]["DesiredCapacity"]:
             yield Step(text, "autoscaling", "set_desired_capacity", {**own, "DesiredCapacity": 1})
-        found = yield asked._replace(until=lambda answer: bool(members(answer)), seconds=self.wanted["timeout"])
+        found = yield describe._replace(until=lambda answer: bool(members(answer)), seconds=self.wanted["timeout"])
         if members(found):
             return members(found)
-        told = yield Step(text, "autoscaling", "describe_scaling_activities", {**own, "MaxRecords": 1})
-        why = next((each.get("StatusMessage") for each in told["Activities"]), "") or "AWS gives no reason"
+        history = yield Step(text, "autoscaling", "describe_scaling_activities", {**own, "MaxRecords": 1})
+        why = next((each.get("StatusMessage") for each in history["Activities"]), "") or "AWS gives no reason"
         raise Refused(
             f"The Auto Scaling group {name} has not started the host: {why.rstrip('.')}. If it can't, delete it (aws"
             f" autoscaling delete-auto-scaling-group --force-delete --auto-scaling-group-name {name}) and run this"
@@ -116,7 +119,7 @@ class Hosts:
         )
 
     def _options(self, name: str, subnet: str, group: str, is_dry_run: bool) -> dict[str, Any]:
-        """Those of the module nat_host. At a rehearsal, the profile, the group and a new key pair may not exist."""
+        """Return launch options as nat_host takes them. In a dry run, the profile, group and key may not exist yet."""
         wanted, image = self.wanted, self.account.image
         has_key = wanted["use_key"] and not (is_dry_run and self.account.public_key)
         return {
@@ -133,7 +136,7 @@ class Hosts:
             "encrypted_device": image["RootDeviceName"] if wanted["encrypt_volumes"] else None,
             "metadata_options": camel_dict_to_snake_dict(METADATA),
             "tags": wanted["tags"],
-            # By it the interfaces for the clients are found, and the host's own is none.
+            # The cluster's tag identifies the forwarding ENIs, so the primary ENI must not get it.
             "instance_tags": {TAG: self.pair.name},
             "interface_tags": {HOST_TAG: self.pair.name, "Name": name + HOST_SUFFIX},
         }
@@ -141,90 +144,91 @@ class Hosts:
     @property
     def profile_arn(self) -> str:
         account, path = self.pair.found["account"]["Account"], self.account.role_path or "/"
-        made = f"arn:{self.account.partition}:iam::{account}:instance-profile{path}{self.pair.iam_name}"
-        return str(self.pair.found["role"]["profile"].get("Arn", made))
+        expected = f"arn:{self.account.partition}:iam::{account}:instance-profile{path}{self.pair.iam_name}"
+        return str(self.pair.found["role"]["profile"].get("Arn", expected))
 
-    # --- to change them
+    # --- updating
 
     def change(self) -> list[Step]:
-        """Start those that are stopped, and close their metadata service."""
+        """Return the steps that start stopped instances and enforce the metadata options."""
         steps = []
         for name, each in self.pair.instances.items():
             own, options = {"InstanceId": each["InstanceId"]}, each.get("MetadataOptions", {})
             if each["State"]["Name"] in ("stopping", "stopped"):
                 text, ids = f"start {name}, which is stopped", {"InstanceIds": [each["InstanceId"]]}
-                patient = {"awaits": ["IncorrectInstanceState"], "seconds": self.wanted["timeout"]}
-                steps.append(Step(text, "ec2", "start_instances", ids, **patient))
+                retry = {"awaits": ["IncorrectInstanceState"], "seconds": self.wanted["timeout"]}
+                steps.append(Step(text, "ec2", "start_instances", ids, **retry))
             if not METADATA.items() <= options.items():
-                text = f"close the metadata service of {name} to IMDSv1 and the network"
+                text = f"require IMDSv2 with a hop limit of 1 on {name}"
                 steps.append(Step(text, "ec2", "modify_instance_metadata_options", {**own, **METADATA}))
         return steps
 
-    # --- to wait for them
+    # --- waiting
 
     def run(self, instance: Raw) -> bool:
+        """Return whether an instance is running and has its address."""
         return instance["State"]["Name"] == "running" and bool(instance.get(self._address))
 
-    def wait(self, made: Sequence[str]) -> Plan:
-        """Returns the hosts by their names, once all run. made: the ids of new ones."""
+    def wait(self, launched: Sequence[str]) -> Plan:
+        """Wait until all hosts are running and return them by name. `launched` has the IDs of the new instances."""
 
-        def ended(answer: Answer) -> list[Raw]:
-            """New ones that are no more: EC2 takes an instance in before it knows whether it can start it."""
-            return [each for each in instances_in(answer) if each["InstanceId"] in made and not is_live(each)]
+        def failed(answer: Answer) -> list[Raw]:
+            """Return the new instances that have terminated: EC2 accepts a launch that may still fail."""
+            return [each for each in instances_in(answer) if each["InstanceId"] in launched and not is_live(each)]
 
-        def living(answer: Answer) -> dict[str, Raw]:
+        def live(answer: Answer) -> dict[str, Raw]:
             own = [each for each in instances_in(answer) if is_live(each)]
             return {
                 name_of(each): each for each in own if each.get("IamInstanceProfile", {}).get("Arn") == self.profile_arn
             }
 
         def are_all_running(answer: Answer) -> bool:
-            return len([*filter(self.run, living(answer).values())]) == len(self.pair.host_names)
+            return len([*filter(self.run, live(answer).values())]) == len(self.pair.host_names)
 
         answer = yield query(
             "describe_instances",
             {f"tag:{TAG}": self.pair.name},
-            until=lambda answer: bool(ended(answer)) or are_all_running(answer),
+            until=lambda answer: bool(failed(answer)) or are_all_running(answer),
             seconds=self.wanted["timeout"],
         )
-        if ended(answer):
-            told = (
+        if failed(answer):
+            details = (
                 f"{name_of(each)} ({each['InstanceId']}) before it ran"
                 f" ({each.get('StateReason', {}).get('Message', 'no reason given')})"
-                for each in ended(answer)
+                for each in failed(answer)
             )
             raise Refused(
-                f"EC2 ended {', '.join(told)}. The usual causes are a KMS key for the volumes that the caller may not"
-                " use, and a quota."
+                f"EC2 terminated {', '.join(details)}. The usual causes are a KMS key for the volumes that the caller"
+                " may not use, and a quota."
             )
         if answer and not are_all_running(answer):
-            raise Refused(self._not_running(living(answer)))
-        return living(answer)
+            raise Refused(self._not_running(live(answer)))
+        return live(answer)
 
-    def _not_running(self, living: Mapping[str, Raw]) -> str:
+    def _not_running(self, live: Mapping[str, Raw]) -> str:
         seen = "; ".join(
             f"{name} ({each['InstanceId']}) is {each['State']['Name']}, address {each.get(self._address) or 'none'}"
-            for name, each in living.items()
+            for name, each in live.items()
         )
-        held_back = [
-            name for name, each in living.items() if not each.get(self._address) and len(each["NetworkInterfaces"]) > 1
+        with_two_enis = [
+            name for name, each in live.items() if not each.get(self._address) and len(each["NetworkInterfaces"]) > 1
         ]
         hint = (
             " EC2 gives no public address to an instance that starts with two interfaces: detach the second one of"
-            f" {' and '.join(held_back)}, stop the instance and run this again."
+            f" {' and '.join(with_two_enis)}, stop the instance and run this again."
         )
         kind = "public" if self._address == "PublicIpAddress" else "private"
         return (
             f"The hosts did not run with a {kind} address each within {self.wanted['timeout']} s. Last seen:"
-            f" {seen or 'no instance'}.{hint if held_back else ''}"
+            f" {seen or 'no instance'}.{hint if with_two_enis else ''}"
         )
 
 
-# --- what is wrong with them
+# --- preflight checks
 
 
-def _other_type(account: Account) -> str:
-    """Said of a host if none has the type that is wanted. If one has it, the others' turn has not come yet."""
+def _type_mismatch(account: Account) -> str:
+    """Return a message if no host has the configured type. If one has it, a rolling change is in progress."""
     wanted, types = account.pair.wanted["instance_type"], account.pair.instances
     if account.missing or wanted in [each["InstanceType"] for each in types.values()]:
         return ""
@@ -233,19 +237,18 @@ def _other_type(account: Account) -> str:
 
 
 def _is_type_changed_by_groups(account: Account) -> bool:
-    """The image of a host's disk is for its own architecture."""
+    """Return whether Auto Scaling can apply the new type. A host's AMI runs only on the same architecture."""
     hosts = account.pair.instances.values()
     return bool(account.pair.groups) and all(each.get("Architecture") in account.architectures for each in hosts)
 
 
 def problems(account: Account) -> Iterator[str]:
     pair, wanted = account.pair, account.pair.wanted["instance_type"]
-    strangers = [name for name in pair.instances if name not in pair.host_names]
-    if strangers:
+    unlisted = [name for name in pair.instances if name not in pair.host_names]
+    if unlisted:
         yield (
-            f"These instances belong to the pair by their tag, but not to provision_hosts: {', '.join(strangers)}."
-            " Set provision_hosts to the names that exist. To remove the last host of the list, set its state to"
-            " absent."
+            f"These instances have the cluster's tag, but are not in provision_hosts: {', '.join(unlisted)}. Set"
+            " provision_hosts to the names that exist. To remove the last host of the list, set its state to absent."
         )
     running = [name for name, each in pair.instances.items() if each["State"]["Name"] == "running"]
     idle = [name for name in pair.host_names if name not in running]
@@ -254,10 +257,10 @@ def problems(account: Account) -> Iterator[str]:
             f"{' and '.join(pair.leaving)} can't be removed (state: absent) while {' and '.join(idle)} doesn't run,"
             " because it may serve that host's clients. Run this first with all hosts present."
         )
-    if _other_type(account) and not _is_type_changed_by_groups(account):
-        end = "end one host with its Auto Scaling group" if pair.groups_by_host else "terminate one host"
+    if _type_mismatch(account) and not _is_type_changed_by_groups(account):
+        end = "delete one host with its Auto Scaling group" if pair.groups_by_host else "terminate one host"
         yield (
-            f"{_other_type(account)}, and a change of type stops a host: set the variable back, or {end} after the"
+            f"{_type_mismatch(account)}, and a change of type stops a host: set the variable back, or {end} after the"
             " other and run this again each time."
         )
     if not account.instance_type:
@@ -265,14 +268,14 @@ def problems(account: Account) -> Iterator[str]:
         return
     yield from account.zones.instance_type_problems(wanted, account.missing)
     network = account.instance_type["NetworkInfo"]
-    (needed, reason), most = pair.addresses_needed, network["Ipv4AddressesPerInterface"]
-    if needed > most:  # with one more, EC2 attaches the interface to none of them
+    (needed, reason), limit = pair.addresses_needed, network["Ipv4AddressesPerInterface"]
+    if needed > limit:  # with one more, EC2 attaches the interface to none of them
         yield (
-            f"{reason}, and an interface of a {wanted} (provision_instance_type) has {most} private addresses at most."
+            f"{reason}, and an interface of a {wanted} (provision_instance_type) has {limit} private addresses at most."
         )
     if not account.missing:
         return
-    yield from _image(account)
+    yield from _image_problems(account)
     modes = [each.get("mode") for each in pair.network["encryption_controls"] or ()]
     if "enforce" in modes and not network["EncryptionInTransitSupported"]:
         yield (
@@ -281,12 +284,12 @@ def problems(account: Account) -> Iterator[str]:
         )
     if network["MaximumNetworkInterfaces"] < INTERFACES_NEEDED:
         yield (
-            f"{wanted} (provision_instance_type) takes {network['MaximumNetworkInterfaces']} network interfaces; a"
+            f"{wanted} (provision_instance_type) supports {network['MaximumNetworkInterfaces']} network interfaces; a"
             f" NAT host needs {INTERFACES_NEEDED}."
         )
 
 
-def _image(account: Account) -> Iterator[str]:
+def _image_problems(account: Account) -> Iterator[str]:
     wanted, image = account.pair.wanted, account.image
     if not account.instance_type:
         return
@@ -309,14 +312,14 @@ def _image(account: Account) -> Iterator[str]:
 
 
 def warnings(account: Account) -> Iterator[str]:
-    if _other_type(account) and _is_type_changed_by_groups(account):
+    if _type_mismatch(account) and _is_type_changed_by_groups(account):
         yield (
-            f"{_other_type(account)}. Once this run has ended, terminate one host after the other, each while the"
-            " others serve: AWS starts it anew with that type."
+            f"{_type_mismatch(account)}. Once this run has ended, terminate one host after the other, each while the"
+            " others are running: Auto Scaling relaunches it with that type."
         )
 
 
-# --- to remove them
+# --- teardown
 
 
 def terminate(found: TeardownScope) -> Iterator[Step]:
@@ -330,4 +333,4 @@ def blockers(found: TeardownScope) -> Iterator[str]:
             command = (
                 f"aws ec2 modify-instance-attribute --instance-id {instance['InstanceId']} {PROTECTION[attribute]}"
             )
-            yield f"{describe_instance(instance)} is protected by {attribute}, which `{command}` ends"
+            yield f"{describe_instance(instance)} is protected by {attribute}, which `{command}` disables"

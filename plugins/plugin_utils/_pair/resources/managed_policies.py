@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The managed policies of the hosts' role that the user names. No I/O. PRIVATE to the collection.
+"""Decide which managed policies iam_role.py attaches to the instances' role. No I/O. PRIVATE to the collection.
 
-Others may attach some, too, as Systems Manager does, and those stay. So a tag of the role remembers which ones are the
-user's. It has a short hash of each ARN, because a tag has room for 256 characters.
+A policy removed from provision_managed_policies must be detached, but one attached by another tool, such as Systems
+Manager, must stay. A tag on the role therefore records the policies that came from the variable. It holds a short hash
+of each ARN, because a tag value is limited to 256 characters.
 """
 
 from __future__ import annotations
@@ -19,20 +20,20 @@ TAG = "evernat:policies"
 
 
 class Policies(NamedTuple):
-    attached: Sequence[str]  # all that the role is to have
-    ends: bool  # whether it has others, which go
+    attached: Sequence[str]  # the ARNs of all policies that the role should have
+    ends: bool  # whether any policy must be detached
     tags: Mapping[str, str]
 
 
 def plan(wanted: Sequence[str], found: Mapping[str, Any]) -> Policies:
-    """found: the role, as Iam.role tells of it."""
-    remembered = tags_of(found["role"]).get(TAG)
+    """Return the desired policies and tag. `wanted` lists the configured ARNs; `found` is the result of Iam.role()."""
+    recorded = tags_of(found["role"]).get(TAG)
     before = found.get("managed", [])
-    gone = [arn for arn in before if arn not in wanted and _mark(arn) in (remembered or "").split()]
-    kept = [arn for arn in before if arn not in gone]
-    tags = {TAG: " ".join(sorted(map(_mark, wanted)))} if wanted or remembered is not None else {}
-    return Policies([*kept, *(arn for arn in wanted if arn not in kept)], bool(gone), tags)
+    detached = [arn for arn in before if arn not in wanted and _short_hash(arn) in (recorded or "").split()]
+    kept = [arn for arn in before if arn not in detached]
+    tags = {TAG: " ".join(sorted(map(_short_hash, wanted)))} if wanted or recorded is not None else {}
+    return Policies([*kept, *(arn for arn in wanted if arn not in kept)], bool(detached), tags)
 
 
-def _mark(arn: str) -> str:
+def _short_hash(arn: str) -> str:
     return hashlib.sha256(arn.encode()).hexdigest()[:8]

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The clients' default routes: how they come to the pair, and back. No I/O. PRIVATE to the collection."""
+"""Plan the changes to the default routes of the client route tables.
+
+The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import default_route_problem
 
 Raw = Mapping[str, Any]
-# What a route may lead to, by the names that reading and replacing share. Of an instance EC2 names the interface too.
+# Route target keys common to DescribeRouteTables and ReplaceRoute. InstanceId is not needed, because EC2 also returns
+# the ENI of an instance target.
 TARGETS = (
     "NetworkInterfaceId", "NatGatewayId", "TransitGatewayId", "GatewayId", "VpcPeeringConnectionId", "LocalGatewayId",
     "CarrierGatewayId", "CoreNetworkArn",
@@ -24,7 +28,7 @@ TARGETS = (
 
 
 def set_default_route(text: str, table: str, **target: str) -> Plan:
-    """Have a table's default route lead to this target, whatever it has."""
+    """Create or replace a table's default route. `text` labels the steps in the output."""
     route = {"RouteTableId": table, "DestinationCidrBlock": EVERYWHERE, **target}
     answer = yield Step(text, "ec2", "create_route", route, tolerates=["RouteAlreadyExists"])
     if answer.get("code"):
@@ -32,7 +36,7 @@ def set_default_route(text: str, table: str, **target: str) -> Plan:
 
 
 def problems(account: Account) -> Iterator[str]:
-    """Whether the clients' default routes may be set."""
+    """Yield an error for each existing default route that must not be replaced without the user's consent."""
     pair = account.pair
     if pair.wanted["replace_default_routes"] or pair.owner:
         return
@@ -44,13 +48,16 @@ def problems(account: Account) -> Iterator[str]:
                 yield f"{problem} Set provision_replace_default_routes=true to replace it."
 
 
-# --- to remove them
+# --- teardown
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
-    """A host that was left alone for a moment may have taken back clients whose routes had led elsewhere already."""
+    """Delete the default routes that point to the cluster, or restore the target that they had before teardown.
+
+    The last host to shut down may have taken back routes that the user had already pointed elsewhere.
+    """
     own = before.interface_ids()
-    elsewhere = {table: route for table, route in _defaults(before) if route.get("NetworkInterfaceId") not in own}
+    elsewhere = {table: route for table, route in _default_routes(before) if route.get("NetworkInterfaceId") not in own}
     for table in tables_routed_to(found, own):
         wanted = {"RouteTableId": table, "DestinationCidrBlock": EVERYWHERE}
         target = next((key for key in TARGETS if elsewhere.get(table, {}).get(key)), None)
@@ -61,11 +68,11 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 
 
 def tables_routed_to(found: TeardownScope, interface_ids: set[str]) -> list[str]:
-    """The tables whose default route leads to one of these interfaces."""
-    return [table for table, route in _defaults(found) if route.get("NetworkInterfaceId") in interface_ids]
+    """Return the route tables whose default route points to one of these ENIs."""
+    return [table for table, route in _default_routes(found) if route.get("NetworkInterfaceId") in interface_ids]
 
 
-def _defaults(found: TeardownScope) -> Iterator[tuple[str, Raw]]:
+def _default_routes(found: TeardownScope) -> Iterator[tuple[str, Raw]]:
     for table in found.all_tables:
         route = default_route(table["Routes"])
         if route:

@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The security groups of a pair: the rules that they need, and how they get them. No I/O. PRIVATE to the collection.
+"""Define the rules of a cluster's two security groups, and plan their creation, update and deletion.
 
-There are two: what clients may send to the interface is none of the hosts' own business, and the cluster's traffic none
-of the interface's.
+NAME-hosts admits SSH, monitoring and cluster traffic to the instances. NAME-nat admits client traffic to the forwarding
+ENIs. They are separate so that neither admits the other's traffic. The provisioning plans, the preflight checks and
+teardown call this module. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -26,18 +27,19 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 Raw = Mapping[str, Any]
+# The response key and API call with which teardown finds these resources by tag.
 TAGGED = {"SecurityGroups": "describe_security_groups"}
 EVERYWHERE = ("0.0.0.0/0",)
-OWN_GROUP = ("",)
+OWN_GROUP = ("",)  # as a rule's source: the group that contains the rule
 Key = tuple[str, "int | None", "int | None", str]  # protocol, ports and source of a rule
-# What EC2 calls the sources of a rule, and the name of each.
+# The source lists of a rule in the EC2 API, and the key that identifies an entry of each.
 SOURCES = {
     "IpRanges": "CidrIp",
     "Ipv6Ranges": "CidrIpv6",
     "UserIdGroupPairs": "GroupId",
     "PrefixListIds": "PrefixListId",
 }
-FULL = "RulesPerSecurityGroupLimitExceeded"
+QUOTA_ERROR = "RulesPerSecurityGroupLimitExceeded"
 
 
 class Rule(NamedTuple):
@@ -52,29 +54,29 @@ class Group(NamedTuple):
     name: str
     about: str
     vpc_id: str
-    rules: Sequence[Rule]  # what it lets in, and nothing else
-    out: Sequence[Rule] = ()  # what it lets out. Without it, that is left as it is
+    rules: Sequence[Rule]  # the complete inbound rules
+    out: Sequence[Rule] = ()  # the outbound rules; left unchanged if empty
 
 
-# AWS keeps the state of a tracked flow with the attachment, where nobody can replicate it: after a move it may drop
-# what belongs to a flow that it does not know. So nothing but ICMP is tracked (AWS always tracks that, and ICMP errors
-# about flows that it does not track need rules of their own: without them there is no path MTU discovery). What comes
-# in unasked is dropped by the hosts' own rules (role router): to the interface's address only echo requests and answers
-# get in, and only clients' connections are forwarded.
+# AWS stores the state of a tracked flow with the ENI attachment, where it cannot be replicated, so it may drop existing
+# flows after a failover. Rules open to 0.0.0.0/0 make TCP and UDP untracked. ICMP is always tracked, and ICMP errors
+# about untracked flows need their own rules, without which path MTU discovery fails. The instances' firewall (router
+# role) drops unsolicited traffic: the ENI's address accepts only echo requests and replies, and only client connections
+# are forwarded.
 UNTRACKED = (
     Rule("untracked flows", "tcp", 0, 65535, EVERYWHERE),
     Rule("untracked flows", "udp", 0, 65535, EVERYWHERE),
     Rule("unreachable, and path MTU discovery", "icmp", 3, -1, EVERYWHERE),
     Rule("time exceeded", "icmp", 11, -1, EVERYWHERE),
 )
-SYNC_PORT = 3780  # of the first two hosts. Each further two neighbours have the next one
+SYNC_PORT = 3780  # conntrackd port of the first two hosts; each further link in the ring uses the next port
 TUNNEL = Rule("packets of clients that the other host serves", "udp", 4789, 4789, OWN_GROUP)
 MONITORED_PORTS = (9100, 9664)
-SSH, USERS = "ssh", "provision_open_ports"  # descriptions of rules
+SSH, OPEN_PORTS = "ssh", "provision_open_ports"  # descriptions of rules
 EGRESS_RULES = [Rule("", "-1", None, None, EVERYWHERE)]
 
 
-def _between_hosts(wanted: Raw) -> tuple[Rule, ...]:
+def _cluster_rules(wanted: Raw) -> tuple[Rule, ...]:
     hosts = len(wanted["hosts"])
     last = SYNC_PORT + (hosts - 1 if hosts > 2 else 0)
     return (
@@ -87,27 +89,27 @@ def _between_hosts(wanted: Raw) -> tuple[Rule, ...]:
 def host_rules(wanted: Raw, admin_cidrs: Sequence[str]) -> list[Rule]:
     monitors, ssh = wanted["monitoring_cidrs"], wanted["ssh_port"]
     return [
-        Rule(SSH, "tcp", ssh, ssh, merged_cidrs(admin_cidrs, _room_for_admins(wanted))),
-        *_between_hosts(wanted),
+        Rule(SSH, "tcp", ssh, ssh, merged_cidrs(admin_cidrs, _max_admin_rules(wanted))),
+        *_cluster_rules(wanted),
         *(Rule("Prometheus", "tcp", port, port, monitors) for port in MONITORED_PORTS if monitors),
-        *_of_user(wanted),
+        *_open_port_rules(wanted),
     ]
 
 
-def _of_user(wanted: Raw) -> list[Rule]:
-    """Ports that the user has opened. A rule has either networks or one group as its source."""
+def _open_port_rules(wanted: Raw) -> list[Rule]:
+    """Return the rules for provision_open_ports. A rule's source is either a list of CIDRs or one group."""
     rules = []
     for opened in wanted["open_ports"]:
         port, sources = opened["port"], opened["sources"]
         named = [source for source in sources if source.startswith("sg-")]
         cidrs = [source for source in sources if source not in named]
         kinds = [*([source] for source in named), *([cidrs] if cidrs else [])]
-        rules += [Rule(USERS, opened.get("protocol") or "tcp", port, port, kind) for kind in kinds]
+        rules += [Rule(OPEN_PORTS, opened.get("protocol") or "tcp", port, port, kind) for kind in kinds]
     return rules
 
 
 def admin_cidrs(group: Raw) -> list[str]:
-    """The networks from which the hosts' group lets ssh in, whatever its port."""
+    """Return the CIDRs from which the hosts' group allows SSH, on any port."""
     return [
         each["CidrIp"]
         for permission in group.get("IpPermissions", [])
@@ -117,17 +119,17 @@ def admin_cidrs(group: Raw) -> list[str]:
 
 
 def interface_rules(wanted: Raw, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]) -> list[Rule]:
-    """served: the clients that the group lets in already."""
-    about_echo = "echo from the hosts, by which the other one knows that the interface is served"
+    """Return the inbound rules of the forwarding ENIs. `served` lists the client CIDRs that are already allowed."""
+    description = "echo from the hosts, by which the other one knows that the interface is served"
     return [
-        Rule("clients", "-1", None, None, merged_cidrs(client_cidrs, _room_for_clients(wanted, served))),
-        Rule(about_echo, "icmp", 8, -1, [hosts_group]),
+        Rule("clients", "-1", None, None, merged_cidrs(client_cidrs, _max_client_rules(wanted, served))),
+        Rule(description, "icmp", 8, -1, [hosts_group]),
         *(UNTRACKED if wanted["untracked_flows"] else ()),
     ]
 
 
 def served_cidrs(group: Raw) -> list[str]:
-    """The clients that the interface's group lets in."""
+    """Return the client CIDRs that the forwarding ENIs' group allows."""
     return [
         each["CidrIp"]
         for permission in group.get("IpPermissions", [])
@@ -137,83 +139,84 @@ def served_cidrs(group: Raw) -> list[str]:
 
 
 def problems(wanted: Raw, admin_cidrs: Sequence[str], client_cidrs: Sequence[str], served: Sequence[str]) -> list[str]:
-    """One sentence if there are more networks than a group takes rules."""
-    for_clients, for_admins = _room_for_clients(wanted, served), _room_for_admins(wanted)
-    clients, admins = len(merged_cidrs(client_cidrs, for_clients)), len(merged_cidrs(admin_cidrs, for_admins))
+    """Return an error if the networks need more rules than a security group can hold."""
+    max_clients, max_admins = _max_client_rules(wanted, served), _max_admin_rules(wanted)
+    clients, admins = len(merged_cidrs(client_cidrs, max_clients)), len(merged_cidrs(admin_cidrs, max_admins))
     found = []
-    if clients > for_clients:
+    if clients > max_clients:
         found.append(
-            f"The clients are {clients} networks, after neighbours were merged (provision_client_cidrs), and the"
-            f" security group of the interface takes {for_clients} beside its own rules."
+            f"There are {clients} client networks after merging adjacent ones (provision_client_cidrs), and the"
+            f" security group of the ENI has room for {max_clients} besides its own rules."
         )
-    if admins > for_admins:
+    if admins > max_admins:
         found.append(
-            f"The hosts accept ssh from {admins} networks (provision_admin_cidrs), and their security group takes"
-            f" {max(0, for_admins)} beside its own rules and those for provision_monitoring_cidrs and"
+            f"The hosts accept ssh from {admins} networks (provision_admin_cidrs), and their security group has room"
+            f" for {max(0, max_admins)} besides its own rules and those for provision_monitoring_cidrs and"
             " provision_open_ports."
         )
     quota = (
-        f"A group takes {wanted['rules_per_group']} rules, by AWS's quota \"Inbound or outbound rules per security"
-        ' group". Name larger networks, or have AWS raise the quota and set provision_rules_per_group to it.'
+        f"A group holds {wanted['rules_per_group']} rules, by AWS's quota"
+        ' "Inbound or outbound rules per security group". Name larger networks, or have AWS raise the quota and set'
+        " provision_rules_per_group to it."
     )
     return [" ".join([*found, quota])] if found else []
 
 
-def _room_for_admins(wanted: Raw) -> int:
-    of_user = sum(len(rule.sources) for rule in _of_user(wanted))
-    others = len(_between_hosts(wanted)) + 1 + len(MONITORED_PORTS) * len(wanted["monitoring_cidrs"]) + of_user
+def _max_admin_rules(wanted: Raw) -> int:
+    open_ports = sum(len(rule.sources) for rule in _open_port_rules(wanted))
+    others = len(_cluster_rules(wanted)) + 1 + len(MONITORED_PORTS) * len(wanted["monitoring_cidrs"]) + open_ports
     return int(wanted["rules_per_group"]) - others
 
 
-def _room_for_clients(wanted: Raw, served: Sequence[str]) -> int:
-    """What the group has shows that it takes so many."""
+def _max_client_rules(wanted: Raw, served: Sequence[str]) -> int:
+    """Return the number of rules available for clients. The existing rules prove that at least that many fit."""
     others = 1 + (len(UNTRACKED) if wanted["untracked_flows"] else 0)
     return max(int(wanted["rules_per_group"]) - others, len(served))
 
 
-def merged_cidrs(cidrs: Sequence[str], most: int) -> list[str]:
-    """The CIDRs, with neighbours as one if there are more than `most`."""
-    if len(set(cidrs)) <= int(most):
+def merged_cidrs(cidrs: Sequence[str], limit: int) -> list[str]:
+    """Return the CIDRs, merging adjacent ones if there are more than `limit`."""
+    if len(set(cidrs)) <= int(limit):
         return list(cidrs)
     return [str(cidr) for cidr in ipaddress.collapse_addresses(map(ipaddress.IPv4Network, cidrs))]
 
 
-# --- to make and change them
+# --- creating and updating
 
 
 def plan(found: Raw, wanted: Group, tags: Mapping[str, str]) -> Plan:
-    """Make a group, or change what differs. Returns its id.
+    """Create or update a security group and return its ID.
 
-    Rules that are wanted stay all the time, and new ones come before others go. So no client is cut off.
+    Desired rules stay in place, and new rules are added before old ones are revoked, so no client loses access.
     """
     surplus = _surplus(found.get("IpPermissions", []), wanted.rules, found.get("GroupId", ""))
-    closed = f", which no longer lets in {' and '.join(map(_written, surplus))}" if surplus else ""
-    text = f"{'change' if found else 'make'} the security group {wanted.name}{closed}"
+    closed = f", which no longer allows {' and '.join(map(_format_rule, surplus))}" if surplus else ""
+    text = f"{'change' if found else 'create'} the security group {wanted.name}{closed}"
     tags = {**tags, "Name": wanted.name}
     if found:
         missing = {"Resources": [found["GroupId"]], "Tags": tag_list(missing_tags(found, tags))}
         yield [Step(text, "ec2", "create_tags", missing)] if missing["Tags"] else []
     else:
-        made = {"GroupName": wanted.name, "Description": wanted.about, "VpcId": wanted.vpc_id}
+        group = {"GroupName": wanted.name, "Description": wanted.about, "VpcId": wanted.vpc_id}
         more = {"TagSpecifications": tag_specifications(tags, "security-group")}
-        # It is there already if the answer to a first call was lost.
-        yield Step(text, "ec2", "create_security_group", {**made, **more}, tolerates=["InvalidGroup.Duplicate"])
+        # A retry finds the group already there if the first response was lost.
+        yield Step(text, "ec2", "create_security_group", {**group, **more}, tolerates=["InvalidGroup.Duplicate"])
         named = {"group-name": wanted.name, "vpc-id": wanted.vpc_id}
         answer = yield query("describe_security_groups", named, until=lambda answer: bool(answer["SecurityGroups"]))
         found = next(iter(answer.get("SecurityGroups", [])), {})
     group_id = found.get("GroupId", "")
-    yield from _let(text, group_id, "ingress", found.get("IpPermissions", []), wanted.rules)
+    yield from _sync_rules(text, group_id, "ingress", found.get("IpPermissions", []), wanted.rules)
     if wanted.out:
-        yield from _let(text, group_id, "egress", found.get("IpPermissionsEgress", []), wanted.out)
+        yield from _sync_rules(text, group_id, "egress", found.get("IpPermissionsEgress", []), wanted.out)
     return group_id
 
 
-def _let(text: str, group_id: str, direction: str, permissions: Sequence[Raw], rules: Sequence[Rule]) -> Plan:
-    """Have these rules, and no others. direction: ingress or egress."""
+def _sync_rules(text: str, group_id: str, direction: str, permissions: Sequence[Raw], rules: Sequence[Rule]) -> Plan:
+    """Make `rules` the group's only rules in one direction, "ingress" or "egress"."""
     found, wanted = _by_source(permissions), _by_source(_permissions(rules, group_id))
     missing = [wanted[key] for key in wanted if key not in found]
     surplus = [found[key] for key in found if key not in wanted]
-    renamed = [wanted[key] for key in wanted if key in found and _about(found[key]) != _about(wanted[key])]
+    renamed = [wanted[key] for key in wanted if key in found and _description(found[key]) != _description(wanted[key])]
 
     def call(operation: str, permissions: Sequence[Raw], *tolerated: str) -> Step:
         return Step(
@@ -226,17 +229,17 @@ def _let(text: str, group_id: str, direction: str, permissions: Sequence[Raw], r
 
     answer: Raw = {}
     if missing:
-        answer = yield call("authorize_security_group", missing, "InvalidPermission.Duplicate", FULL)
+        answer = yield call("authorize_security_group", missing, "InvalidPermission.Duplicate", QUOTA_ERROR)
     if surplus:
         yield call("revoke_security_group", surplus, "InvalidPermission.NotFound")
-    if answer.get("code") == FULL:
+    if answer.get("code") == QUOTA_ERROR:
         yield call("authorize_security_group", missing)
     if renamed:
         yield call("update_security_group_rule_descriptions", renamed)
 
 
 def _permissions(rules: Sequence[Rule], own_id: str) -> Iterator[Raw]:
-    """Rules in EC2's form, one for each source."""
+    """Yield the rules in EC2's format, one per source."""
     for rule in rules:
         ports = {} if rule.first is None else {"FromPort": rule.first, "ToPort": rule.last}
         about = {"Description": rule.description} if rule.description else {}
@@ -246,7 +249,7 @@ def _permissions(rules: Sequence[Rule], own_id: str) -> Iterator[Raw]:
 
 
 def _by_source(permissions: Iterable[Raw]) -> dict[Key, Raw]:
-    """Each source by itself: EC2 puts those with the same ports together."""
+    """Split the permissions into one per source. EC2 groups the sources that have the same ports."""
     found: dict[Key, Raw] = {}
     for permission in permissions:
         ports = {key: permission[key] for key in ("IpProtocol", "FromPort", "ToPort") if key in permission}
@@ -257,7 +260,7 @@ def _by_source(permissions: Iterable[Raw]) -> dict[Key, Raw]:
     return found
 
 
-def _about(permission: Raw) -> str:
+def _description(permission: Raw) -> str:
     ((source,),) = (permission[kind] for kind in SOURCES if kind in permission)
     return str(source.get("Description", ""))
 
@@ -266,32 +269,32 @@ def _surplus(permissions: Sequence[Raw], rules: Sequence[Rule], own_id: str) -> 
     return sorted(_by_source(permissions).keys() - _by_source(_permissions(rules, own_id)).keys(), key=str)
 
 
-def _written(key: Key) -> str:
-    """As in "tcp 10050 from 10.0.9.0/24"."""
+def _format_rule(key: Key) -> str:
+    """Format a rule, for example as "tcp 10050 from 10.0.9.0/24"."""
     protocol, first, last, source = key
     ports = "" if first is None or first < 0 else f" {first}" if last in (first, -1) else f" {first}-{last}"
     return f"{'all' if protocol == '-1' else protocol}{ports} from {source}"
 
 
-# --- to remove them
+# --- teardown
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
-    """The interface's first: a rule of it names the other."""
+    """Delete the groups, NAME-nat first, because one of its rules references NAME-hosts."""
     groups = sorted(found.of("SecurityGroups"), key=lambda each: str(each["GroupName"]), reverse=True)
     yield from (ec2("delete_security_group", GroupId=each["GroupId"]) for each in groups)
 
 
 def blockers(found: TeardownScope) -> Iterator[str]:
-    """What others use of them."""
+    """Yield an error for each ENI or security group outside the cluster that uses one of its groups."""
     own = {each["GroupId"]: each["GroupName"] for each in found.of("SecurityGroups")}
     for interface in found.foreign_interfaces():
         used = [f"{each['GroupId']} ({own[each['GroupId']]})" for each in interface["Groups"] if each["GroupId"] in own]
         if used:
-            yield f"{describe_interface(interface)} has the pair's security group {' and '.join(used)}"
+            yield f"{describe_interface(interface)} has the cluster's security group {' and '.join(used)}"
     for group in found.referring_groups:
         if group["GroupId"] not in own:
-            yield f"a rule of {group['GroupId']} ({group['GroupName']}) names one of the pair's security groups"
+            yield f"a rule of {group['GroupId']} ({group['GroupName']}) references one of the cluster's security groups"
 
 
 def removal_summary(found: TeardownScope) -> Iterator[str]:

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What a removal finds of a pair, and its calls. No I/O. PRIVATE to the collection."""
+"""Hold the resources that teardown has discovered, and build its API calls.
+
+plan/teardown.py creates the TeardownScope and passes it to each resource module. No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
@@ -15,8 +18,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 
 Raw = Mapping[str, Any]
 
-TERMINATED_STATES = ("shutting-down", "terminated")  # the states of an instance that is going, or gone
-# Errors. Auto Scaling has one code for all that it refuses.
+TERMINATED_STATES = ("shutting-down", "terminated")  # instance states
+# Patterns of AWS errors that teardown ignores (ALREADY_GONE) or retries (IN_USE). Some include the message, because
+# Auto Scaling uses one error code for every rejection.
 ALREADY_GONE = (
     "*.NotFound", "*.NotFoundException", "*.NotAttached", "*.Unavailable", "NoSuchEntity",
     "ValidationError: *not found*",
@@ -29,26 +33,27 @@ IN_USE = (
 
 @dataclass(frozen=True)
 class TeardownScope:
-    """What AWS showed of a pair, or of a trial of it, in AWS's own form.
+    """The resources of a cluster, or of a run of the trial playbook on it, in boto3's format.
 
-    tags: by which something belongs to it, with the pair's name as their value.
-    own: what has one of these tags, by EC2's name of the kind.
+    name: the cluster's name.
+    tags: the tag keys that put a resource in scope if their value is that name.
+    own: the resources with such a tag, by EC2 response key, such as "Instances".
     """
 
     name: str
     tags: Sequence[str]
     own: Mapping[str, Sequence[Raw]]
-    users_addresses: Sequence[str] = ()  # which the user has named as his: addresses or allocation ids
+    users_addresses: Sequence[str] = ()  # user-supplied Elastic IPs, as addresses or allocation IDs
     role: Raw = field(default_factory=dict)
     profile: Raw = field(default_factory=dict)
-    retained_interfaces: Sequence[Raw] = ()  # the hosts' first interfaces, which wait for the next host
-    protected: Mapping[str, Sequence[str]] = field(default_factory=dict)  # instances, each with what protects it
-    all_tables: Sequence[Raw] = ()  # of the VPCs where the pair has interfaces
-    referring_groups: Sequence[Raw] = ()  # security groups with a rule that names one of the pair's
-    near: Sequence[Raw] = ()  # interfaces that have one of the pair's groups, or are in a VPC that was made for it
-    vpc_dependents: Sequence[tuple[str, Raw]] = ()  # what else is in such a VPC, each with its id
-    profile_users: Sequence[Raw] = ()  # instances that have the pair's instance profile
-    reverse_names: Mapping[str, str] = field(default_factory=dict)  # of Elastic IPs, by allocation id
+    retained_interfaces: Sequence[Raw] = ()  # primary ENIs retained for replacement instances
+    protected: Mapping[str, Sequence[str]] = field(default_factory=dict)  # protection attributes by instance ID
+    all_tables: Sequence[Raw] = ()  # route tables of the VPCs in which the cluster has ENIs
+    referring_groups: Sequence[Raw] = ()  # security groups whose rules reference one of the cluster's
+    near: Sequence[Raw] = ()  # ENIs that use one of the cluster's groups or are in a VPC created for it
+    vpc_dependents: Sequence[tuple[str, Raw]] = ()  # (ID, resource) for everything else in such a VPC
+    profile_users: Sequence[Raw] = ()  # instances with the cluster's instance profile
+    reverse_names: Mapping[str, str] = field(default_factory=dict)  # reverse DNS names by allocation ID
     terraform: Resources = field(default_factory=dict)  # has the same tags, but belongs to a Terraform cluster
 
     def of(self, kind: str) -> Sequence[Raw]:
@@ -64,14 +69,14 @@ class TeardownScope:
         return {each["NetworkInterfaceId"] for each in self.of("NetworkInterfaces")}
 
     def foreign_interfaces(self) -> list[Raw]:
-        """Interfaces near the pair that neither belong to it nor go with one of its hosts."""
+        """Return the ENIs in `near` that neither belong to the cluster nor are deleted with one of its instances."""
         hosts = {each["InstanceId"] for each in self.of("Instances")}
         kept = {each["NetworkInterfaceId"] for each in self.retained_interfaces}
         found = []
         for interface in self.near:
-            held = interface.get("Attachment") or {}
-            goes = held.get("InstanceId") in hosts and held.get("DeleteOnTermination")
-            if not (self.owns(interface) or goes or interface["NetworkInterfaceId"] in kept):
+            attachment = interface.get("Attachment") or {}
+            is_deleted = attachment.get("InstanceId") in hosts and attachment.get("DeleteOnTermination")
+            if not (self.owns(interface) or is_deleted or interface["NetworkInterfaceId"] in kept):
                 found.append(interface)
         return found
 
@@ -81,22 +86,22 @@ def ec2(operation: str, **parameters: Any) -> Step:
 
 
 def call(service: str, operation: str, parameters: Raw) -> Step:
-    """What is gone already is fine. What is in use may be so for a moment longer."""
+    """Return a teardown step that succeeds if the resource is already gone and retries while it is in use."""
     step = Step("", service, operation, parameters, tolerates=ALREADY_GONE, awaits=IN_USE)
     return step._replace(text=f"{operation.replace('_', ' ')} {target(step)}")
 
 
 def target(step: Step) -> str:
-    """What a call is about: its first parameter."""
+    """Return the resource that a step acts on, which is its first parameter."""
     value = next(iter(step.parameters.values()))
     return value if isinstance(value, str) else ", ".join(value)
 
 
-# --- names for the user
+# --- formatting for messages
 
 
 def join_words(items: Iterable[str]) -> str:
-    """As in "a, b and c"."""
+    """Join items as "a, b and c"."""
     *others, last = [str(item) for item in items]
     return f"{', '.join(others)} and {last}" if others else last
 
@@ -107,6 +112,6 @@ def describe_instance(instance: Raw) -> str:
 
 
 def describe_interface(interface: Raw) -> str:
-    """An interface by who has it, as far as that is told."""
+    """Return an ENI's ID with its instance or description, if it has either."""
     owner = (interface.get("Attachment") or {}).get("InstanceId") or interface.get("Description")
     return f"{interface['NetworkInterfaceId']} of {owner}" if owner else str(interface["NetworkInterfaceId"])

@@ -1,7 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How the network of a pair is made where the pair has one of its own. No I/O. PRIVATE to the collection."""
+"""Plan the creation and deletion of a dedicated VPC, with its subnets, route tables and internet gateway.
+
+plan/base.py uses this module if provision_network is set, and teardown removes what it created. No I/O. PRIVATE to the
+collection.
+"""
 
 from __future__ import annotations
 
@@ -22,13 +26,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 Raw = Mapping[str, Any]
 
 
+# The response keys and API calls with which teardown finds these resources by tag.
 TAGGED = {
     "Subnets": "describe_subnets",
     "RouteTables": "describe_route_tables",
     "InternetGateways": "describe_internet_gateways",
     "Vpcs": "describe_vpcs",
 }
-# What may be in a VPC: DeleteVpc wants all of it gone. Each with its list's name, its id's, and the filter for the VPC.
+# Resources that make DeleteVpc fail, as (API call, response key, ID key, name of the VPC filter).
 DEPENDENT_KINDS = (
     ("describe_subnets", "Subnets", "SubnetId", "vpc-id"),
     ("describe_route_tables", "RouteTables", "RouteTableId", "vpc-id"),
@@ -38,11 +43,11 @@ DEPENDENT_KINDS = (
     ("describe_internet_gateways", "InternetGateways", "InternetGatewayId", "attachment.vpc-id"),
     ("describe_vpn_gateways", "VpnGateways", "VpnGatewayId", "attachment.vpc-id"),
 )
-SHOWN = 5  # of many
+MAX_LISTED = 5  # resources in one message
 
 
 class Placement(NamedTuple):
-    """Where the pair is, and its clients. Empty where that is yet to be made."""
+    """The cluster's VPC, subnet and client route tables. An ID is empty until its resource exists."""
 
     vpc_id: str
     subnet_id: str
@@ -50,7 +55,7 @@ class Placement(NamedTuple):
 
 
 def steps(pair: Pair, tags: Mapping[str, str]) -> Plan:
-    """Returns the Place."""
+    """Create the missing parts of the network and return the Placement."""
     network = pair.wanted["network"]
     vpc_id = pair.vpc_id or (yield from _vpc(pair, tags))
     gateway = yield from _gateway(pair, vpc_id, tags)
@@ -64,49 +69,49 @@ def steps(pair: Pair, tags: Mapping[str, str]) -> Plan:
 
 
 def _vpc(pair: Pair, tags: Mapping[str, str]) -> Plan:
-    """Returns its id."""
+    """Create the VPC and return its ID."""
     cidr, named = pair.wanted["network"]["cidr"], {**tags, "Name": pair.name}
-    text = f"make the VPC {cidr}"
-    vpc = yield from _make(text, "vpc", {"CidrBlock": cidr}, named, {"cidr": cidr})
+    text = f"create the VPC {cidr}"
+    vpc = yield from _create(text, "vpc", {"CidrBlock": cidr}, named, {"cidr": cidr})
     yield Step(text, "ec2", "modify_vpc_attribute", {"VpcId": vpc, "EnableDnsHostnames": {"Value": True}})
     return vpc
 
 
 def _gateway(pair: Pair, vpc_id: str, tags: Mapping[str, str]) -> Plan:
-    """Returns its id. One that a run made and did not come to attach is taken, so that there are never two."""
+    """Ensure an attached internet gateway and return its ID. Reuse one that an interrupted run left unattached."""
     found = {each["InternetGatewayId"]: each["Attachments"] for each in pair.found["gateways"]}
     for gateway, attachments in found.items():
         if any(each.get("VpcId") == vpc_id for each in attachments):
             return gateway
-    text, named = "make its internet gateway", {**tags, "Name": pair.name}
-    gateway = next(iter(found), "") or (yield from _make(text, "internet-gateway", {}, named))
-    place = {"InternetGatewayId": gateway, "VpcId": vpc_id}
-    yield Step(text, "ec2", "attach_internet_gateway", place, tolerates=["Resource.AlreadyAssociated"])
+    text, named = "create its internet gateway", {**tags, "Name": pair.name}
+    gateway = next(iter(found), "") or (yield from _create(text, "internet-gateway", {}, named))
+    settings = {"InternetGatewayId": gateway, "VpcId": vpc_id}
+    yield Step(text, "ec2", "attach_internet_gateway", settings, tolerates=["Resource.AlreadyAssociated"])
     return gateway
 
 
 def _subnet(pair: Pair, vpc_id: str, cidr: str, kind: str, tags: Mapping[str, str]) -> Plan:
-    """Returns its id."""
+    """Create or update a subnet and return its ID."""
     named = {**tags, "Name": f"{pair.name}-{kind}"}
     found: Raw = next((each for each in tagged(pair.vpc["subnets"], named) if each["CidrBlock"] == cidr), {})
     if not found:
-        place = {"VpcId": vpc_id, "CidrBlock": cidr, "AvailabilityZone": pair.wanted["network"]["zone"]}
-        return (yield from _make(f"make the {kind} subnet {cidr}", "subnet", place, named, {"cidr-block": cidr}))
+        settings = {"VpcId": vpc_id, "CidrBlock": cidr, "AvailabilityZone": pair.wanted["network"]["zone"]}
+        return (yield from _create(f"create the {kind} subnet {cidr}", "subnet", settings, named, {"cidr-block": cidr}))
     own = {"SubnetId": found["SubnetId"]}
     if found.get("MapPublicIpOnLaunch"):
-        none = {**own, "MapPublicIpOnLaunch": {"Value": False}}
-        yield Step(f"change the {kind} subnet {cidr}", "ec2", "modify_subnet_attribute", none)
+        disabled = {**own, "MapPublicIpOnLaunch": {"Value": False}}
+        yield Step(f"change the {kind} subnet {cidr}", "ec2", "modify_subnet_attribute", disabled)
     return found["SubnetId"]
 
 
 def _table(
     pair: Pair, vpc_id: str, kind: str, subnets: Sequence[str], tags: Mapping[str, str], gateway: str = ""
 ) -> Plan:
-    """Returns its id. gateway: where its default route leads."""
+    """Create or update a route table and return its ID. `gateway` is the target of its default route."""
     named = {**tags, "Name": f"{pair.name}-{kind}"}
     found: Raw = next(iter(tagged(pair.vpc["tables"], named)), {})
-    text = f"{'change' if found else 'make'} the {kind} route table"
-    table = found.get("RouteTableId") or (yield from _make(text, "route-table", {"VpcId": vpc_id}, named))
+    text = f"{'change' if found else 'create'} the {kind} route table"
+    table = found.get("RouteTableId") or (yield from _create(text, "route-table", {"VpcId": vpc_id}, named))
     if gateway and not any(each.get("GatewayId", "").startswith("igw-") for each in found.get("Routes", [])):
         yield from set_default_route(text, table, GatewayId=gateway)
     used = {each.get("SubnetId") for each in found.get("Associations", [])}
@@ -118,26 +123,28 @@ def _table(
 
 
 def _associations(pair: Pair, subnet: str) -> Iterator[str]:
-    """With other tables: a subnet has one."""
+    """Return the IDs of a subnet's current route table associations. A subnet can have only one."""
     associations = (each for table in pair.vpc["tables"] for each in table.get("Associations", []))
     return (each["RouteTableAssociationId"] for each in associations if subnet and each.get("SubnetId") == subnet)
 
 
-def _make(text: str, kind: str, place: Raw, tags: Mapping[str, str], filters: Mapping[str, str] | None = None) -> Plan:
-    """Returns the id of a new object. kind: as in "route-table"."""
+def _create(
+    text: str, kind: str, settings: Raw, tags: Mapping[str, str], filters: Mapping[str, str] | None = None
+) -> Plan:
+    """Create a resource and return its ID. `kind` is an EC2 resource type, such as "route-table"."""
     name = kind.title().replace("-", "")
-    known = query(
+    lookup = query(
         f"describe_{kind.replace('-', '_')}s",
         {f"tag:{TAG}": tags[TAG], "tag:Name": tags["Name"], **(filters or {})},
         until=lambda answer: bool(answer[f"{name}s"]),
     )
-    wanted = {**place, "TagSpecifications": tag_specifications(tags, kind)}
-    answer = yield Step(text, "ec2", f"create_{kind.replace('-', '_')}", wanted, unless=known)
-    made: Raw = answer.get(name) or next(iter(answer.get(f"{name}s", [])), {})
-    return made.get(f"{name}Id", "")
+    wanted = {**settings, "TagSpecifications": tag_specifications(tags, kind)}
+    answer = yield Step(text, "ec2", f"create_{kind.replace('-', '_')}", wanted, unless=lookup)
+    created: Raw = answer.get(name) or next(iter(answer.get(f"{name}s", [])), {})
+    return created.get(f"{name}Id", "")
 
 
-# --- to remove it
+# --- teardown
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
@@ -152,19 +159,22 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 
 
 def blockers(found: TeardownScope) -> Iterator[str]:
-    """Who else is in it."""
+    """Yield an error if the cluster's dedicated VPC contains other resources."""
     own = {each["VpcId"] for each in found.of("Vpcs")}
     seen = {describe_interface(each) for each in found.foreign_interfaces() if each["VpcId"] in own}
     others = sorted(
-        seen | {name for name, raw in found.vpc_dependents if not found.owns(raw) and not _is_vpcs_own(raw)}
+        seen | {name for name, raw in found.vpc_dependents if not found.owns(raw) and not _is_vpc_default(raw)}
     )
     if others:
-        more = [f"{len(others) - SHOWN} more"] if len(others) > SHOWN else []
-        yield f"{join_words(sorted(own))}, which goes with the pair, has {join_words(others[:SHOWN] + more)} of others"
+        more = [f"{len(others) - MAX_LISTED} more"] if len(others) > MAX_LISTED else []
+        yield (
+            f"{join_words(sorted(own))}, which is deleted with the cluster, still contains"
+            f" {join_words(others[:MAX_LISTED] + more)}"
+        )
 
 
-def _is_vpcs_own(raw: Raw) -> bool:
-    """Whether EC2 made it with its VPC, and deletes it so: the main route table, the default group and access list."""
+def _is_vpc_default(raw: Raw) -> bool:
+    """Return whether EC2 creates and deletes a resource with its VPC: the main route table, default group and ACL."""
     is_main = any(each.get("Main") for each in raw.get("Associations", []))
     return is_main or raw.get("GroupName") == "default" or bool(raw.get("IsDefault"))
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair of objects that exist already, as a user describes it: what the hosts are told, and what is refused."""
+"""Test the validation of the `configure` playbook's variables, and the role variables derived from them."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def test_a_standby_has_no_clients() -> None:
 
 def shouted(told: dict[str, Any]) -> None:
     """As some tools write ids and MAC addresses."""
-    for key in existing.FORMS.keys() & told.keys():
+    for key in existing.FORMATS.keys() & told.keys():
         value = told[key]
         told[key] = [each.upper() for each in value] if isinstance(value, list) else value.upper().replace(":", "-")
 
@@ -126,16 +126,16 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
         ZONES,
         lambda settings, nodes: settings.update(eni_id="eni-0123456789abcdef0", eip_allocation_id=""),
         [
-            "cluster_nodes: the hosts have interfaces of their own, and cluster_eni_id is for one that they share."
-            " Leave that out."
+            "cluster_nodes: the hosts have interfaces of their own, and cluster_eni_id is only for a floating ENI."
+            " Remove one or the other."
         ],
     ),
     "two things of the other kind": (
         ZONES,
         lambda settings, nodes: settings.update(eni_ip="10.0.1.100", egress_ip="203.0.113.6"),
         [
-            "cluster_nodes: the hosts have interfaces of their own, and cluster_eni_ip and cluster_egress_ip are for"
-            " one that they share. Leave that out."
+            "cluster_nodes: the hosts have interfaces of their own, and cluster_eni_ip and cluster_egress_ip are"
+            " only for a floating ENI. Remove one or the other."
         ],
     ),
     "names in place of ids": (
@@ -147,8 +147,8 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
         ZONES,
         lambda settings, nodes: (nodes[0].pop("mac_address"), nodes[1].update(allocation_id="", client_cidrs=[])),
         [
-            "cluster_nodes: nat-a has no mac_address. Add what EC2 shows.",
-            "cluster_nodes: nat-b has no allocation_id. Add what EC2 shows.",
+            "cluster_nodes: nat-a has no mac_address. Add the values from EC2.",
+            "cluster_nodes: nat-b has no allocation_id. Add the values from EC2.",
         ],
     ),
     "a MAC address that YAML took for a number": (
@@ -160,19 +160,19 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
         ZONES,
         lambda settings, nodes: nodes[0].update(public_ip="203.0.113", client_cidrs=["10.0.2.0"]),
         [
-            "cluster_nodes: nat-a: 203.0.113 is no IPv4 address.",
-            "cluster_nodes: nat-a: 10.0.2.0 is no CIDR: it has no prefix length, as in 10.0.2.0/24.",
+            "cluster_nodes: nat-a: 203.0.113 is not an IPv4 address.",
+            "cluster_nodes: nat-a: 10.0.2.0 is not a CIDR: it has no prefix length, as in 10.0.2.0/24.",
         ],
     ),
     "a host's name as its address": (
         ZONES,
         lambda settings, nodes: nodes[0].update(address="nat-a"),
-        ["cluster_nodes: nat-a: nat-a is no IPv4 address."],
+        ["cluster_nodes: nat-a: nat-a is not an IPv4 address."],
     ),
     "a second route table that another host has": (
         ZONES,
         lambda settings, nodes: [node["route_table_ids"].append("rtb-01234567") for node in nodes],
-        ["cluster_nodes: rtb-01234567 is there twice, as the route_table_ids of nat-a and nat-b. Each needs its own."],
+        ["cluster_nodes: rtb-01234567 appears twice, as the route_table_ids of nat-a and nat-b. Each needs its own."],
     ),
     "an address of another subnet": (
         ZONES,
@@ -182,12 +182,12 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
     "two services with one Elastic IP": (
         ZONES,
         lambda settings, nodes: nodes[1].update(public_ip="203.0.113.6"),
-        ["cluster_nodes: 203.0.113.6 is there twice, as the public_ip of nat-a and nat-b. Each needs its own."],
+        ["cluster_nodes: 203.0.113.6 appears twice, as the public_ip of nat-a and nat-b. Each needs its own."],
     ),
     "the first interface's address for the second one": (
         ZONES,
         lambda settings, nodes: nodes[0].update(private_ips=["10.0.1.11", "10.0.1.100"]),
-        ["cluster_nodes: 10.0.1.11 is there twice, as the address or private_ips of nat-a. Each needs its own."],
+        ["cluster_nodes: 10.0.1.11 appears twice, as the address or private_ips of nat-a. Each needs its own."],
     ),
     "too few addresses": (
         ZONES,
@@ -206,7 +206,7 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
         ZONES,
         lambda settings, nodes: [without_clients(node) for node in nodes],
         [
-            f"cluster_nodes: {name} would serve nobody. Give public_ip and allocation_id to it, or to the host"
+            f"cluster_nodes: {name} would have no clients. Give public_ip and allocation_id to it, or to the host"
             " before it in the list."
             for name in NAMES
         ],
@@ -229,7 +229,7 @@ def test_a_shared_interface_needs_each_of_these(key: str) -> None:
 @pytest.mark.parametrize("key", ["eni_ip", "subnet_cidr", "egress_ip", "eip_allocation_id", "route_table_ids"])
 def test_a_host_per_zone_takes_none_of_these(key: str) -> None:
     (said,) = existing.problems({**described(ZONES), key: described(SHARED)[key]}, "nat-a", NAMES)
-    assert f"cluster_{key} is for one that they share" in said
+    assert f"cluster_{key} is only for a floating ENI" in said
 
 
 @pytest.mark.parametrize(
@@ -239,7 +239,7 @@ def test_a_host_per_zone_takes_none_of_these(key: str) -> None:
 def test_two_hosts_cannot_both_have_this(key: str) -> None:
     settings = described(ZONES, lambda settings, nodes: nodes[1].update({key: nodes[0][key]}))
     (said,) = existing.problems(settings, "nat-a", NAMES)
-    assert f"is there twice, as the {key} " in said
+    assert f"appears twice, as the {key} " in said
 
 
 @pytest.mark.parametrize(
@@ -247,7 +247,7 @@ def test_two_hosts_cannot_both_have_this(key: str) -> None:
 )
 def test_a_host_per_zone_needs_each_of_these(key: str) -> None:
     said = existing.problems(described(ZONES, lambda settings, nodes: nodes[1].pop(key)), "nat-a", NAMES)
-    assert said == [f"cluster_nodes: nat-b has no {key}. Add what EC2 shows."]
+    assert said == [f"cluster_nodes: nat-b has no {key}. Add the values from EC2."]
 
 
 @pytest.mark.parametrize("emptied", [["route_table_ids"], ["client_cidrs"], ["route_table_ids", "client_cidrs"]])

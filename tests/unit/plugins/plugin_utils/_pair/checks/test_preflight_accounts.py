@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pairs in accounts as people have them: with load balancers, old images, Local Zones, and things of others."""
+"""Test the preflight checks on realistic accounts: load balancers, old AMIs, Local Zones and unrelated resources."""
 
 from __future__ import annotations
 
@@ -103,9 +103,8 @@ def test_hosts_that_could_not_hand_over_their_elastic_ips_are_refused() -> None:
 
 def test_an_interface_gets_an_address_for_each_service() -> None:
     steps = preview(build_plan(account(**HOST_PER_ZONE)).steps())
-    made, more = (steps.index(f"{text} of nat-b {end}") for text, end in (
-        ("make the interface", "for its clients"), ("give the interface", "an address for further clients"),
-    ))  # fmt: skip
+    made = steps.index("create the forwarding ENI of nat-b")
+    more = steps.index("assign a secondary private IP to the ENI of nat-b")
     assert made < more
 
 
@@ -173,7 +172,7 @@ def routes(*more: dict[str, str]) -> list[dict[str, Any]]:
         ([{"DestinationCidrBlock": "203.0.113.0/24", "NatGatewayId": "nat-1"}], "203.0.113.0/24 (rtb-clients)."),
         (
             [{"DestinationIpv6CidrBlock": "64:ff9b::/96", "NatGatewayId": "nat-1"}],
-            "64:ff9b::/96 (rtb-clients). 64:ff9b::/96 is for NAT64, which the pair does not have",
+            "64:ff9b::/96 (rtb-clients). 64:ff9b::/96 is for NAT64, which the cluster does not support",
         ),
         ([{"DestinationCidrBlock": "10.8.0.0/16", "TransitGatewayId": "tgw-1"}], ""),
     ],
@@ -205,7 +204,7 @@ def test_clients_routes_to_a_gateway_that_is_gone_are_named() -> None:
 def test_whoever_names_a_private_subnet_is_told_of_public_ones() -> None:
     refused, _warned = problems(account(place={"tables": routes()}, subnet_id="subnet-clients", eni_ip=""))
     told = " ".join(refused)
-    assert "subnet-clients is no public subnet" in told
+    assert "subnet-clients is not a public subnet" in told
     assert "Public subnets of vpc-1 are subnet-public (eu-west-1a)." in told
     assert "Remove it from the clients' route tables" not in told
 
@@ -233,7 +232,7 @@ def test_an_interface_on_an_instance_of_others_is_not_the_pairs() -> None:
     """Otherwise the clients' routes would lead to whoever had made it."""
     held = {**FOUND["interfaces"][0], "Attachment": {"InstanceId": "i-stranger"}}
     refused, _warned = problems(account(place={"interfaces": [held]}))
-    assert "eni-nat has the tags of the pair's interface, and is attached to i-stranger" in " ".join(refused)
+    assert "eni-nat has the tags of the cluster's ENI, and is attached to i-stranger" in " ".join(refused)
     ended = {**instance("a", 10), "State": {"Name": "shutting-down"}}
     left = {**FOUND["interfaces"][0], "Attachment": {"InstanceId": "i-a"}}
     assert build_pair(WANTED, {**FOUND, "interfaces": [left], "instances": [ended]}).foreign_instance_problems() == []
@@ -252,7 +251,7 @@ def test_subnets_without_ipv4_do_no_harm(shown: dict[str, str]) -> None:
     assert problems(account(place={"subnets": subnets}, client_cidrs=[])) == ([], [])
     assert build_pair(WANTED, {**FOUND, "subnets": [*FOUND["subnets"], native]}).troubles() == ([], [])
     refused, _warned = problems(account(place={"subnets": [*PLACE["subnets"], native]}, subnet_id="subnet-ipv6"))
-    assert "Subnet subnet-ipv6 has IPv6 alone" in " ".join(refused)
+    assert "Subnet subnet-ipv6 is IPv6-only" in " ".join(refused)
 
 
 def test_a_policy_that_is_no_longer_named_is_detached_and_those_of_others_stay() -> None:
@@ -275,6 +274,6 @@ def test_rules_that_go_are_named() -> None:
     group = {"GroupId": "sg-hosts", "GroupName": "nat-hosts", "VpcId": "vpc-1", "Tags": tags("nat-hosts")}
     place = {"groups": [{**group, "IpPermissions": [zabbix]}]}
     steps = preview(build_plan(account(place=place)).steps())
-    assert "change the security group nat-hosts, which no longer lets in tcp 10050 from 10.0.9.0/24" in steps
+    assert "change the security group nat-hosts, which no longer allows tcp 10050 from 10.0.9.0/24" in steps
     opened = [{"port": 10050, "sources": ["10.0.9.0/24"]}]
     assert "change the security group nat-hosts" in preview(build_plan(account(place=place, open_ports=opened)).steps())

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""AWS is asked about a description that has mistakes. Then the mistakes have no consequences among its answers."""
+"""Test that invalid variables cause no follow-up errors when the remaining ones are checked against AWS."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ ABSENT = (
     "There is no subnet subnet-",
     "There is no subnet rtb-01234567 (provision_hosts)",  # this sentence keeps later judges from a subnet that is none
     "There is no route table rtb-",
-    "provision_subnet_tags: Name=public must be on",
+    "provision_subnet_tags: Name=public must match",
 )
 
 

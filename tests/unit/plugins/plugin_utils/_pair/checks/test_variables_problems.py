@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What no account is needed for to tell that a pair is not described as it could be."""
+"""Test the checks of the provision role's variables that need no AWS account."""
 
 from __future__ import annotations
 
@@ -55,7 +55,8 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     "nine hosts": ({**OF_SERVICES, "hosts": MANY}, "provision_hosts must hold from two to 8 hosts"),
     "a host for nobody": (
         {**OF_SERVICES, "hosts": [*HOMES, *({"name": name, "subnet_id": "subnet-c"} for name in "cd")]},
-        "provision_hosts: d would serve nobody. It has no route_table_ids, and neither has c, for which it stands in.",
+        "provision_hosts: d would have no clients. It has no route_table_ids, and neither has c, for which it"
+        " is the standby.",
     ),
     "a host that leaves, before others": (
         {**OF_SERVICES, "hosts": [ABSENT, *MANY[:2]]},
@@ -67,15 +68,16 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     "no route table": ({"route_table_ids": []}, "provision_route_table_ids is missing: set it to the ids of the"),
     "spot instances that nobody brings back": (
         {"spot": True},
-        "provision_spot is true, and provision_replace_hosts is false: nobody would bring a host back",
+        "provision_spot is true, and provision_replace_hosts is false: an interrupted Spot Instance would not"
+        " be replaced",
     ),
     "spot instances and fencing": (
         {"spot": True, "replace_hosts": True, "fencing": "aws"},
-        "provision_spot is true, and cluster_fencing is aws: nobody would bring a host back",
+        "provision_spot is true, and cluster_fencing is aws: an interrupted Spot Instance would not be replaced",
     ),
     "a subnet in two ways": (
         {"subnet_tags": {"Name": "public"}},
-        "provision_subnet_id and provision_subnet_tags say the same: leave one of them out.",
+        "provision_subnet_id and provision_subnet_tags are mutually exclusive: remove one.",
     ),
     "zones without clients": (
         {"route_table_ids": [], "hosts": [{"name": name, "subnet_id": f"subnet-{name}"} for name in "ab"]},
@@ -100,7 +102,8 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     "a subnet as the second route table": ({"route_table_ids": ["rtb-a", "subnet-01234567"]}, "that is a subnet, not"),
     "a name as an id": (
         {"vpc_id": "main"},
-        "provision_vpc_id is main, which is not the id of a VPC. An id is like vpc-0123456789abcdef0. To find it by its"
+        "provision_vpc_id is main, which is not the ID of a VPC. Expected an ID like vpc-0123456789abcdef0. To"
+        " find it by its"
         " name, set provision_vpc_tags to {Name: main}.",
     ),
     "a name in capitals": ({"name": "My NAT"}, "provision_name is My NAT: it must begin with a letter"),
@@ -112,7 +115,7 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     ),
     "a public subnet outside of the VPC": (
         own_network(public_cidr="10.8.1.0/24"),
-        "provision_network: the subnet 10.8.1.0/24 is outside of 10.7.0.0/16: give a part of 10.7.0.0/16.",
+        "provision_network: the subnet 10.8.1.0/24 is outside of 10.7.0.0/16: use a range within 10.7.0.0/16.",
     ),
     "a subnet that is too small": (
         own_network(private_cidrs=["10.7.2.0/29"]),
@@ -124,21 +127,27 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     ),
     "a private subnet in the public one": (
         own_network(private_cidrs=["10.7.1.128/25"]),
-        "provision_network: the subnet 10.7.1.128/25 overlaps 10.7.1.0/24: give a CIDR of its own to each.",
+        "provision_network: the subnet 10.7.1.128/25 overlaps 10.7.1.0/24: use CIDRs that do not overlap.",
     ),
     "private subnets that overlap": (
         own_network(private_cidrs=["10.7.2.0/24", "10.7.2.0/23"]),
         "provision_network: the subnet 10.7.2.0/23 overlaps 10.7.2.0/24",
     ),
-    "no CIDR": ({"client_cidrs": ["10.0.2.0"]}, "10.0.2.0 is no CIDR: it has no prefix length"),
-    "no CIDR to monitor from": ({"monitoring_cidrs": ["10.0.9.0"]}, "provision_monitoring_cidrs: 10.0.9.0 is no CIDR"),
+    "no CIDR": ({"client_cidrs": ["10.0.2.0"]}, "10.0.2.0 is not a CIDR: it has no prefix length"),
+    "no CIDR to monitor from": (
+        {"monitoring_cidrs": ["10.0.9.0"]},
+        "provision_monitoring_cidrs: 10.0.9.0 is not a CIDR",
+    ),
     "host bits": ({"admin_cidrs": ["192.0.2.50/24"]}, "the network is 192.0.2.0/24."),
     "addresses after none": (
         {"eni_ip": "", "eni_ip_count": 2},
         "provision_eni_ip_count is 2: set provision_eni_ip to the first of these addresses.",
     ),
-    "nobody who may log in": ({"admin_cidrs": []}, "provision_admin_cidrs is empty: nobody could configure the hosts."),
-    "no address": ({"eni_ip": "10.0.1.256"}, "provision_eni_ip: 10.0.1.256 is no IPv4 address."),
+    "nobody who may log in": (
+        {"admin_cidrs": []},
+        "provision_admin_cidrs is empty: Ansible could not reach the hosts.",
+    ),
+    "no address": ({"eni_ip": "10.0.1.256"}, "provision_eni_ip: 10.0.1.256 is not an IPv4 address."),
     "a host without a subnet": (
         {**OF_SERVICES, "hosts": [HOMES[0], {"name": "b", "route_table_ids": ["rtb-b"]}]},
         "provision_hosts: b has no subnet_id",
@@ -149,14 +158,14 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     ),
     "a host's second client": (
         {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "client_cidrs": ["10.0.2.0/24", "10.0.3.0"]}]},
-        "provision_hosts, client_cidrs: 10.0.3.0 is no CIDR",
+        "provision_hosts, client_cidrs: 10.0.3.0 is not a CIDR",
     ),
-    "tags that AWS refuses": ({"tags": {"a!": "", "b!": ""}}, "provision_tags: a!, b!: AWS takes letters"),
+    "tags that AWS refuses": ({"tags": {"a!": "", "b!": ""}}, "provision_tags: a!, b!: AWS allows letters"),
     "one home for two": (
         {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "route_table_ids": ["rtb-a"]}]},
-        "provision_hosts: a route table is named twice in rtb-a, rtb-a. Its clients can have one home only.",
+        "provision_hosts: a route table is named twice in rtb-a, rtb-a. Assign each table to one host only.",
     ),
-    "both kinds": ({**OF_SERVICES, "eni_ip": "10.0.1.7"}, "provision_eni_ip is for a pair with a shared interface."),
+    "both kinds": ({**OF_SERVICES, "eni_ip": "10.0.1.7"}, "provision_eni_ip is for a cluster with a floating ENI."),
 }
 
 
@@ -181,8 +190,8 @@ def test_one_word_of_its_place_is_enough_to_look_for_a_pair(place: dict[str, Any
 def test_what_pairs_share_is_named() -> None:
     one, other = {"name": "nat", "route_table_ids": ["rtb-1"]}, {"name": "nat", "route_table_ids": ["rtb-1", "rtb-2"]}
     assert variables.conflicts_between_pairs({"a": one, "b": other}) == [
-        "provision_name is the same for several of a, b: nat. Each pair needs its own.",
-        "provision_route_table_ids is the same for several of a, b: rtb-1. Each pair needs its own.",
+        "provision_name is the same for several of a, b: nat. Each cluster needs its own.",
+        "provision_route_table_ids is the same for several of a, b: rtb-1. Each cluster needs its own.",
     ]
     assert variables.conflicts_between_pairs({"a": one, "b": {"name": "other", "route_table_ids": ["rtb-2"]}}) == []
     assert variables.conflicts_between_pairs({pair: {"route_table_tags": {"tier": "clients"}} for pair in "ab"})

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair in AWS beside its variables: each trouble, and what the hosts are told."""
+"""Test the cluster model: the problems that it reports and the role variables that it derives."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def test_a_sound_pair_has_no_trouble() -> None:
 CHANGES: dict[str, tuple[Change, list[str]]] = {
     "two at once": (
         lambda wanted, found: (found["instances"].pop(), found["tables"].pop()),
-        ["nat-b is not there: nobody could take over", "the route table rtb-clients is gone"],
+        ["nat-b is missing: no standby could take over", "the route table rtb-clients is gone"],
     ),
     "an Elastic IP of the user's": (
         lambda wanted, found: (
@@ -321,8 +321,8 @@ def test_who_is_told_of_a_lost_host_can_log_in_to_the_other_one() -> None:
         found["instances"].pop()
 
     assert look(lost).next_steps() == (
-        "The playbook site brings nat-b back. To log in: ssh admin@203.0.113.10. There, sudo evernat status says who"
-        " serves."
+        "The playbook site brings nat-b back. To log in: ssh admin@203.0.113.10. sudo evernat status shows the"
+        " active node."
     )
     assert look(lambda wanted, found: found["instances"].clear()).next_steps() == (
         "The playbook site brings nat-a and nat-b back."

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A VPN gateway propagates 0.0.0.0/0 beside the pair's own route: the clients have NAT, and the pair is sound."""
+"""Test that a cluster is healthy when a VPN gateway propagates 0.0.0.0/0 next to the cluster's static route."""
 
 from __future__ import annotations
 

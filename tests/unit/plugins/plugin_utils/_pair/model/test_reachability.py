@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What keeps a NAT or its clients off the internet, and what is only to be known."""
+"""Test the errors and warnings about VPC settings that block internet access for the NAT or its clients."""
 
 from __future__ import annotations
 
@@ -169,7 +169,7 @@ def test_the_hosts_own_subnet_needs_less_than_the_interfaces() -> None:
         (CLIENTS, route("0.0.0.0/0", nat_gateway_id="nat-1"), True),  # and would lose it
         (CLIENTS, route("0.0.0.0/0", state="blackhole", nat_gateway_id="nat-1"), False),
         (CLIENTS, route("0.0.0.0/0", network_interface_id="eni-1"), False),  # the pair's own
-        (["10.0.22.0/24"], None, True),  # a slip: nobody would use the NAT
+        (["10.0.22.0/24"], None, True),  # a slip: the NAT would have no clients
     ],
 )
 def test_a_subnet_beside_the_clients(clients: list[str], private: Any, is_refused: bool) -> None:

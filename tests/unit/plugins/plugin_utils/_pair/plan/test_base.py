@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair beside an account: what keeps it from being made, and the steps to make it. tests/roles carries them out."""
+"""Test the preflight errors and provisioning steps of a cluster. tests/roles executes the steps."""
 
 from __future__ import annotations
 
@@ -23,16 +23,16 @@ from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair
 )
 
 FIRST_RUN = [
-    "get an Elastic IP for nat",
-    "make the security group nat-hosts",
-    "make the IAM role nat-eu-west-1",
-    "make the security group nat-nat",
-    "make the instance profile nat-eu-west-1",
-    "make the interface with 10.0.1.100",
+    "allocate an Elastic IP for nat",
+    "create the security group nat-hosts",
+    "create the IAM role nat-eu-west-1",
+    "create the security group nat-nat",
+    "create the instance profile nat-eu-west-1",
+    "create the floating ENI with 10.0.1.100",
     "start the instance nat-a",
     "start the instance nat-b",
-    "put the Elastic IP nat on the interface",
-    "switch the source/dest check off",
+    "associate the Elastic IP nat with the floating ENI",
+    "disable the source/dest check",
     "let the hosts move the interface",
 ]
 
@@ -49,7 +49,7 @@ def test_what_can_be_made_is_planned() -> None:
     assert problems(found) == ([], [])
     plan = build_plan(found)
     assert preview(plan.steps()) == FIRST_RUN
-    assert preview(plan.routes()) == ["lead 0.0.0.0/0 of rtb-clients to the interface"]
+    assert preview(plan.routes()) == ["point 0.0.0.0/0 of rtb-clients to the floating ENI"]
 
 
 def test_the_newest_image_for_the_type_is_taken() -> None:
@@ -59,11 +59,11 @@ def test_the_newest_image_for_the_type_is_taken() -> None:
 def test_a_used_up_quota_ends_the_plan_at_its_first_step() -> None:
     steps = build_plan(account()).steps()
     assert [step.text for step in next(steps)] == FIRST_RUN[:1]
-    with pytest.raises(Refused, match="the pair lacks 1 of 1"):
+    with pytest.raises(Refused, match="the cluster lacks 1 of 1"):
         steps.send([{"code": "AddressLimitExceeded", "refused": "Too many addresses allocated"}])
 
 
-HOSTS_ADDRESSES = ["get an Elastic IP for nat-a host", "get an Elastic IP for nat-b host"]
+HOSTS_ADDRESSES = ["allocate an Elastic IP for nat-a host", "allocate an Elastic IP for nat-b host"]
 
 
 @pytest.mark.parametrize(("quota", "expected"), [(None, HOSTS_ADDRESSES), (3, HOSTS_ADDRESSES), (2, [])])
@@ -115,7 +115,7 @@ def test_all_problems_are_told_together() -> None:
     for sentence in (
         "There is no VPC vpc-7 (provision_vpc_id) in eu-west-1.",
         "There is no subnet subnet-public (provision_subnet_id) in eu-west-1.",
-        "t3.small (provision_instance_type) takes 1 network interfaces; a NAT host needs 2.",
+        "t3.small (provision_instance_type) supports 1 network interfaces; a NAT host needs 2.",
         "There is no key pair me (provision_key_name) in eu-west-1.",
     ):
         assert sentence in " ".join(refused)
@@ -125,8 +125,12 @@ def test_all_problems_are_told_together() -> None:
     ("controller", "cidrs", "problem"),
     [
         (Controller("192.0.2.50"), [], ""),
-        (Controller("", "https://example.com"), [], "https://example.com (verify_egress_url) did not tell the address"),
-        (Controller("192.0.2.50", has_bastion=True), [], "ssh reaches the hosts as your settings of ssh say"),
+        (
+            Controller("", "https://example.com"),
+            [],
+            "https://example.com (verify_egress_url) did not return the control node's public IP",
+        ),
+        (Controller("192.0.2.50", has_bastion=True), [], "your SSH settings may reach the hosts through a proxy"),
         (Controller("192.0.2.51"), ["192.0.2.50/32"], "Add 192.0.2.51/32 to it."),
     ],
 )
@@ -139,4 +143,4 @@ def test_somebody_must_be_able_to_log_in(controller: Controller, cidrs: list[str
 def test_more_clients_than_a_group_takes_are_told() -> None:
     clients = ["10.0.2.0/24", *(f"10.0.{number}.0/24" for number in range(21, 200, 2))]
     refused, _warned = problems(account(client_cidrs=clients, untracked_flows=True))
-    assert [each for each in refused if "The clients are 91 networks, after neighbours were merged" in each]
+    assert [each for each in refused if "There are 91 client networks after merging adjacent ones" in each]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan for a host per zone, where a host's interface is with another instance. aws-*.txt has the rest."""
+"""Test the per-zone plan when a host's ENI is attached to another instance. aws-*.txt covers the other cases."""
 
 from __future__ import annotations
 

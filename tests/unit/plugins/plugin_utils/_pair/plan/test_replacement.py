@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which hosts AWS could replace if they were lost, and how the plans for that are carried out."""
+"""Test which hosts can be replaced automatically, and the execution of their replacement plans."""
 
 from __future__ import annotations
 

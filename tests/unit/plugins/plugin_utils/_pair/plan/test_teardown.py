@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What a removal does with answers of EC2's that are old, and with things that others have put there."""
+"""Test teardown with stale EC2 responses and with resources that do not belong to the cluster."""
 
 from __future__ import annotations
 
@@ -9,7 +9,11 @@ from typing import Any, Optional
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import _of_iam, blockers, remove_rest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import (
+    _iam_resources,
+    blockers,
+    remove_rest,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope
 
 TAGS = [{"Key": "evernat:pair", "Value": "nat"}]
@@ -75,7 +79,7 @@ def test_the_interface_is_taken_off_a_machine_of_others() -> None:
 
 def test_an_interface_that_such_a_machine_was_started_with_is_an_obstacle() -> None:
     assert blockers(found(NetworkInterfaces=[held_by("i-x", 0)])) == [
-        "eni-1 of i-x is the first one there, which EC2 does not detach"
+        "eni-1 of i-x is a primary ENI, which cannot be detached"
     ]
 
 
@@ -96,11 +100,11 @@ def test_what_ec2_makes_with_a_vpc_is_nobodys() -> None:
     assert blockers(found(Vpcs=[vpc], vpc_dependents=made)) == []
     others = [*made, *((f"acl-{number}", {"IsDefault": False}) for number in range(1, 8))]
     assert blockers(found(Vpcs=[vpc], vpc_dependents=others)) == [
-        "vpc-1, which goes with the pair, has acl-1, acl-2, acl-3, acl-4, acl-5 and 2 more of others"
+        "vpc-1, which is deleted with the cluster, still contains acl-1, acl-2, acl-3, acl-4, acl-5 and 2 more"
     ]
 
 
 @pytest.mark.parametrize(("pair", "kinds"), [("nat", ["role", "profile"]), ("other", [])])
 def test_the_role_of_another_pair_stays(pair: str, kinds: list[str]) -> None:
     told = {"role": {"Tags": TAGS}, "profile": {"Tags": TAGS}, "policies": {}, "managed": []}
-    assert [*_of_iam(Mock(**{"role.return_value": told}), "nat-eu-west-1", pair)] == kinds
+    assert [*_iam_resources(Mock(**{"role.return_value": told}), "nat-eu-west-1", pair)] == kinds

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What is done to have AWS replace a lost host, step by step and with AWS's refusals."""
+"""Test the steps that set up automatic instance replacement, including the handling of AWS errors."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ INSTANCE = {
 NEW = Host("nat-a", "0a1b", INSTANCE)
 FIRST_RUN = [
     "make an image of nat-a",
-    "keep the first interface of nat-a for the next host of this name",
-    "make the launch template nat-a",
-    "make the Auto Scaling group nat-a",
-    "take nat-a into its Auto Scaling group",
+    "retain the primary ENI of nat-a for its replacement",
+    "create the launch template nat-a",
+    "create the Auto Scaling group nat-a",
+    "attach nat-a to its Auto Scaling group",
 ]
 
 
@@ -133,7 +133,9 @@ def test_one_type_is_used_where_aws_takes_no_several_ones() -> None:
 
 
 def test_a_host_whose_ami_is_gone_is_told_with_what_helps() -> None:
-    with pytest.raises(Unfinished, match=r"would not be replaced if lost.* terminate this host while the others serve"):
+    with pytest.raises(
+        Unfinished, match=r"would not be replaced if lost.* terminate this host while the others are running"
+    ):
         taken(enable_replacement(WANTED, NEW), attach_instances={"refused": "AMI ami-0 is invalid."})
 
 

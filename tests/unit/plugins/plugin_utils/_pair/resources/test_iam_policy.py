@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hosts' role may do, with fencing and events and without: judged as IAM would."""
+"""Evaluate the instances' policies as IAM would, with and without fencing and event notifications."""
 
 from __future__ import annotations
 

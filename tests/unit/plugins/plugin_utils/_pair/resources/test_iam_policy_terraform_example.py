@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""playbooks/inventory/existing.tf gives hosts what `site` gives them, and `configure` what existing.yml has."""
+"""Test that playbooks/inventory/existing.tf equips the instances as `site` does, and matches existing.yml."""
 
 from __future__ import annotations
 

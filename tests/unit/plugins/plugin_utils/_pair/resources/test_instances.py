@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What keeps a pair's hosts from being started. tests/expected has the calls that start them."""
+"""Test the errors that prevent a cluster's instances from launching. tests/expected has the launch calls."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def with_network(**limits: Any) -> dict[str, Any]:
         ({"images": PLACE["images"][2:]}, {"image_id": "ami-1"}, "is for arm64, and t3.small runs x86_64"),
         (with_network(MaximumNetworkInterfaces=1), {}, "a NAT host needs 2"),
         (with_network(Ipv4AddressesPerInterface=1), {"eni_ip_count": 2}, "has 1 private addresses at most"),
-        ({"instances": FOUND["instances"]}, {"hosts": [{"name": "a"}, {"name": "c"}]}, "not to provision_hosts: nat-b"),
+        ({"instances": FOUND["instances"]}, {"hosts": [{"name": "a"}, {"name": "c"}]}, "not in provision_hosts: nat-b"),
     ],
 )
 def test_each_obstacle_is_one_sentence(place: dict[str, Any], wanted: dict[str, Any], said: str) -> None:
@@ -66,7 +66,7 @@ def made() -> instances.Hosts:
 
 def test_an_empty_group_is_told_to_start_the_lost_host(made: instances.Hosts) -> None:
     (_asked, told, waits), started = played(
-        made._by_group("start", "nat-a"), group(0, "Terminating"), {}, group(1, "Pending")
+        made._launch_by_group("start", "nat-a"), group(0, "Terminating"), {}, group(1, "Pending")
     )
     assert (told.operation, told.parameters) == (
         "set_desired_capacity",
@@ -78,9 +78,9 @@ def test_an_empty_group_is_told_to_start_the_lost_host(made: instances.Hosts) ->
 
 def test_a_group_that_starts_no_host_is_asked_why(made: instances.Hosts) -> None:
     why = {"Activities": [{"StatusMessage": "No capacity."}]}
-    _steps, told = played(made._by_group("start", "nat-a"), group(1), group(1), why)
+    _steps, told = played(made._launch_by_group("start", "nat-a"), group(1), group(1), why)
     assert told.startswith("The Auto Scaling group nat-a has not started the host: No capacity. If it can't")
-    assert played(made._by_group("start", "nat-a"), {"AutoScalingGroups": []})[1] == []
+    assert played(made._launch_by_group("start", "nat-a"), {"AutoScalingGroups": []})[1] == []
 
 
 def listed(**of_b: Any) -> dict[str, Any]:
@@ -94,7 +94,7 @@ def listed(**of_b: Any) -> dict[str, Any]:
         (
             {"State": {"Name": "terminated"}, "StateReason": {"Message": "no key"}},
             True,
-            "ended nat-b (i-b) before it ran (no key)",
+            "terminated nat-b (i-b) before it ran (no key)",
         ),
         ({"State": {"Name": "pending"}}, False, "nat-b (i-b) is pending, address 203.0.113.10."),
         ({"PublicIpAddress": None, "NetworkInterfaces": [{}, {}]}, False, "detach the second one of nat-b, stop"),

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Security groups that are changed: no client is cut off meanwhile."""
+"""Test that updating a security group never cuts off a client."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.security_groups import (
-    FULL,
     OWN_GROUP,
+    QUOTA_ERROR,
     Group,
     Rule,
     plan,
@@ -55,9 +55,9 @@ RENAMED = ("update_security_group_rule_descriptions", [{"GroupId": "sg-1", "Desc
 
 def test_new_rules_come_first_and_wanted_ones_stay() -> None:
     steps, calls = changes()
-    assert steps == ["change the security group nat, which no longer lets in all from 10.0.9.0/24"]
+    assert steps == ["change the security group nat, which no longer allows all from 10.0.9.0/24"]
     assert calls == [NEW, OLD, RENAMED]
 
 
 def test_a_full_group_loses_old_rules_before_it_gets_new_ones() -> None:
-    assert changes(authorize_security_group_ingress={"code": FULL})[1] == [NEW, OLD, NEW, RENAMED]
+    assert changes(authorize_security_group_ingress={"code": QUOTA_ERROR})[1] == [NEW, OLD, NEW, RENAMED]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A VPC of the pair's own that a run has left half made. aws-own-network.txt has a whole one."""
+"""Test completing a dedicated VPC after an interrupted run. aws-own-network.txt covers a full run."""
 
 from __future__ import annotations
 
