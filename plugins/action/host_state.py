@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.host_state`, and before it ansible.builtin.apt for packages that are missing."""
+"""Action plugin of `evernat.aws.host_state`: install missing packages with apt, then run the module."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 MODULE = "evernat.aws.host_state"
-# Nothing is started by the installation: Debian would start Corosync as a cluster of one.
+# policy_rc_d keeps apt from starting services: Debian would start Corosync as a single-node cluster.
 APT = {
     "install_recommends": False,
     "policy_rc_d": 101,

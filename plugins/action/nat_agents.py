@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_agents`: the program compares on the host, and what it lacks is sent from here."""
+"""Action plugin of `evernat.aws.nat_agents`: install the agent package on a node, for the role cluster.
+
+The role's install.py compares the installed files on the node. The package is uploaded only if that version is missing.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-PACKED = "library.json"  # the program names it if it has to be sent
+PACKED = "library.json"  # install.py prints this name to request the upload
 
 
 class ActionModule(ActionBase):
@@ -22,7 +25,7 @@ class ActionModule(ActionBase):
         library, packed = self._task.args["library"], self._task.args["packed"]
         files = self._install(library)
         if PACKED in files and not self._task.check_mode:
-            # A secret is in no log: the journal would have all of it.
+            # Pass the content as a secret, or all of it would be logged to the journal.
             wanted = {"files": [{"path": f"{library}/{PACKED}", "secret": packed}]}
             sent = self._execute_module("evernat.aws.host_state", wanted, task_vars=task_vars)
             if sent.get("failed"):
@@ -31,11 +34,11 @@ class ActionModule(ActionBase):
         return {**result, "changed": bool(files), "files": files}
 
     def _install(self, library: str) -> list[str]:
-        """What the program has changed, or in check mode would change."""
+        """Run install.py and return the paths that it changed, or would change in check mode."""
         verb = "look" if self._task.check_mode else "write"
         command = shlex.join(["python3", "-I", "-c", self._task.args["program"], library, verb])
-        told = self._low_level_execute_command(command)
-        if told["rc"]:
-            raise AnsibleActionFail(f"The agents were not installed: {told['stderr'] or told['stdout']}")
-        # Others may say something on a terminal, as sudo does.
-        return [line for line in told["stdout"].splitlines() if line == PACKED or line.startswith("/")]
+        response = self._low_level_execute_command(command)
+        if response["rc"]:
+            raise AnsibleActionFail(f"The agents were not installed: {response['stderr'] or response['stdout']}")
+        # Ignore other terminal output, such as sudo's.
+        return [line for line in response["stdout"].splitlines() if line == PACKED or line.startswith("/")]

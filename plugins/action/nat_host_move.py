@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_host_move`: what the command says is shown without -v."""
+"""Action plugin of `evernat.aws.nat_host_move`: run a switchover with `evernat move`.
+
+The role cluster uses it. The command's report is displayed even without -v.
+"""
 
 from __future__ import annotations
 
@@ -21,12 +24,14 @@ class ActionModule(ActionBase):
         if refusal:
             return {**result, "failed": True, "msg": refusal}
         command = [str(word) for word in self._task.args["command"]]
-        told = self._low_level_execute_command(shlex.join([*command, "--check"] if self._task.check_mode else command))
-        # Others may say something on a terminal, as sudo does.
-        answers = [line for line in told["stdout"].splitlines() if line.startswith("{")]
-        if not answers:
-            return {**result, "failed": True, "msg": (told["stderr"] or told["stdout"]).strip()}
-        said = json.loads(answers[-1])
-        has_moved = bool(said["moves"]) and not said["refused"]
-        result.update(changed=has_moved, failed=told["rc"] != 0, msg=said["text"])
+        response = self._low_level_execute_command(
+            shlex.join([*command, "--check"] if self._task.check_mode else command)
+        )
+        # Ignore other terminal output, such as sudo's.
+        json_lines = [line for line in response["stdout"].splitlines() if line.startswith("{")]
+        if not json_lines:
+            return {**result, "failed": True, "msg": (response["stderr"] or response["stdout"]).strip()}
+        report = json.loads(json_lines[-1])
+        has_moved = bool(report["moves"]) and not report["refused"]
+        result.update(changed=has_moved, failed=response["rc"] != 0, msg=report["text"])
         return {**result, "_ansible_verbose_always": True}

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_host_ready`: it needs no Python on the host."""
+"""Action plugin of `evernat.aws.nat_host_ready`: wait for SSH and cloud-init on a new instance.
+
+It runs only shell commands, so the instance does not need Python.
+"""
 
 from __future__ import annotations
 
@@ -11,16 +14,16 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 
-# The user data may set up apt, and ssh answers before it has. Ten minutes after the boot it is waited for no more: it
-# may have started something that never ends.
+# SSH is up before the user data has run, and the user data may configure apt. Stop waiting ten minutes after boot,
+# because the user data may have started a process that never exits.
 WAIT_FOR_CLOUD_INIT = """left=$((600 - $(ps -o etimes= -p 1)))
 ! command -v cloud-init >/dev/null || [ "$left" -le 0 ] || timeout "$left" cloud-init status --wait"""
-LATE = 124  # of `timeout`
-FINE = (0, 2)  # 2: with a warning of its own
+TIMEOUT_CODE = 124  # exit code of `timeout`
+SUCCESS_CODES = (0, 2)  # cloud-init exits with 2 if it only had warnings
 ARGUMENTS = {"timeout": {"type": "int", "default": 300}}
-CAUSES = (
-    "Does the host's security group let this controller in (provision_admin_cidrs)? Does ~/.ssh/known_hosts have"
-    " another host's key for that address (ssh-keygen -R {address})?"
+UNREACHABLE_HINT = (
+    "Does the host's security group allow SSH from the control node (provision_admin_cidrs)? Does"
+    " ~/.ssh/known_hosts have another host's key for that address (ssh-keygen -R {address})?"
 )
 
 
@@ -34,19 +37,19 @@ class ActionModule(ActionBase):
         name = variables["inventory_hostname"]
         address = variables.get("ansible_host", name)
         began = time.monotonic()
-        code, last = self._ask(began + timeout)
+        code, last = self._wait_for_cloud_init(began + timeout)
         if code is None:
-            causes = CAUSES.format(address=address)
-            text = f"{name} could not be reached at {address} within {timeout} s. {causes} Last seen: {last}"
+            causes = UNREACHABLE_HINT.format(address=address)
+            text = f"{name} could not be reached at {address} within {timeout} s. {causes} Last error: {last}"
             return {**result, "failed": True, "msg": text}
-        if code not in FINE:
-            how = "is not done ten minutes after the boot" if code == LATE else "ended with an error"
-            more = "If the run fails on this host, /var/log/cloud-init-output.log may tell why."
-            result["warnings"] = [f"{name}: cloud-init {how}. {more}"]
+        if code not in SUCCESS_CODES:
+            outcome = "has not finished ten minutes after boot" if code == TIMEOUT_CODE else "ended with an error"
+            hint = "If the run fails on this host, check /var/log/cloud-init-output.log."
+            result["warnings"] = [f"{name}: cloud-init {outcome}. {hint}"]
         return {**result, "changed": False, "elapsed": round(time.monotonic() - began)}
 
-    def _ask(self, end: float) -> tuple[int | None, str]:
-        """What the wait for cloud-init ended with. None if the host can't be reached, and why."""
+    def _wait_for_cloud_init(self, end: float) -> tuple[int | None, str]:
+        """Return the exit code of the wait, or None and the last error if the host is still unreachable at `end`."""
         while True:
             try:
                 return int(self._low_level_execute_command(WAIT_FOR_CLOUD_INIT)["rc"]), ""

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_host_settings`: the role variables of a node that `site` did not create."""
+"""Action plugin of `evernat.aws.nat_host_settings`: get the role variables of a node that `site` did not create.
+
+For a Terraform cluster, they are read from the instance. Otherwise they come from the user's inventory.
+"""
 
 from __future__ import annotations
 
@@ -15,11 +18,11 @@ from ansible_collections.evernat.aws.plugins.action.role_settings import failure
 from ansible_collections.evernat.aws.plugins.plugin_utils import _applied_inventory
 from ansible_collections.evernat.aws.plugins.plugin_utils._applied_inventory import IDENTITY, PATH, InvalidInventory
 
-NOT_WRITTEN = (
+MISSING_FILE_HINT = (
     "An instance writes this file when it has configured itself. Wait until `terraform apply` has finished with the"
     " current module."
 )
-SOURCE = (
+SOURCE_HINT = (
     f"These settings are from {PATH} on the instance. If the cluster has changed, create your inventory again with"
     " `terraform output -raw inventory`."
 )
@@ -39,18 +42,23 @@ class ActionModule(PairParts):
             return {**result, **failure([f"{variables['inventory_hostname']}: {PATH} {error}"])}
         if is_terraform or not variables.get("cluster_managed_by"):
             own["cluster_managed_by"] = "terraform" if is_terraform else "configure"
-        parts, problems, result["warnings"] = self.derive_variables({**variables, **own})
+        derived, problems, result["warnings"] = self.derive_variables({**variables, **own})
         if problems:
-            return {**result, **failure([*problems, *([SOURCE] if is_terraform else [])])}
-        return {**result, "changed": False, "variables": {**own, **parts}}
+            return {**result, **failure([*problems, *([SOURCE_HINT] if is_terraform else [])])}
+        return {**result, "changed": False, "variables": {**own, **derived}}
 
     def _applied(self, variables: Mapping[str, Any]) -> dict[str, Any]:
-        """Use only the content of slurp's result. Ansible would act on other keys, such as ansible_facts."""
+        """Read the variables that the instance last applied.
+
+        Use only the content of slurp's result. Ansible would act on other keys, such as ansible_facts.
+        """
         read = self._execute_module("ansible.builtin.slurp", {"src": PATH}, task_vars=variables)
         try:
             content = base64.b64decode(read["content"])
         except (KeyError, TypeError, ValueError) as error:
-            raise InvalidInventory(f"could not be read: {read.get('msg', 'no content')}. {NOT_WRITTEN}") from error
+            raise InvalidInventory(
+                f"could not be read: {read.get('msg', 'no content')}. {MISSING_FILE_HINT}"
+            ) from error
         accepted = {*host_variable_names(), "verify_egress_url"}
         expected = {name: self._templar.template(variables.get(name)) for name in IDENTITY}
         return _applied_inventory.variables(content, variables["inventory_hostname"], accepted, expected)

@@ -1,7 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_host_verify`: the host is asked by the module, and its answers are judged here."""
+"""Action plugin of `evernat.aws.nat_host_verify`: run health checks on a node and evaluate the results.
+
+The role cluster defines the checks (`questions`). The module runs them on the node and returns their output
+(`answers`), which _host_health.py evaluates on the control node.
+"""
 
 from __future__ import annotations
 
@@ -19,31 +23,35 @@ class ActionModule(RoleSettings):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables = task_vars or {}
-        wanted = self.settings(variables, "cluster", (), is_inside=True)
-        if wanted.get("failed"):
-            return {**result, **wanted}
-        known = {**variables, "__cluster_wanted": wanted}
+        settings = self.settings(variables, "cluster", (), is_inside=True)
+        if settings.get("failed"):
+            return {**result, **settings}
+        known = {**variables, "__cluster_wanted": settings}
         templar = self._templar.copy_with_new_env(available_variables=known)
         questions = templar.template(known[self._task.args["questions"]])
         agents = {
             each["instance"]: _host_health.dry_run_command(each, questions["ocf"])
             for each in questions.get("agents", ())
         }
-        asked = {**questions, "agents": None, "commands": {**questions["commands"], **agents}}
-        told = self._execute_module(module_args={"questions": asked}, task_vars=task_vars)
-        if "answers" not in told:
-            return {**result, **told}
-        here = variables["inventory_hostname"]
-        others = [host for host in variables["ansible_play_hosts"] if host != here]
-        verdict = _host_health.evaluate(questions, told["answers"], others)
+        checks = {**questions, "agents": None, "commands": {**questions["commands"], **agents}}
+        response = self._execute_module(module_args={"questions": checks}, task_vars=task_vars)
+        if "answers" not in response:
+            return {**result, **response}
+        node_name = variables["inventory_hostname"]
+        others = [host for host in variables["ansible_play_hosts"] if host != node_name]
+        verdict = _host_health.evaluate(questions, response["answers"], others)
         if verdict.findings:
             closing = questions.get("closing", "")
-            findings = "\n".join(f"{here}: {finding} {closing}".rstrip() for finding in verdict.findings)
+            findings = "\n".join(f"{node_name}: {finding} {closing}".rstrip() for finding in verdict.findings)
             return {**result, "failed": True, "msg": findings}
-        result["warnings"] = [f"{here}: {text}" for text in verdict.unverified]
-        said = told["answers"].get("status", {}).get("stdout", "")
-        fine = [f"{here}: {text}" for text in verdict.passed]
-        names, known = [node["name"] for node in wanted.get("nodes", ())], variables["hostvars"]
-        is_told = said and names and all(name in known for name in names)
-        stands = {"summary": _host_health.summary(json.loads(said), [known[name] for name in names])} if is_told else {}
-        return {**result, "changed": False, "stdout": said, "fine": fine, **stands}
+        result["warnings"] = [f"{node_name}: {text}" for text in verdict.unverified]
+        status_json = response["answers"].get("status", {}).get("stdout", "")
+        passed = [f"{node_name}: {text}" for text in verdict.passed]
+        names, known = [node["name"] for node in settings.get("nodes", ())], variables["hostvars"]
+        can_summarize = status_json and names and all(name in known for name in names)
+        summary = (
+            {"summary": _host_health.summary(json.loads(status_json), [known[name] for name in names])}
+            if can_summarize
+            else {}
+        )
+        return {**result, "changed": False, "stdout": status_json, "fine": passed, **summary}

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_pair_removal`."""
+"""Action plugin of `evernat.aws.nat_pair_removal`: delete a cluster's AWS resources, or only those of a trial.
+
+It calls AWS from the control node. The implementation is in plugin_utils/_pair/plan/teardown.py.
+"""
 
 from __future__ import annotations
 

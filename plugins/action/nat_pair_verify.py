@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_pair_verify`: what AWS tells of a pair is judged by the variables."""
+"""Action plugin of `evernat.aws.nat_pair_verify`: compare a cluster's AWS resources with its variables.
+
+The role provision uses it. It calls AWS from the control node and changes nothing.
+"""
 
 from __future__ import annotations
 
@@ -27,9 +30,9 @@ class ActionModule(RoleSettings, AwsAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables, options = task_vars or {}, self.options(OPTIONS)
-        judged = self.pair_settings(variables)
-        wanted, problems = judged.settings, judged.problems
-        result["warnings"] = judged.warnings
+        validated = self.pair_settings(variables)
+        wanted, problems = validated.settings, validated.problems
+        result["warnings"] = validated.warnings
         problems += _typos.additional_problems(problems, variable_checks.contradictions(wanted) if wanted else [])
         if problems:
             return {**result, **failure(problems)}
@@ -37,14 +40,14 @@ class ActionModule(RoleSettings, AwsAction):
             found = self.request(wanted["region"], lambda apis: describe_pair(wanted["name"], apis))
         except Refused as refused:
             return {**result, **failure([str(refused)])}
-        except NoPair as none:
-            told = failure([f"{none}."]) if options["must_be_sound"] else {"changed": False}
-            return {**result, **told, "troubles": [str(none)], "hosts": []}
-        known = build_pair(wanted, found, options["asked_route_table_ids"])
-        troubles, warned = known.troubles()
+        except NoPair as not_found:
+            outcome = failure([f"{not_found}."]) if options["must_be_sound"] else {"changed": False}
+            return {**result, **outcome, "troubles": [str(not_found)], "hosts": []}
+        pair = build_pair(wanted, found, options["asked_route_table_ids"])
+        troubles, warned = pair.troubles()
         if troubles and options["must_be_sound"]:
-            return {**result, **failure([*(f"{each}." for each in troubles), *filter(None, [known.next_steps()])])}
+            return {**result, **failure([*(f"{each}." for each in troubles), *filter(None, [pair.next_steps()])])}
         result["warnings"] += warned
-        # Whoever adds them to the inventory wants to know whose they are.
+        # The tasks that add the nodes to the inventory need each node's cluster.
         more = {"pair": variables.get("inventory_hostname"), "ssh_user": wanted["ssh_user"]}
-        return {**result, "changed": False, "troubles": troubles, "hosts": [{**host, **more} for host in known.hosts()]}
+        return {**result, "changed": False, "troubles": troubles, "hosts": [{**host, **more} for host in pair.hosts()]}

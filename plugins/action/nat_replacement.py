@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The module `evernat.aws.nat_replacement`, for the pair that the variables of the role provision describe."""
+"""Action plugin of `evernat.aws.nat_replacement`: set up Auto Scaling to replace failed NAT instances.
+
+The variables of the role provision describe the cluster. The plan is in plugin_utils/_pair/plan/replacement.py.
+"""
 
 from __future__ import annotations
 
@@ -16,9 +19,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import R
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
 
-SECONDS = 1800.0
-IMAGE = "make an image"
-WAIT = "EC2 copies the hosts' disks, which takes some minutes. Their clients don't notice."
+TIMEOUT_SECONDS = 1800.0
+IMAGE_STEP_PREFIX = "make an image"  # must match the step's text in _pair/resources/autoscaling.py
+WAIT_MESSAGE = "EC2 is copying the instances' disks, which takes a few minutes. Clients are not affected."
 
 
 class ActionModule(RoleSettings, AwsAction):
@@ -26,26 +29,28 @@ class ActionModule(RoleSettings, AwsAction):
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables = task_vars or {}
         self.options({})
-        judged = self.pair_settings(variables)
-        if judged.problems:
-            return {**result, **failure(judged.problems)}
-        wanted, is_check = judged.settings, self._task.check_mode
+        validated = self.pair_settings(variables)
+        if validated.problems:
+            return {**result, **failure(validated.problems)}
+        wanted, is_check = validated.settings, self._task.check_mode
         hosts = variables.get("hostvars", {})
         names = [name for name in (f"{wanted['name']}-{each['name']}" for each in wanted["hosts"]) if name in hosts]
         revisions = {name: hosts[name].get("evernat_revision", {}).get("revision", "") for name in names}
-        say = functools.partial(self._say, wanted["name"])
+        announce = functools.partial(self._announce, wanted["name"])
         try:
             done = self.request(
-                wanted["region"], lambda apis: replacement.run(wanted, revisions, apis, is_check, say), SECONDS
+                wanted["region"],
+                lambda apis: replacement.run(wanted, revisions, apis, is_check, announce),
+                TIMEOUT_SECONDS,
             )
         except Refused as refused:
             return {**result, **failure([str(refused)])}
         return {**result, **done}
 
-    def _say(self, pair: str, steps: Sequence[str]) -> None:
-        """Before it begins: an image takes EC2 some minutes."""
+    def _announce(self, pair: str, steps: Sequence[str]) -> None:
+        """Display the steps before they run, because EC2 takes several minutes to create an image."""
         is_check = self._task.check_mode
-        for place, text in enumerate(steps, 1):
-            self._display.display(f"{pair}: {'would' if is_check else f'{place}/{len(steps)}'} {text}")
-        if not is_check and any(text.startswith(IMAGE) for text in steps):
-            self._display.display(f"{pair}: {WAIT}")
+        for number, text in enumerate(steps, 1):
+            self._display.display(f"{pair}: {'would' if is_check else f'{number}/{len(steps)}'} {text}")
+        if not is_check and any(text.startswith(IMAGE_STEP_PREFIX) for text in steps):
+            self._display.display(f"{pair}: {WAIT_MESSAGE}")

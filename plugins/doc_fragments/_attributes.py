@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What every module of the collection promises. This doc fragment is PRIVATE to the collection."""
+"""Documentation of the attributes that the modules share. This doc fragment is PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ attributes:
     description:
       - When run twice in a row outside check mode, with the same arguments,
         the second invocation reports C(changed=false).
-      - This assumes that nobody else changes the same objects in between.
+      - This assumes that nothing else changes the same resources in between.
     support: full
   action_group:
     description:
@@ -30,7 +30,7 @@ attributes:
       - evernat.aws.aws
 """
 
-    # Of what is done on a host, or on the controller.
+    # For modules that work on a node or on the control node, without calling AWS.
     HOST = r"""
 options: {}
 attributes:

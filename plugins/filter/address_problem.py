@@ -11,41 +11,40 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: address_problem
-short_description: Says why an address cannot be a private IP in a subnet of a VPC
+short_description: Check that an address is a valid private IP for a VPC subnet
 version_added: 0.1.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns one sentence that says why EC2 would not give an address to an interface in a subnet,
-    or an empty text when it could.
-  - Whether the address is taken is not known to this filter.
+  - Returns an error message if EC2 cannot assign the address in the subnet, and an empty string otherwise.
+  - The filter does not check whether the address is in use.
 options:
   _input:
     description: The address, for example V(10.0.1.100).
     type: str
     required: true
   subnet:
-    description: The subnet's CIDR. When it is left empty, only the address's form is judged.
+    description: The subnet's CIDR. If empty, only the syntax of the address is checked.
     type: str
     default: ''
 """
 
 EXAMPLES = r"""
-- name: Refuse an address that the subnet cannot give
+- name: Check that the address is valid in the subnet
   ansible.builtin.assert:
     that: ('10.0.1.100' | evernat.aws.address_problem('10.0.1.0/24')) == ''
 """
 
 RETURN = r"""
 _value:
-  description: One sentence, or an empty text.
+  description: The error message, or an empty string if there is no problem.
   type: str
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"address_problem": address_problem}

@@ -11,50 +11,50 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: cidr_problem
-short_description: Says what is wrong with an IPv4 CIDR
+short_description: Validate an IPv4 CIDR
 version_added: 0.1.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns one sentence that says why a text is no IPv4 network in CIDR notation, or an empty text when it is one.
+  - Returns an error message if the input is not an IPv4 network in CIDR notation, and an empty string otherwise.
 options:
   _input:
-    description: The text to judge, for example V(10.0.2.0/24).
+    description: The string to validate, for example V(10.0.2.0/24).
     type: str
     required: true
   within:
-    description: A CIDR that it must be a part of, as a subnet is of its VPC. When it is left empty, it may be anywhere.
+    description: A CIDR that must contain the input, such as the VPC's. If empty, this is not checked.
     type: str
     default: ''
   apart_from:
-    description: CIDRs that it must not overlap.
+    description: CIDRs that the input must not overlap.
     type: list
     elements: str
     default: []
 """
 
 EXAMPLES = r"""
-- name: Refuse what is no network
+- name: Check that all CIDRs are valid
   ansible.builtin.assert:
     that: (clients | map('evernat.aws.cidr_problem') | select | list) == []
   vars:
     clients: [10.0.2.0/24, 10.0.3.0/24]
 
-- name: Refuse a subnet that the VPC cannot have
+- name: Check that a new subnet fits into the VPC
   ansible.builtin.assert:
     that: ('10.0.2.0/24' | evernat.aws.cidr_problem('10.0.0.0/16', ['10.0.1.0/24'])) == ''
 """
 
 RETURN = r"""
 _value:
-  description: One sentence, or an empty text.
+  description: The error message, or an empty string if there is no problem.
   type: str
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"cidr_problem": cidr_problem}

@@ -11,13 +11,13 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: cidrs_behind
-short_description: Returns the CIDRs of the subnets that use certain route tables
+short_description: List the CIDRs of the subnets that use the given route tables
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns the CIDRs of those subnets whose routes come from one of the named route tables, in their order.
-  - A subnet without a route table of its own uses the main one of its VPC.
+  - Returns the CIDRs of the subnets that use one of the given route tables, in input order.
+  - A subnet without an explicit association uses the main route table of its VPC.
 options:
   _input:
     description: Subnets, as M(amazon.aws.ec2_vpc_subnet_info) returns them.
@@ -30,14 +30,14 @@ options:
     elements: dict
     required: true
   table_ids:
-    description: The ids of the route tables that are meant.
+    description: The IDs of the route tables to match.
     type: list
     elements: str
     required: true
 """
 
 EXAMPLES = r"""
-- name: Find out who would use a NAT
+- name: Find the client CIDRs
   ansible.builtin.set_fact:
     clients: "{{ found.subnets | evernat.aws.cidrs_behind(tables.route_tables, ['rtb-0123456789abcdef0']) }}"
 """
@@ -51,8 +51,8 @@ _value:
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., list[str]]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"cidrs_behind": cidrs_behind}

@@ -11,14 +11,13 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: client_subnet_problem
-short_description: Says why the machines of a subnet would be cut off by a NAT
+short_description: Check that the client CIDRs cover a subnet that is routed through the NAT
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns one sentence if a subnet's default route leads to a NAT that does not forward for this subnet, or for a part
-    of it.
-    Otherwise it returns an empty text.
+  - Returns an error message if a subnet's default route points to a NAT that does not forward traffic for the whole
+    subnet, and an empty string otherwise.
 options:
   _input:
     description: The subnet, as M(amazon.aws.ec2_vpc_subnet_info) returns it.
@@ -30,19 +29,19 @@ options:
     elements: dict
     required: true
   client_table_ids:
-    description: The ids of the route tables whose default route leads to the NAT.
+    description: The IDs of the route tables whose default route points to the NAT.
     type: list
     elements: str
     required: true
   client_cidrs:
-    description: The CIDRs of the clients for which the NAT forwards.
+    description: The client CIDRs whose traffic the NAT forwards.
     type: list
     elements: str
     required: true
 """
 
 EXAMPLES = r"""
-- name: Refuse clients that the NAT would drop
+- name: Check that the NAT forwards traffic for all routed subnets
   ansible.builtin.assert:
     that: (subnets | map('evernat.aws.client_subnet_problem', tables, behind, ['10.0.2.0/24']) | select | list) == []
   vars:
@@ -51,14 +50,14 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: One sentence, or an empty text.
+  description: The error message, or an empty string if there is no problem.
   type: str
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"client_subnet_problem": client_subnet_problem}

@@ -11,37 +11,38 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import o
 
 DOCUMENTATION = r"""
 name: cluster_order
-short_description: Says in which order the hosts of a pair take turns
+short_description: Compute the switchover and upgrade order of a cluster's nodes
 version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - By it, a planned move chooses the new host, and the playbook C(upgrade) the hosts that it upgrades together.
+  - A switchover uses the order to choose the target node. The playbook C(upgrade) uses it to group nodes into batches.
   - PRIVATE to the collection. It may change in any release.
 options:
   _input:
-    description: The names of the hosts.
+    description: The node names.
     type: list
     elements: str
     required: true
 """
 
 EXAMPLES = r"""
-- name: Show who follows nat-a
+- name: Show the switchover targets of nat-a
   ansible.builtin.debug:
     msg: "{{ (['nat-a', 'nat-b'] | evernat.aws.cluster_order)['nat-a'].next }}"
 """
 
 RETURN = r"""
 _value:
-  description: For each host, the others in their order (C(next)), and when it is upgraded if all serve (C(turn)).
+  description: For each node, its switchover targets in order (C(next)), and its upgrade batch if all nodes are active
+    (C(turn)).
   type: dict
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"cluster_order": order}

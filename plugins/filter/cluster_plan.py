@@ -11,40 +11,40 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import p
 
 DOCUMENTATION = r"""
 name: cluster_plan
-short_description: Works out what Pacemaker keeps running
+short_description: Compute a cluster's Pacemaker resources
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns the resources with their parameters that follow from the settings of the role C(evernat.aws.cluster).
-  - The role's templates print them. PRIVATE to the collection. It may change in any release.
+  - Derives the Pacemaker resources and their parameters from the settings of the role C(evernat.aws.cluster).
+  - The role's templates render the result. PRIVATE to the collection. It may change in any release.
 options:
   _input:
     description: The variables of the role, as M(evernat.aws.role_settings) returns them.
     type: dict
     required: true
   host:
-    description: Name of a host, to learn what its agents can try in a verification.
+    description: The node for which to list the resource agents' dry runs, which verification executes.
     type: str
     required: true
 """
 
 EXAMPLES = r"""
-- name: Show what Pacemaker keeps running
+- name: List the Pacemaker resources
   ansible.builtin.debug:
     msg: "{{ (settings | evernat.aws.cluster_plan(inventory_hostname)).kept | map(attribute='resource') }}"
 """
 
 RETURN = r"""
 _value:
-  description: What the templates print.
+  description: The data for the role's templates.
   type: dict
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"cluster_plan": plan}

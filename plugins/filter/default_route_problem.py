@@ -11,47 +11,47 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: default_route_problem
-short_description: Says whether a route table's default route is in use
+short_description: Check whether a route table's default route is already in use
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns one sentence if the default route of a route table leads to another target than the pair's interface.
-    Otherwise, or if that target no longer exists, it returns an empty text.
+  - Returns an error message if the default route points to a target other than the cluster's floating ENI. Otherwise,
+    or if that target no longer exists, it returns an empty string.
 options:
   _input:
     description: The route table, as M(amazon.aws.ec2_vpc_route_table_info) returns it.
     type: dict
     required: true
   interface_id:
-    description: The id of the pair's interface. Empty while there is none.
+    description: The ID of the cluster's floating ENI. Empty if it does not exist yet.
     type: str
     default: ''
   pairs_interfaces:
     description:
-      - The interfaces of all pairs, as M(amazon.aws.ec2_eni_info) returns them.
-      - If the route belongs to another pair, the sentence names that pair.
+      - The ENIs of all clusters, as M(amazon.aws.ec2_eni_info) returns them.
+      - If the route points to another cluster, the message names that cluster.
     type: list
     elements: dict
     default: []
 """
 
 EXAMPLES = r"""
-- name: Leave the routes of others alone
+- name: Check that no default route would be overwritten
   ansible.builtin.assert:
     that: (found.route_tables | map('evernat.aws.default_route_problem', 'eni-0123456789abcdef0') | select | list) == []
 """
 
 RETURN = r"""
 _value:
-  description: One sentence, or an empty text.
+  description: The error message, or an empty string if there is no problem.
   type: str
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"default_route_problem": default_route_problem}

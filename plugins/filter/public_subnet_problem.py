@@ -11,16 +11,16 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: public_subnet_problem
-short_description: Says why a NAT in a subnet would not reach the internet
+short_description: Check that a NAT instance in a subnet can reach the internet
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns one sentence that says why a subnet does not lead to the internet, or would not any more once the clients'
-    default routes lead to the NAT. An empty text when all is well.
+  - Returns an error message if the subnet has no route to the internet, or would lose it when the clients' default
+    routes point to the NAT. Otherwise it returns an empty string.
 options:
   _input:
-    description: The id of the subnet that the NAT is in.
+    description: The ID of the subnet that the NAT is in.
     type: str
     required: true
   route_tables:
@@ -29,28 +29,28 @@ options:
     elements: dict
     required: true
   client_table_ids:
-    description: The ids of the route tables whose default route is to lead to the NAT.
+    description: The IDs of the route tables whose default route will point to the NAT.
     type: list
     elements: str
     default: []
 """
 
 EXAMPLES = r"""
-- name: Refuse a subnet that has no way to the internet
+- name: Check that the subnet is public
   ansible.builtin.assert:
     that: ('subnet-0123456789abcdef0' | evernat.aws.public_subnet_problem(found.route_tables)) == ''
 """
 
 RETURN = r"""
 _value:
-  description: One sentence, or an empty text.
+  description: The error message, or an empty string if there is no problem.
   type: str
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"public_subnet_problem": public_subnet_problem}

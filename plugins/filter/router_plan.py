@@ -11,13 +11,13 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import pl
 
 DOCUMENTATION = r"""
 name: router_plan
-short_description: Works out how a host routes the clients' packets
+short_description: Compute a node's routing configuration for client traffic
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns the routing rules, tables and tunnels that follow from the settings of the role C(evernat.aws.router).
-  - The role's templates print them. PRIVATE to the collection. It may change in any release.
+  - Derives the routing rules, tables and tunnels from the settings of the role C(evernat.aws.router).
+  - The role's templates render the result. PRIVATE to the collection. It may change in any release.
 options:
   _input:
     description: The variables of the role, as M(evernat.aws.role_settings) returns them.
@@ -26,21 +26,21 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Show the routing rules of a host
+- name: Show a node's routing rules
   ansible.builtin.debug:
     msg: "{{ (settings | evernat.aws.router_plan).routing_rules }}"
 """
 
 RETURN = r"""
 _value:
-  description: What the templates print.
+  description: The data for the role's templates.
   type: dict
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"router_plan": plan}

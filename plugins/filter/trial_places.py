@@ -11,12 +11,13 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._trial_runs import pla
 
 DOCUMENTATION = r"""
 name: trial_places
-short_description: Chooses the subnets of a trial's clients
+short_description: Choose the subnets for the test clients of a failover trial
 version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - A trial has one client, or with a host per zone, one behind each host.
+  - The role C(evernat.aws.trial) starts one test client for a single-AZ cluster, or one per node for a multi-AZ
+    cluster.
   - PRIVATE to the collection. It may change in any release.
 options:
   _input:
@@ -25,16 +26,16 @@ options:
     elements: dict
     required: true
   route_tables:
-    description: All its route tables, as M(amazon.aws.ec2_vpc_route_table_info) returns them.
+    description: All route tables of the VPC, as M(amazon.aws.ec2_vpc_route_table_info) returns them.
     type: list
     elements: dict
     required: true
   clients:
-    description: The ids of the clients' route tables by their home. It is empty where the hosts share an interface.
+    description: The client route table IDs by preferred node. In a single-AZ cluster, the only key is an empty string.
     type: dict
     required: true
   subnet_id:
-    description: The subnet that the user has named, or an empty text.
+    description: The subnet that the user chose, or an empty string.
     type: str
     required: true
 """
@@ -47,14 +48,14 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: Each C(home) with its C(subnet_id), which is empty if there is none.
+  description: Each preferred node (C(home)) with its C(subnet_id), which is empty if no subnet was found.
   type: list
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"trial_places": places}

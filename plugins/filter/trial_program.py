@@ -13,22 +13,22 @@ from typing import Callable
 
 DOCUMENTATION = r"""
 name: trial_program
-short_description: Packs a program of a trial
+short_description: Package the test client or server of a failover trial
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns a zip file as text in base64. Python runs the program out of it, so it fits into an instance's user data.
+  - Returns a base64-encoded zip file that Python can run the program from. It fits into an instance's user data.
 options:
   _input:
-    description: The program.
+    description: The program to package.
     type: str
     choices: [client, server]
     required: true
 """
 
 EXAMPLES = r"""
-- name: Show how long the client of a trial is
+- name: Show the size of the packaged client
   ansible.builtin.debug:
     msg: "{{ 'client' | evernat.aws.trial_program | length }} characters"
 """
@@ -44,7 +44,7 @@ SHARED = ("__init__", "protocol")
 
 
 def trial_program(name: str) -> str:
-    """The same text each time, because another one would mean another instance."""
+    """Return a reproducible archive, because different user data would mean a different instance."""
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
         for module in (*SHARED, name):
@@ -54,8 +54,8 @@ def trial_program(name: str) -> str:
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., str]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"trial_program": trial_program}

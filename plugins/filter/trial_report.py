@@ -11,21 +11,21 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._trial_report import r
 
 DOCUMENTATION = r"""
 name: trial_report
-short_description: Sums up the trial of a NAT pair
+short_description: Summarize the results of a failover trial
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Turns what the role C(evernat.aws.trial) has collected into a table for the screen, a record for a file, and a
-    picture.
+  - Turns the measurements of the role C(evernat.aws.trial) into a table for display, a record to save, and a timeline
+    chart.
 options:
   _input:
-    description: The runs of the trial.
+    description: The measurements, one per injected fault and test client.
     type: list
     elements: dict
     required: true
   pair:
-    description: What is known of the pair.
+    description: The cluster's name, Elastic IPs and known problems, and the EC2 API measurements.
     type: dict
     required: true
 """
@@ -38,14 +38,14 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: The C(lines) of the table, the C(record), the C(picture) as SVG, and the C(harm) to clients.
+  description: The table (C(lines)), the C(record), the SVG chart (C(picture)), and client failures (C(harm)).
   type: dict
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"trial_report": report}

@@ -11,51 +11,52 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._trial_runs import run
 
 DOCUMENTATION = r"""
 name: trial_runs
-short_description: Puts together what the clients of a trial saw in one fault
+short_description: Combine the test clients' measurements for one injected fault
 version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Each client has a row of its own in the result.
+  - Returns one record per test client. The role C(evernat.aws.trial) calls it after each fault.
   - PRIVATE to the collection. It may change in any release.
 options:
   _input:
-    description: The clients' places, as P(evernat.aws.trial_places#filter) returns them.
+    description: The clients' subnets, as P(evernat.aws.trial_places#filter) returns them.
     type: list
     elements: dict
     required: true
   answers:
-    description: What M(evernat.aws.trial_traffic) returned for each of them.
+    description: The result of M(evernat.aws.trial_traffic) for each client.
     type: list
     elements: dict
     required: true
   services:
-    description: The services of a pair with a host per zone.
+    description: The egress IPs of a multi-AZ cluster, each with C(name) and C(public_ip).
     type: list
     elements: dict
     required: true
   fault:
-    description: The C(fault), the hosts C(from) and C(to), the C(home) that it hit, and the C(phases) of the start.
+    description: The name of the C(fault), the old and new active nodes (C(from), C(to)), the affected clients'
+      preferred node (C(home)), and the durations of the failover's C(phases).
     type: dict
     required: true
 """
 
 EXAMPLES = r"""
-- name: Remember what the clients saw
+- name: Record the client measurements
   ansible.builtin.set_fact:
     seen: "{{ places | evernat.aws.trial_runs(asked.results, [], fault) }}"
 """
 
 RETURN = r"""
 _value:
-  description: The runs, as P(evernat.aws.trial_report#filter) wants them.
+  description: The runs, as input for P(evernat.aws.trial_report#filter).
   type: list
 """
 
 
 class FilterModule:
-    """What ansible-core loads."""
+    """The entry point for ansible-core."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
-        """Names and functions of the filters in this file."""
+        """Return this file's filters by name."""
         return {"trial_runs": runs}

@@ -12,12 +12,12 @@ short_description: Move an Elastic Network Interface from one EC2 instance to an
 description:
   - Attaches an existing Elastic Network Interface (ENI) to an instance, or detaches it.
     The ENI is never created or deleted.
-  - EC2 has no call that moves an ENI. This module ends only the attachment that it has read, and attaches only a free
-    ENI. So if two controllers move the same ENI, exactly one succeeds.
-  - After an error, a lost reply or a lost race, the module reads the ENI again. The task succeeds if the wanted
-    instance holds the ENI. Otherwise it fails with a message that names the holder.
+  - EC2 has no call that moves an ENI. This module detaches only the attachment that it has read, and attaches only an
+    available ENI. If two control nodes move the same ENI, exactly one succeeds.
+  - After an error, a lost reply or a lost race, the module reads the ENI again. The task succeeds if the ENI is
+    attached to the target instance. Otherwise it fails, and names the instance that holds the ENI.
   - Before the first change, the module checks what EC2 would refuse later. The instance must exist, must not be
-    terminated, and must be in the ENI's availability zone. Its device index must be free, and its type must allow one
+    terminated, and must be in the ENI's Availability Zone. Its device index must be free, and its type must allow one
     more interface. The ENI must not be a primary interface or managed by an AWS service.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -30,7 +30,7 @@ options:
   eni_id:
     description:
       - The ID of the network interface.
-      - Exactly one of O(eni_id) and O(filters) is needed.
+      - Exactly one of O(eni_id) and O(filters) is required.
     type: str
   filters:
     description:
@@ -48,12 +48,12 @@ options:
   instance_id:
     description:
       - The instance to which the network interface is attached.
-      - Needed with O(state=attached), and refused with O(state=detached).
+      - Required with O(state=attached), and not allowed with O(state=detached).
     type: str
   device_index:
     description:
       - The device index for a new attachment, 1 or more.
-      - By default the first one from 1 that is free.
+      - Defaults to the lowest free index, starting at 1.
       - If the instance holds the network interface at another index already, the task fails.
     type: int
   from_instance_id:
@@ -88,7 +88,7 @@ options:
     default: true
   wait_timeout:
     description:
-      - The seconds that the whole task may take, with all calls, retries and pauses.
+      - The timeout for the whole task in seconds, including all calls, retries and pauses.
       - No call may take longer than the time that is left, unless O(aws_config) sets its timeouts.
     type: float
     default: 120.0
@@ -105,7 +105,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Move the network interface to this instance, whoever holds it
+- name: Move the network interface to this instance from any other
   evernat.aws.eni_move:
     eni_id: eni-0123456789abcdef0
     instance_id: i-0fedcba9876543210
@@ -175,7 +175,7 @@ duration:
   type: float
   sample: 5.214
 actions:
-  description: The changing calls that were made, in order; in check mode, those that would be.
+  description: The write calls that were made, or would be made in check mode, in order.
   returned: success or failed move
   type: list
   elements: dict

@@ -8,12 +8,12 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: host_state
 version_added: 0.2.0
-short_description: Compare packages, files and services of a Debian host in one task, and change what differs
+short_description: Manage the packages, files and services of a Debian host in one task
 description:
-  - The roles of this collection set up their hosts with it. It replaces a task for each package, file and service.
-  - All contents are compared and validated first. If one is not valid, no file is changed.
-  - A service is restarted if a file of O(services[].restart_for) is newer than its start.
-    So the next run finishes what an interrupted one has begun.
+  - The roles of this collection use this module instead of one task per package, file and service.
+  - All file contents are compared and validated first. If one is invalid, no file is changed.
+  - A service is restarted if a file in O(services[].restart_for) changed after the service started, so the next run
+    completes an interrupted one.
   - The order is packages, services to stop, files, C(systemctl daemon-reload) if it is needed, and the other services.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -30,7 +30,7 @@ options:
     elements: str
     default: []
   files:
-    description: Files, folders and what is to be removed. Missing folders above them are made.
+    description: Files and directories to create or remove. Missing parent directories are created.
     type: list
     elements: dict
     default: []
@@ -40,16 +40,16 @@ options:
         type: path
         required: true
       state:
-        description: What it is to be.
+        description: The desired state of the path.
         type: str
         choices: [file, directory, absent]
         default: file
       content:
-        description: The text of a file.
+        description: The content of the file.
         type: str
         default: ""
       secret:
-        description: The text of a file, instead of O(files[].content). It is in no log and no diff.
+        description: Use instead of O(files[].content) to keep the content out of logs and diffs.
         type: str
       owner:
         description: The name of the user.
@@ -60,29 +60,29 @@ options:
         type: str
         default: root
       mode:
-        description: The permissions as an octal number in quotes. By default C(0644), and C(0755) for a folder.
+        description: The permissions as a quoted octal number. Defaults to C(0644), or C(0755) for a directory.
         type: str
       validate:
-        description: A command that checks a new content. C(%s) is the path of a temporary file with it.
+        description: A command that validates new content. C(%s) is the path of a temporary file with that content.
         type: str
       then:
-        description: A command that is run after the file was changed, made or removed.
+        description: A command to run after the file was created, changed or removed.
         type: str
       if_exists:
-        description: The item is left out if this path does not exist when the task begins.
+        description: Skip the item if this path does not exist when the task begins.
         type: path
       when:
-        description: Whether the item counts. It is left out if not.
+        description: Whether to apply the item.
         type: bool
         default: true
   services:
-    description: Units of systemd, in the order in which they are started.
+    description: The systemd units, in start order.
     type: list
     elements: dict
     default: []
     suboptions:
       name:
-        description: The unit's name with its ending.
+        description: The unit's name, including its suffix.
         type: str
         required: true
       started:
@@ -95,13 +95,13 @@ options:
         elements: path
         default: []
       check:
-        description: A command that ends with 1 if the unit has to be restarted for another reason. It changes nothing.
+        description: A read-only command that exits with 1 if the unit needs a restart for another reason.
         type: str
       if_exists:
-        description: The item is left out if this path does not exist when the task begins.
+        description: Skip the item if this path does not exist when the task begins.
         type: path
       when:
-        description: Whether the item counts. It is left out if not.
+        description: Whether to apply the item.
         type: bool
         default: true
 """
@@ -127,7 +127,7 @@ missing:
   type: list
   elements: str
 files:
-  description: The paths that were changed, made or removed.
+  description: The paths that were created, changed or removed.
   returned: success
   type: list
   elements: str
@@ -152,15 +152,15 @@ from typing import Any, NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
 
-# A unit's own file, or a drop-in of it. Units with an instance are read when one of them starts.
+# Matches a unit file or its drop-in. Template units are excluded: systemd reads them when an instance starts.
 UNIT = re.compile(r"/etc/systemd/system/([^/@]+\.[a-z]+)(\.d/.*)?")
 PROPERTIES = "ActiveState,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp"
-STARTED = "%Y-%m-%d %H:%M:%S.%f %Z"  # behind the day of the week
+TIMESTAMP_FORMAT = "%Y-%m-%d %H:%M:%S.%f %Z"  # follows the day of the week
 NEVER = "Thu 1970-01-01 00:00:00.0 UTC"
 
 
 class State(NamedTuple):
-    """What is at a path. text: of a file. access: owner, group and mode."""
+    """The state of a path. `text` is a file's content, and `access` is "owner:group mode"."""
 
     kind: str = "absent"
     text: str = ""
@@ -168,7 +168,7 @@ class State(NamedTuple):
 
 
 class Unit(NamedTuple):
-    """What systemd says of a unit. since: when it was started, in seconds of the epoch."""
+    """The state of a systemd unit. `since` is its start time in seconds since the epoch."""
 
     runs: bool
     is_enabled: bool
@@ -176,12 +176,12 @@ class Unit(NamedTuple):
     since: float
 
 
-def counts(item: Mapping[str, Any]) -> bool:
+def applies(item: Mapping[str, Any]) -> bool:
     return item["when"] and (not item["if_exists"] or os.path.exists(item["if_exists"]))
 
 
 def present_state(path: str) -> State:
-    """A link to a folder is as good as the folder, and a link to a file is not."""
+    """Return the state of a path. A symlink to a directory counts as a directory; one to a file is not a file."""
     try:
         status = os.stat(path) if os.path.isdir(path) else os.lstat(path)
     except FileNotFoundError:
@@ -194,7 +194,7 @@ def present_state(path: str) -> State:
 
 
 def wanted_state(item: Mapping[str, Any]) -> State:
-    """What an item of `files` describes."""
+    """Return the state that an item of `files` describes."""
     if item["state"] == "absent":
         return State()
     is_file = item["state"] == "file"
@@ -204,41 +204,41 @@ def wanted_state(item: Mapping[str, Any]) -> State:
 
 
 def difference(path: str, before: State, after: State, is_secret: bool) -> dict[str, Any]:
-    """As Ansible shows it: of the texts, or of what else there is."""
+    """Return an Ansible diff of the content, or of the metadata if the content is unchanged or secret."""
     if before.text != after.text and not is_secret:
         return {"before_header": path, "after_header": path, "before": before.text, "after": after.text}
-    told = {
+    diff = {
         name: {"path": path, "state": state.kind, "access": state.access}
         for name, state in (("before", before), ("after", after))
     }
     if before.text != after.text:
-        told["after"]["secret"] = "another one"
-    return told
+        diff["after"]["secret"] = "another one"
+    return diff
 
 
 def put(path: str, state: State) -> None:
-    """Make a path what it is to be. A file has its content, owner and mode from its first moment on."""
+    """Bring a path into the given state. A file appears atomically with its content, owner and mode."""
     if state.kind == "absent":
         if os.path.isdir(path) and not os.path.islink(path):
             shutil.rmtree(path)
-        elif os.path.lexists(path):  # it may have gone with its folder
+        elif os.path.lexists(path):  # it may have been removed with its directory
             os.unlink(path)
     elif state.kind == "directory":
-        make_folders(path)
+        make_directories(path)
         give(path, state.access)
     else:
-        make_folders(os.path.dirname(path))
-        made = write_text(os.path.dirname(path), state.text)
+        make_directories(os.path.dirname(path))
+        temporary = write_text(os.path.dirname(path), state.text)
         try:
-            give(made, state.access)
-            os.replace(made, path)
+            give(temporary, state.access)
+            os.replace(temporary, path)
         except BaseException:
-            os.unlink(made)
+            os.unlink(temporary)
             raise
 
 
 def write_text(folder: str, text: str) -> str:
-    """A new file in a folder, which only root can read."""
+    """Write a temporary file that only root can read, and return its path."""
     handle, path = tempfile.mkstemp(dir=folder, prefix=".ansible-")
     with open(handle, "w", encoding="utf-8", errors="surrogateescape", newline="") as file:
         file.write(text)
@@ -246,36 +246,37 @@ def write_text(folder: str, text: str) -> str:
 
 
 def give(path: str, access: str) -> None:
+    """Set the owner, group and mode of a path."""
     owner, mode = access.split()
     shutil.chown(path, *owner.split(":"))
     os.chmod(path, int(mode, 8))
 
 
-def make_folders(path: str) -> None:
-    """Whatever the umask is."""
+def make_directories(path: str) -> None:
+    """Create a directory and its parents with mode 0755, regardless of the umask."""
     if not os.path.isdir(path):
-        make_folders(os.path.dirname(path))
+        make_directories(os.path.dirname(path))
         os.mkdir(path)
         os.chmod(path, 0o755)
 
 
-def read_units(shown: str, names: Iterable[str]) -> dict[str, Unit]:
-    """What `systemctl show` printed of these units."""
+def read_units(output: str, names: Iterable[str]) -> dict[str, Unit]:
+    """Parse the output of `systemctl show` for the given units."""
     units = {}
-    for name, block in zip(names, shown.split("\n\n")):
-        said = dict(line.split("=", 1) for line in block.strip().splitlines())
-        since = (said["ActiveEnterTimestamp"] or NEVER).partition(" ")[2]
+    for name, block in zip(names, output.split("\n\n")):
+        properties = dict(line.split("=", 1) for line in block.strip().splitlines())
+        since = (properties["ActiveEnterTimestamp"] or NEVER).partition(" ")[2]
         units[name] = Unit(
-            said["ActiveState"] in ("active", "activating", "reloading"),
-            said["UnitFileState"].startswith("enabled"),
-            said["NeedDaemonReload"] == "yes",
-            datetime.datetime.strptime(since, STARTED).replace(tzinfo=datetime.timezone.utc).timestamp(),
+            properties["ActiveState"] in ("active", "activating", "reloading"),
+            properties["UnitFileState"].startswith("enabled"),
+            properties["NeedDaemonReload"] == "yes",
+            datetime.datetime.strptime(since, TIMESTAMP_FORMAT).replace(tzinfo=datetime.timezone.utc).timestamp(),
         )
     return units
 
 
 def verbs(unit: Unit, started: bool, newest: float) -> list[str]:
-    """What systemctl has to do. newest: when the last of the files was written that the unit reads."""
+    """Return the systemctl commands that a unit needs. `newest` is the latest mtime of the files that it reads."""
     if not started:
         return ["disable"] * unit.is_enabled + ["stop"] * unit.runs
     begin = "start" if not unit.runs else "restart" if newest > unit.since else ""
@@ -283,7 +284,7 @@ def verbs(unit: Unit, started: bool, newest: float) -> list[str]:
 
 
 class Host:
-    """Carries it out, or in check mode says what would be."""
+    """The managed host. Its methods apply and record changes, or only record them in check mode."""
 
     def __init__(self, module: AnsibleModule) -> None:
         self._module = module
@@ -292,14 +293,14 @@ class Host:
         self.diff: list[dict[str, Any]] = []
 
     def missing(self, packages: list[str]) -> list[str]:
-        """Those that are not installed."""
+        """Return the packages that are not installed."""
         if not packages:
             return []
         query = ["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status}\\n", *packages]
         installed = self._module.run_command(query)[1].splitlines()
         return [name for name in packages if f"{name} installed" not in installed]
 
-    def make_files(self, items: list[dict[str, Any]]) -> None:
+    def apply_files(self, items: list[dict[str, Any]]) -> None:
         changes = []
         for item in items:
             before, after = present_state(item["path"]), wanted_state(item)
@@ -328,32 +329,32 @@ class Host:
         if code:
             self._module.fail_json(msg=f"{path} would not be valid, so no file was changed: {errors or output}")
 
-    def read_again(self, services: list[dict[str, Any]], paths: list[str]) -> None:
-        """Have systemd read the units that were changed, now or by a run that was interrupted."""
+    def reload_units(self, services: list[dict[str, Any]], paths: list[str]) -> None:
+        """Reload systemd if unit files were changed by this run or by an interrupted one."""
         found = (UNIT.fullmatch(path) for path in paths)
         names = {match[1] for match in found if match} | {service["name"] for service in services}
         if any(unit.is_outdated for unit in self._units(sorted(names)).values()):
             self._systemctl("daemon-reload")
 
-    def make_services(self, items: list[dict[str, Any]]) -> None:
+    def apply_services(self, items: list[dict[str, Any]]) -> None:
         units = self._units([item["name"] for item in items])
         for item in items:
             unit = units[item["name"]]
-            newest = max((self._written(path) for path in item["restart_for"]), default=0.0)
-            if unit.runs and newest <= unit.since and item["check"] and not self._is_good(item["check"]):
+            newest = max((self._mtime(path) for path in item["restart_for"]), default=0.0)
+            if unit.runs and newest <= unit.since and item["check"] and not self._check_passes(item["check"]):
                 newest = float("inf")
             for verb in verbs(unit, item["started"], newest):
                 self._systemctl(verb, item["name"])
                 if item["name"] not in self.services:
                     self.services.append(item["name"])
 
-    def _is_good(self, command: str) -> bool:
+    def _check_passes(self, command: str) -> bool:
         code, output, errors = self._module.run_command(command)
         if code not in (0, 1):
-            self._module.fail_json(msg=f"{command} ended with {code}: {errors or output}")
+            self._module.fail_json(msg=f"{command} exited with {code}: {errors or output}")
         return code == 0
 
-    def _written(self, path: str) -> float:
+    def _mtime(self, path: str) -> float:
         if self._module.check_mode and path in self.files:
             return float("inf")
         return os.stat(path).st_mtime if os.path.exists(path) else 0.0
@@ -406,18 +407,18 @@ def main() -> None:
             "services": {"type": "list", "elements": "dict", "default": [], "options": SERVICE},
         },
         supports_check_mode=True,
-        no_log=True,  # in the journal the files would be written out
+        no_log=True,  # or the file contents would be logged to the journal
     )
     host = Host(module)
     missing = host.missing(module.params["packages"])
     if not missing:
-        files, services = ([item for item in module.params[name] if counts(item)] for name in ("files", "services"))
-        module.params["files"] = [item["path"] for item in files]  # the result tells of them
+        files, services = ([item for item in module.params[name] if applies(item)] for name in ("files", "services"))
+        module.params["files"] = [item["path"] for item in files]  # the result echoes the parameters
         try:
-            host.make_services([item for item in services if not item["started"]])
-            host.make_files(files)
-            host.read_again(services, module.params["files"])
-            host.make_services([item for item in services if item["started"]])
+            host.apply_services([item for item in services if not item["started"]])
+            host.apply_files(files)
+            host.reload_units(services, module.params["files"])
+            host.apply_services([item for item in services if item["started"]])
         except (OSError, LookupError) as error:
             module.fail_json(msg=f"{type(error).__name__}: {error}")
     more = {"diff": host.diff} if module._diff else {}

@@ -8,10 +8,10 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_addresses
 version_added: 0.2.0
-short_description: Give a network interface more private addresses
+short_description: Assign secondary private IP addresses to a network interface
 description:
-  - EC2 chooses the addresses. None is taken off.
-  - Also works in an account with many network interfaces, where EC2 refuses how M(amazon.aws.ec2_eni) asks for one.
+  - EC2 chooses the addresses. The module never removes one.
+  - Also works in accounts with many network interfaces, where EC2 rejects the query that M(amazon.aws.ec2_eni) uses.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -29,11 +29,11 @@ options:
     type: str
     required: true
   count:
-    description: How many private addresses it is to have at least, the primary one included.
+    description: The minimum number of private addresses, including the primary one.
     type: int
     required: true
   wait_timeout:
-    description: The seconds that the whole task may take, with all calls, retries and reading back.
+    description: The timeout for the whole task in seconds, including all calls, retries and reading back.
     type: float
     default: 60.0
 seealso:
@@ -41,7 +41,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Let an interface serve a second Elastic IP
+- name: Add a private address for a second Elastic IP
   evernat.aws.nat_addresses:
     eni_id: eni-0123456789abcdef0
     count: 2
@@ -49,7 +49,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 private_ips:
-  description: Its private addresses. In check mode, those that it has.
+  description: The interface's private addresses. In check mode, only the existing ones.
   returned: success
   type: list
   elements: str

@@ -8,9 +8,9 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_agents
 version_added: 0.2.0
-short_description: Install the agents of a NAT pair on a host
+short_description: Install the resource agents on a NAT instance
 description:
-  - Compares a host's agents with those of this collection. They are sent only if the host lacks this version.
+  - Compares the installed agents with those of this collection, and uploads them only if this version is missing.
   - The role C(evernat.aws.cluster) runs it.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -18,15 +18,15 @@ author:
 extends_documentation_fragment: evernat.aws._attributes.host
 options:
   library:
-    description: The folder on the host for this version. Its name ends with the beginning of the hash of O(packed).
+    description: The installation directory for this version. Its name ends with a prefix of the hash of O(packed).
     type: path
     required: true
   packed:
-    description: All files by their paths, as JSON.
+    description: A JSON object that maps each file's path to its content.
     type: str
     required: true
   program:
-    description: The Python program that compares and installs them on the host.
+    description: The source of the Python program that compares and installs the files on the node.
     type: str
     required: true
 """
@@ -41,10 +41,10 @@ EXAMPLES = r"""
 
 RETURN = r"""
 files:
-  description: The paths that were changed, made or removed.
+  description: The paths that were created, changed or removed.
   returned: success
   type: list
   elements: str
 """
 
-# What it does is in plugins/action/nat_agents.py.
+# The implementation is in plugins/action/nat_agents.py.

@@ -8,11 +8,11 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_cluster
 version_added: 0.2.0
-short_description: Bring the cluster of a NAT pair into service, and wait for it
+short_description: Configure Pacemaker and wait until the cluster provides NAT
 description:
-  - The role C(evernat.aws.cluster) runs it on both hosts, after Corosync and Pacemaker have been started.
-  - Several hosts may run it at the same time. A step that conflicts with another host's is retried.
-  - Each step is left out if its option is. The task fails if a step is not done within O(timeout).
+  - The role C(evernat.aws.cluster) runs this module on all nodes after starting Corosync and Pacemaker.
+  - Several nodes may run it at the same time. A step that conflicts with another node's is retried.
+  - A step runs only if its option is set. The task fails if a step does not finish within O(timeout).
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -23,35 +23,35 @@ attributes:
 options:
   reread:
     description:
-      - A running Corosync reads its settings again, on all hosts.
-      - The module touches this file afterwards, so that the next run knows it.
+      - The path of a marker file. If set, Corosync reloads its configuration on all nodes.
+      - The module then touches the file, so that the next run can detect the reload.
     type: path
   members:
-    description: The module waits until these hosts are in the cluster.
+    description: Wait until these nodes are the cluster's members.
     type: list
     elements: str
     default: []
   forget:
-    description: Pacemaker forgets these hosts, which have left the cluster for good.
+    description: Nodes to remove from Pacemaker, because they have left the cluster permanently.
     type: list
     elements: str
     default: []
   patch:
     description:
-      - A program for C(sh) that compares Pacemaker's settings with what is wanted.
-      - It ends with 0 if they are the same, and with 1 if it has printed a patch.
+      - A C(sh) script that compares Pacemaker's configuration (the CIB) with the desired one.
+      - It exits with 0 if they are equal, or prints a patch and exits with 1.
     type: str
   status:
-    description: The path of the command C(evernat). The module waits until it says that the pair's clients are served.
+    description: The path of the C(evernat) command. If set, wait until it reports that all clients have NAT.
     type: path
   timeout:
-    description: Seconds for each step.
+    description: The timeout for each step in seconds.
     type: int
     default: 240
 """
 
 EXAMPLES = r"""
-- name: Wait until the clients are served
+- name: Wait until the cluster provides NAT
   evernat.aws.nat_cluster:
     members: [nat-a, nat-b]
     status: /usr/local/bin/evernat
@@ -59,7 +59,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 patch:
-  description: What was changed in Pacemaker's settings, as C(crm_diff) prints it.
+  description: The changes to the CIB, in the format of C(crm_diff).
   returned: success
   type: str
 """
@@ -72,14 +72,15 @@ from typing import NamedTuple
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import parse_status
 
-PAUSE = 0.5  # seconds between two looks
+POLL_SECONDS = 0.5  # between polls
+# Exit codes of the script in the option `patch`.
 SAME = 0
 DIFFERENT = 1
-ELECTED = " dc-uuid="  # in Pacemaker's settings
+ELECTED = " dc-uuid="  # appears in the CIB once a Designated Controller (DC) is elected
 
 
-class Said(NamedTuple):
-    """What a command ended with, and what it printed."""
+class CommandResult(NamedTuple):
+    """The exit code and output of a command."""
 
     code: int
     output: str
@@ -87,99 +88,105 @@ class Said(NamedTuple):
 
 
 class Cluster:
-    """Each step returns once it is done, or ends the module."""
+    """The steps of the module. Each one blocks until it is complete, or fails the task."""
 
     def __init__(self, module: AnsibleModule) -> None:
         self._module = module
         self._timeout: int = module.params["timeout"]
 
     def reread(self, marker: str) -> None:
-        said = self._wait(["corosync-cfgtool", "-R"], lambda said: said.code == 0)
-        if said.code:
-            self._fail(f"Corosync did not read its settings again within {self._timeout} s", said.errors or said.output)
+        result = self._wait(["corosync-cfgtool", "-R"], lambda result: result.code == 0)
+        if result.code:
+            self._fail(
+                f"Corosync did not reload its configuration within {self._timeout} s", result.errors or result.output
+            )
         Path(marker).touch()
 
     def wait_for(self, members: Sequence[str]) -> None:
-        said = self._wait(["crm_node", "--partition"], lambda said: sorted(said.output.split()) == sorted(members))
-        if sorted(said.output.split()) != sorted(members):
-            self._fail(f"This host did not see {' and '.join(members)} within {self._timeout} s", _last(said))
+        result = self._wait(
+            ["crm_node", "--partition"], lambda result: sorted(result.output.split()) == sorted(members)
+        )
+        if sorted(result.output.split()) != sorted(members):
+            self._fail(f"This node did not see {' and '.join(members)} within {self._timeout} s", _output(result))
 
     def forget(self, host: str) -> None:
         """Remove a node. Pacemaker refuses while it is still a member, or if another node has just removed it."""
         remove = ["crm_node", "--force", "--remove", host]
-        said = self._wait(remove, lambda said: said.code == 0 or self._is_forgotten(host))
-        if said.code and not self._is_forgotten(host):
-            self._fail(f"Pacemaker did not forget {host} within {self._timeout} s", _last(said))
+        result = self._wait(remove, lambda result: result.code == 0 or self._is_forgotten(host))
+        if result.code and not self._is_forgotten(host):
+            self._fail(f"Pacemaker did not remove {host} within {self._timeout} s", _output(result))
 
     def _is_forgotten(self, host: str) -> bool:
-        said = Said(*self._module.run_command(["crm_node", "--list"]))
-        names = [name for line in said.output.splitlines() for name in line.split()[1:2]]
-        return said.code == 0 and bool(names) and host not in names
+        result = CommandResult(*self._module.run_command(["crm_node", "--list"]))
+        names = [name for line in result.output.splitlines() for name in line.split()[1:2]]
+        return result.code == 0 and bool(names) and host not in names
 
     def wait_for_election(self) -> None:
         """Wait until the CIB names a DC. Until then, a node that joins still has its own CIB, not the cluster's."""
-        said = self._wait(["cibadmin", "--query"], lambda said: ELECTED in said.output)
-        if ELECTED not in said.output:
-            self._fail(f"Pacemaker's hosts did not elect one of them within {self._timeout} s", "see crm_mon -1")
+        result = self._wait(["cibadmin", "--query"], lambda result: ELECTED in result.output)
+        if ELECTED not in result.output:
+            self._fail(f"Pacemaker did not elect a DC within {self._timeout} s", "see crm_mon -1")
 
     def compare(self, program: str) -> str:
-        """The patch that is needed. Pacemaker may be at an election, and not answer."""
-        said = self._wait(["sh", "-c", program], _is_comparison)
-        if not _is_comparison(said):
-            self._fail(f"Pacemaker's settings could not be compared within {self._timeout} s", _last(said))
-        return said.output if said.code == DIFFERENT else ""
+        """Return the required patch. Retry, because Pacemaker may not respond during an election."""
+        result = self._wait(["sh", "-c", program], _is_comparison)
+        if not _is_comparison(result):
+            self._fail(f"The CIB could not be compared within {self._timeout} s", _output(result))
+        return result.output if result.code == DIFFERENT else ""
 
     def upgrade_schema(self) -> None:
-        """To the newest one that all hosts know.
+        """Upgrade the CIB to the newest schema that all nodes support.
 
-        Each command of Pacemaker, and the scheduler of a host that takes over, would convert older settings again: that
-        costs 0.2 s of a processor. New hosts elect one of them first, and until then the order is lost.
+        Otherwise every Pacemaker command, and the scheduler during a failover, converts the CIB again, which costs 0.2
+        s of CPU time. The request is lost if the nodes have not elected a DC yet.
         """
         code, output, errors = self._module.run_command(["cibadmin", "--upgrade", "--force"])
         if code:
-            self._module.warn(f"Pacemaker's settings keep their older schema: {(errors or output).strip()}")
+            self._module.warn(f"The CIB schema could not be upgraded: {(errors or output).strip()}")
 
     def change(self, program: str) -> None:
         """Patch the CIB. A patch fails if another node changed the CIB after the comparison, so compare again then."""
         end = time.monotonic() + self._timeout
         while patch := self.compare(program):
-            said = Said(*self._module.run_command(["cibadmin", "--patch", "--xml-pipe"], data=patch))
-            if said.code == 0:
+            result = CommandResult(*self._module.run_command(["cibadmin", "--patch", "--xml-pipe"], data=patch))
+            if result.code == 0:
                 return
             if time.monotonic() >= end:
-                self._fail(f"The CIB could not be patched within {self._timeout} s", said.errors.strip() or _last(said))
-            time.sleep(PAUSE)
+                self._fail(
+                    f"The CIB could not be patched within {self._timeout} s", result.errors.strip() or _output(result)
+                )
+            time.sleep(POLL_SECONDS)
 
     def wait_until_served(self, command: str) -> None:
-        said = self._wait(
-            [command, "status", "--json"], lambda said: bool(parse_status({"stdout": said.output}).get("served"))
+        result = self._wait(
+            [command, "status", "--json"], lambda result: bool(parse_status({"stdout": result.output}).get("served"))
         )
-        pair = parse_status({"stdout": said.output})
+        pair = parse_status({"stdout": result.output})
         if not pair.get("served"):
             troubles = "; ".join(trouble["text"] for trouble in pair.get("troubles") or [])
-            served = f"The pair's clients were not served within {self._timeout} s"
-            self._fail(f"{served}. `evernat status` says", troubles or _last(said))
+            served = f"The cluster did not provide NAT within {self._timeout} s"
+            self._fail(f"{served}. `evernat status` reports", troubles or _output(result))
 
-    def _wait(self, command: list[str], is_done: Callable[[Said], bool]) -> Said:
-        """What the command said last. At least one look."""
+    def _wait(self, command: list[str], is_done: Callable[[CommandResult], bool]) -> CommandResult:
+        """Run the command at least once, until `is_done` or the timeout, and return its last result."""
         end = time.monotonic() + self._timeout
         while True:
-            said = Said(*self._module.run_command(command))
-            if is_done(said) or time.monotonic() >= end:
-                return said
-            time.sleep(PAUSE)
+            result = CommandResult(*self._module.run_command(command))
+            if is_done(result) or time.monotonic() >= end:
+                return result
+            time.sleep(POLL_SECONDS)
 
     def _fail(self, what: str, last: str) -> None:
         self._module.fail_json(msg=f"{what}: {last}")
 
 
-def _is_comparison(said: Said) -> bool:
+def _is_comparison(result: CommandResult) -> bool:
     """Return whether the program finished. A command that fails in it may also exit with 1, but prints no patch."""
-    return said.code == SAME or (said.code == DIFFERENT and bool(said.output.strip()))
+    return result.code == SAME or (result.code == DIFFERENT and bool(result.output.strip()))
 
 
-def _last(said: Said) -> str:
-    return (said.output or said.errors).strip() or "nothing was said"
+def _output(result: CommandResult) -> str:
+    return (result.output or result.errors).strip() or "no output"
 
 
 def main() -> None:

@@ -8,11 +8,10 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host
 version_added: 0.2.0
-short_description: Start an instance whose network interface and volumes have its tags
+short_description: Launch an EC2 instance with tags on its network interface and volumes
 description:
-  - Starts one instance. The tags are on all that EC2 makes for it from the first moment, because some organisations
-    demand it.
-  - In check mode, EC2 is asked whether it would start the instance (C(DryRun)), and the task fails if it would not.
+  - Launches one instance. All its resources are tagged on creation, because some organizations require that.
+  - In check mode, the module sends the request with C(DryRun), and fails if EC2 would reject it.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -32,8 +31,8 @@ options:
     required: true
   filters:
     description:
-      - Filters of C(DescribeInstances). If an instance matches that is not terminated, none is started.
-      - Without them, each run starts another instance.
+      - Filters for C(DescribeInstances). If they match an instance that is not terminated, none is launched.
+      - Without filters, each run launches another instance.
     type: dict
     default: {}
   image_id:
@@ -49,7 +48,7 @@ options:
     type: str
     required: true
   security_group_ids:
-    description: The IDs of the security groups. Without one, EC2 takes the VPC's default group.
+    description: The IDs of the security groups. If empty, EC2 uses the VPC's default group.
     type: list
     elements: str
     default: []
@@ -64,10 +63,10 @@ options:
     description: The name of the key pair.
     type: str
   user_data:
-    description: What the instance runs at its first boot.
+    description: The user data that the instance runs on first boot.
     type: str
   encrypted_device:
-    description: The device name of the AMI's volume that is to be encrypted.
+    description: The device name of the AMI volume to encrypt.
     type: str
   metadata_options:
     description: The options of the metadata service, as in M(amazon.aws.ec2_instance).
@@ -77,25 +76,25 @@ options:
     type: dict
     default: {}
   instance_tags:
-    description: Further tags for the instance and its volumes.
+    description: Additional tags for the instance and its volumes.
     type: dict
     default: {}
   interface_tags:
-    description: Further tags for the network interface.
+    description: Additional tags for the network interface.
     type: dict
     default: {}
   spot:
-    description: Whether it is to be a spot instance. If EC2 has none left, it is none.
+    description: Whether to launch a Spot Instance. Falls back to On-Demand if there is no Spot capacity.
     type: bool
     default: false
   wait_timeout:
-    description: The seconds that the whole task may take, with all calls and retries.
+    description: The timeout for the whole task in seconds, including all calls and retries.
     type: float
     default: 60.0
 """
 
 EXAMPLES = r"""
-- name: Start an instance
+- name: Launch an instance
   evernat.aws.nat_host:
     name: nat-a
     filters:
@@ -109,7 +108,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 instance_ids:
-  description: The ID of the new instance, or of those that were there. Empty in check mode if there is none.
+  description: The ID of the new instance, or the IDs of the matching ones. Empty in check mode if none exists.
   returned: success
   type: list
   elements: str

@@ -8,9 +8,9 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_move
 version_added: 0.2.0
-short_description: Move what the hosts of a NAT pair serve
+short_description: Switch NAT traffic over to another node
 description:
-  - Runs C(evernat move) on a host, and shows for how long the clients were without NAT.
+  - Runs C(evernat move) on a node and reports the clients' downtime.
   - The role C(evernat.aws.cluster) runs it. In check mode it shows what would move.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -18,27 +18,27 @@ author:
 extends_documentation_fragment: evernat.aws._attributes.host
 options:
   command:
-    description: The command with its arguments. It answers as C(evernat move --json) does.
+    description: The command and its arguments. Its output must have the format of C(evernat move --json).
     type: list
     elements: str
     required: true
   refusal:
-    description: Why nothing may be moved. The task fails with it, unless it is empty.
+    description: A reason to refuse the switchover. If it is not empty, the task fails with this message.
     type: str
     default: ""
 """
 
 EXAMPLES = r"""
-- name: Move the interface to the other host
+- name: Switch over to the standby
   evernat.aws.nat_host_move:
     command: [/usr/local/bin/evernat, move, --json]
 """
 
 RETURN = r"""
 msg:
-  description: What has moved, or would move.
+  description: A report of what was moved, or would be moved in check mode.
   returned: always
   type: str
 """
 
-# What it does is in plugins/action/nat_host_move.py.
+# The implementation is in plugins/action/nat_host_move.py.

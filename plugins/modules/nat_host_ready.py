@@ -10,7 +10,7 @@ module: nat_host_ready
 version_added: 0.2.0
 short_description: Wait until a new host can be configured
 description:
-  - Waits until the host can be reached, and then for cloud-init, until ten minutes after the boot.
+  - Waits until the host is reachable, then waits for cloud-init until at most ten minutes after boot.
   - The task warns if cloud-init ends with an error, and fails if the host cannot be reached.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -18,7 +18,7 @@ author:
 extends_documentation_fragment: evernat.aws._attributes.host
 options:
   timeout:
-    description: Seconds until the host must be reached.
+    description: The seconds to wait for the host to become reachable.
     type: int
     default: 300
 """
@@ -30,9 +30,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 elapsed:
-  description: For how many seconds it was waited.
+  description: The seconds spent waiting.
   returned: success
   type: int
 """
 
-# What it does is in plugins/action/nat_host_ready.py.
+# The implementation is in plugins/action/nat_host_ready.py.

@@ -8,11 +8,11 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_revision
 version_added: 0.3.0
-short_description: Tell whether a new image of a NAT host would differ
+short_description: Hash a NAT instance's configuration to detect an outdated AMI
 description:
   - Returns a hash of the installed packages, the files of this collection's roles, and Pacemaker's configuration.
-  - The hash stays the same over reboots, failovers and planned moves.
-  - Before it returns, all that the host has written is on its disk. So an image that is made afterwards is complete.
+  - Reboots, failovers and switchovers do not change the hash.
+  - The module flushes all writes to disk before it returns, so an AMI created afterwards is complete.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -20,7 +20,7 @@ extends_documentation_fragment: evernat.aws._attributes.host
 """
 
 EXAMPLES = r"""
-- name: Ask the host for its revision
+- name: Get the node's revision
   evernat.aws.nat_host_revision:
   register: host
 """
@@ -49,7 +49,7 @@ def main() -> None:
     try:
         found = revision((line for line in packages if line.startswith("installed ")), files(), cib)
     except (OSError, ValueError, ParseError) as error:
-        module.fail_json(msg=f"This host's revision is not known: {type(error).__name__}: {error}")
+        module.fail_json(msg=f"Could not compute this node's revision: {type(error).__name__}: {error}")
     os.sync()
     module.exit_json(changed=False, revision=found)
 

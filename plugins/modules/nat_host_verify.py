@@ -8,40 +8,40 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_verify
 version_added: 0.2.0
-short_description: Verify a host of a NAT pair
+short_description: Verify a node of a NAT cluster
 description:
-  - Asks a host all at once whether it could serve the pair's clients, and fails with a line for each trouble.
+  - Checks in one task that a node can carry client traffic, and fails with one line per problem.
   - The role C(evernat.aws.cluster) runs it. It changes nothing.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
 options:
   questions:
-    description: The name of the role's variable that holds the questions.
+    description: The name of the role variable that defines the checks.
     type: raw
     required: true
 extends_documentation_fragment: evernat.aws._attributes.host
 """
 
 EXAMPLES = r"""
-- name: Verify this host
+- name: Verify this node
   evernat.aws.nat_host_verify:
     questions: __cluster_questions
 """
 
 RETURN = r"""
 stdout:
-  description: What C(evernat status --json) said.
+  description: The output of C(evernat status --json).
   returned: success
   type: str
 fine:
-  description: What was found to be as it should, a line each.
+  description: One line for each check that passed.
   returned: success
   type: list
   elements: str
 summary:
-  description: How the pair stands if its other hosts are sound, too.
-  returned: if C(evernat status) was asked
+  description: A summary of the cluster's state, valid if the other nodes also pass.
+  returned: if the checks include C(evernat status)
   type: str
 """
 

@@ -8,13 +8,13 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair
 version_added: 0.2.0
-short_description: Make the AWS objects of a NAT pair by the variables that describe it
+short_description: Create or update the AWS resources of a NAT cluster
 description:
-  - Reads all that concerns a pair from AWS, and compares it with the variables of the role C(evernat.aws.provision).
-  - The task fails before it changes anything if the pair could not be made. Its message names each problem.
-  - Then it makes what is missing and changes what differs. Each step is printed.
-  - It calls AWS from the controller, in the Python of Ansible itself.
-  - The playbooks run it in that role.
+  - Reads the cluster's AWS resources and compares them with the variables of the role C(evernat.aws.provision).
+  - If the cluster cannot be provisioned, the task fails before any change and lists all problems.
+  - Otherwise it creates missing resources, updates those that differ, and prints each step.
+  - It calls AWS from the control node, using Ansible's own Python interpreter.
+  - The playbooks run it through the role C(evernat.aws.provision).
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -31,28 +31,28 @@ attributes:
 options:
   routes:
     description:
-      - Whether to put the clients' default routes on the pair, too, or nothing else.
-      - By default, the variable C(provision_put_routes) says so.
+      - Whether to also point the clients' default routes to the cluster. V(only) changes nothing but the routes.
+      - The default follows the variable C(provision_put_routes).
     type: str
     choices: [with, without, only]
   is_served:
-    description: Whether a host may serve the clients by now. If not, the task fails before it puts a route.
+    description: Whether a node is ready for client traffic. If not, the task fails before it changes a route.
     type: bool
     default: true
   egress_url:
-    description: A page that answers with the address of whoever asks. By it, new hosts let this controller log in.
+    description: A URL that returns the caller's public IP. It is used to allow SSH from the control node to new nodes.
     type: str
     default: ""
   has_own_way:
-    description: Whether ssh was told how to reach the hosts, for example through a bastion.
+    description: Whether SSH is configured with its own path to the nodes, for example through a bastion.
     type: bool
     default: false
   public_key:
-    description: The public key of this controller, for new hosts if no key pair was named.
+    description: The control node's public key, used for new instances if no key pair is specified.
     type: str
     default: ""
   key_files:
-    description: Where that key was looked for.
+    description: The files that were searched for that key.
     type: list
     elements: str
     default: []
@@ -62,30 +62,30 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Make the pair in AWS
+- name: Create the AWS resources
   evernat.aws.nat_pair:
   register: pair
 """
 
 RETURN = r"""
 steps:
-  description: What was done, or would be done in check mode.
+  description: The steps that were executed, or would be in check mode.
   returned: success
   type: list
   elements: str
-  sample: [get an Elastic IP for nat, make the security group nat-hosts]
+  sample: [allocate an Elastic IP for nat, create the security group nat-hosts]
 hosts:
   description:
-    - The hosts with the variables that the roles C(router) and C(cluster) want.
-    - The list is empty if a part of the pair is missing.
+    - The nodes, each with its variables for the roles C(router) and C(cluster).
+    - The list is empty if one of the cluster's resources is missing.
   returned: success
   type: list
   elements: dict
 leaving:
   description:
-    - Hosts that are to be absent, and still serve clients.
-    - Nothing was changed then. Run the module again when other hosts serve them.
-  returned: if there are such hosts
+    - Nodes that are marked as absent but still carry client traffic.
+    - In this case nothing was changed. Run the module again after a switchover to other nodes.
+  returned: if there are such nodes
   type: list
   elements: str
 asked_route_table_ids:
@@ -94,9 +94,9 @@ asked_route_table_ids:
   type: list
   elements: str
 owners_part:
-  description: What to ask that account for. Empty if there is nothing.
+  description: The change to request from that account, or an empty string.
   returned: unless O(routes=without)
   type: str
 """
 
-# What it does is in plugins/action/nat_pair.py.
+# The implementation is in plugins/action/nat_pair.py.

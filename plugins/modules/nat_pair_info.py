@@ -8,11 +8,11 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_info
 version_added: 0.1.0
-short_description: Get information about NAT pairs from AWS
+short_description: Get information about NAT clusters from AWS
 description:
-  - Returns the network interface's holder and addresses, the hosts and the routes of each pair that the role
-    C(evernat.aws.provision) or the Terraform module has built.
-  - It asks only AWS. On the hosts, C(evernat status) shows whether the pair works.
+  - Returns the floating ENI's attachment and addresses, the instances and the routes of each cluster that the role
+    C(evernat.aws.provision) or the Terraform module created.
+  - It queries only AWS. To check that a cluster works, run C(evernat status) on a node.
 author:
   - evernat.aws contributors (!UNKNOWN)
 extends_documentation_fragment:
@@ -28,40 +28,41 @@ attributes:
 options:
   name:
     description:
-      - The name of a pair, as it was given to the role. The task fails if there is none.
-      - By default, all pairs of the region are returned.
+      - The cluster's name, as given to the role. The task fails if there is no such cluster.
+      - By default, all clusters in the region are returned.
     type: str
   owner:
     description:
       - Return only the cluster that the Terraform module has tagged with this value of C(evernat:owner).
       - An empty string selects the clusters of the role C(evernat.aws.provision).
-      - By default, both are returned. Of clusters with the same name, that of the role comes first.
+      - By default, both are returned. If two clusters have the same name, the role's comes first.
     type: str
     version_added: 0.4.0
   policies:
-    description: Whether to return the policies of the hosts' role, too. This needs rights to read IAM.
+    description: Whether to also return the policies of the instances' IAM role. Requires IAM read permissions.
     type: bool
     default: false
   objects:
     description:
-      - Whether to return all that EC2 tells of the pairs, their VPCs and the Elastic IPs of the region, too.
-      - The playbook C(verify) judges a pair by it. This needs rights to read subnets, security groups and addresses.
+      - Whether to also return the raw EC2 descriptions of the clusters, their VPCs and the region's Elastic IPs.
+      - The playbook C(verify) checks this data. Requires permissions to describe subnets, security groups and
+        addresses.
       - PRIVATE to the collection. It may change in any release, and so may RV(objects).
     type: bool
     default: false
     version_added: 0.2.0
   place:
     description:
-      - What to look for where a pair is to be made, also if there is none yet. Then O(name) is needed.
-      - It has a list of EC2's filters for each of V(Vpcs), V(Subnets), V(InstanceTypes), V(Images) and V(KeyPairs).
+      - The resources to look up for provisioning a cluster, which need not exist yet. Requires O(name).
+      - It contains a list of EC2 filters for each of V(Vpcs), V(Subnets), V(InstanceTypes), V(Images) and V(KeyPairs).
       - The interfaces that have one of its V(private_ips) are returned, too.
-      - The playbook C(site) plans by what is returned in RV(objects).
+      - The playbook C(site) builds its plan from the data in RV(objects).
       - PRIVATE to the collection. It may change in any release.
     type: dict
     version_added: 0.2.0
   expected:
     description:
-      - The expected state of the pair. Only what you give is compared.
+      - The expected state of the cluster. Only the values that you set are compared.
       - RV(pairs[].troubles) names the differences.
     type: dict
     version_added: 0.2.0
@@ -71,7 +72,7 @@ options:
         type: list
         elements: str
       route_table_ids:
-        description: The IDs of the route tables whose default route should lead to the network interface.
+        description: The IDs of the route tables whose default route should point to the floating ENI.
         type: list
         elements: str
       elastic_ips:
@@ -86,7 +87,7 @@ options:
         description: Whether AWS should not track TCP and UDP connections.
         type: bool
   wait_timeout:
-    description: The seconds that the whole task may take, with all calls and retries.
+    description: The timeout for the whole task in seconds, including all calls and retries.
     type: float
     default: 60.0
 seealso:
@@ -94,11 +95,11 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Look at all pairs
+- name: List all clusters
   evernat.aws.nat_pair_info:
   register: nat
 
-- name: Fail where something is wrong with a pair
+- name: Fail if a cluster has a problem
   ansible.builtin.assert:
     that: item.troubles | length == 0
     fail_msg: "{{ item.name }}: {{ item.troubles | map(attribute='text') | join('; ') }}."
@@ -106,7 +107,7 @@ EXAMPLES = r"""
   loop_control:
     label: "{{ item.name }}"
 
-- name: Look at one, with what its hosts may do
+- name: Get one cluster with its IAM policies
   evernat.aws.nat_pair_info:
     name: nat
     policies: true
@@ -114,13 +115,13 @@ EXAMPLES = r"""
 
 RETURN = r"""
 pairs:
-  description: The pairs, by name.
+  description: The clusters, sorted by name.
   returned: success
   type: list
   elements: dict
   contains:
     name:
-      description: The name of the pair.
+      description: The name of the cluster.
       type: str
       sample: nat
     owner:
@@ -130,11 +131,11 @@ pairs:
       sample: nat-20261201030405000000000001
       version_added: 0.4.0
     eni_id:
-      description: The ID of the network interface that moves. V(null) if each host has one of its own.
+      description: The ID of the floating ENI. V(null) in a multi-AZ cluster, where each node has its own ENI.
       type: str
       sample: eni-0123456789abcdef0
     availability_zone:
-      description: The availability zone of the pair.
+      description: The Availability Zone of the cluster.
       type: str
       sample: eu-west-1a
     holder:
@@ -146,7 +147,7 @@ pairs:
       type: str
       sample: "2026-12-01T03:04:05+00:00"
     attachment_status:
-      description: How far the attachment is, V(null) without one.
+      description: The status of the attachment, V(null) without one.
       type: str
       sample: attached
     delete_on_termination:
@@ -164,7 +165,7 @@ pairs:
       sample:
         - {allocation_id: eipalloc-0123456789abcdef0, private_ip: 10.0.1.100, public_ip: 198.51.100.7}
     hosts:
-      description: The pair's instances, by name. Terminated ones are left out.
+      description: The cluster's instances, sorted by name. Terminated ones are omitted.
       type: list
       elements: dict
       sample:
@@ -177,14 +178,14 @@ pairs:
           public_ip: 198.51.100.20
           state: running
     routes:
-      description: The routes that lead to the network interface.
+      description: The routes that point to the network interface.
       type: list
       elements: dict
       sample:
         - {destination_cidr_block: 0.0.0.0/0, route_table_id: rtb-0123456789abcdef0}
     services:
-      description: The Elastic IPs of a pair with a host per zone, each with the host that has it.
-      returned: for such a pair
+      description: The Elastic IPs of a multi-AZ cluster, each with the instance that holds it.
+      returned: for a multi-AZ cluster
       type: list
       elements: dict
       sample:
@@ -195,22 +196,22 @@ pairs:
           private_ip: 10.0.1.100
           public_ip: 198.51.100.7
     troubles:
-      description: The troubles of the pair in AWS, with the names and texts of C(evernat status).
+      description: The cluster's problems in AWS, with the same kinds and messages as in C(evernat status).
       type: list
       elements: dict
       sample:
         - {kind: cut-off, text: "the source/dest check is on: EC2 drops packets that are forwarded"}
     policies:
-      description: The policies of the hosts' role, each name with its document.
+      description: The policy documents of the instances' IAM role, by name.
       returned: when O(policies=true)
       type: dict
 objects:
-  description: What EC2 told, in its own form, by kind.
+  description: The raw EC2 descriptions, by resource type.
   returned: when O(objects=true), or with O(place)
   type: dict
   contains:
     interfaces:
-      description: The pairs' network interfaces. Other keys are C(instances), C(tables) and C(subnets).
+      description: The clusters' network interfaces. Other keys are C(instances), C(tables) and C(subnets).
       type: list
       elements: dict
 """

@@ -8,12 +8,12 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_parts
 version_added: 0.2.0
-short_description: Work out what each host of an existing pair is told
+short_description: Derive a node's role variables for a cluster on existing AWS resources
 description:
-  - Checks the variables that describe a pair whose AWS objects exist already. The task fails if something is wrong with
-    them, and its message names each problem.
-  - It returns what follows from them for the host of the task, as variables of its roles.
-  - The playbook C(configure) runs it before it changes anything. It asks neither AWS nor the host.
+  - Validates the variables that describe a cluster whose AWS resources already exist. If any are invalid, the task
+    fails and lists all problems.
+  - Returns the role variables derived from them for the current host.
+  - The playbook C(configure) runs it before any change. It contacts neither AWS nor the host.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -22,7 +22,7 @@ options: {}
 """
 
 EXAMPLES = r"""
-- name: Read the description of the pair
+- name: Derive the node's variables
   evernat.aws.nat_pair_parts:
   register: part
 """
@@ -35,4 +35,4 @@ variables:
   sample: {cluster_eni_id: eni-0123456789abcdef0, router_sync_address: 10.0.1.11}
 """
 
-# What it does is in plugins/action/nat_pair_parts.py.
+# The implementation is in plugins/action/nat_pair_parts.py.

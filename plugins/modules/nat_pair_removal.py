@@ -8,14 +8,16 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_removal
 version_added: 0.2.0
-short_description: Remove the AWS objects of a NAT pair
+short_description: Remove the AWS resources of a NAT cluster
 description:
-  - Removes what the role C(evernat.aws.provision) has made for a pair, and what a trial of the pair has left. It finds
-    both by their tags.
-  - It looks first. If anything would end the removal half-way, it changes nothing, and names all reasons. Such are a
-    protected host, an Elastic IP with a reverse DNS name, a missing right, and objects of others that use the pair's.
-  - The clients' routes stay until the hosts are gone. The Elastic IPs are released last, because nobody gets them back.
-  - After a failure, another run removes the rest.
+  - Removes the resources that the role C(evernat.aws.provision) created for a cluster, and those left by the role
+    C(evernat.aws.trial). It finds both by their tags.
+  - If anything would block the removal halfway, the module changes nothing and lists all blockers. Examples are a
+    protected instance, an Elastic IP with a reverse DNS name, a missing IAM permission, and other resources that depend
+    on the cluster's.
+  - The client routes remain until the instances are terminated. The Elastic IPs are released last, because that cannot
+    be undone.
+  - After a failure, run the module again to remove the remaining resources.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -31,22 +33,22 @@ attributes:
     support: none
 options:
   name:
-    description: The name of the pair, as it was given to the role.
+    description: The cluster's name, as given to the role.
     type: str
     required: true
   elastic_ips:
     description:
-      - Elastic IPs that stay, as addresses or allocation IDs.
-      - Others stay too if they don't have the pair's tag, or are in use elsewhere.
+      - Elastic IPs to keep, as addresses or allocation IDs.
+      - Elastic IPs that lack the cluster's tag or are in use elsewhere are also kept.
     type: list
     elements: str
     default: []
   only_trial:
-    description: Whether to remove only what a trial has left.
+    description: Whether to remove only the resources left by a trial.
     type: bool
     default: false
   wait_timeout:
-    description: The seconds that the whole task may take, with all calls and retries.
+    description: The timeout for the whole task in seconds, including all calls and retries.
     type: float
     default: 600.0
 seealso:
@@ -54,26 +56,26 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Look at what would go, and whether it can
+- name: Preview the removal and check for blockers
   evernat.aws.nat_pair_removal:
     name: nat
   check_mode: true
   register: removal
 
-- name: Remove the pair
+- name: Remove the cluster
   evernat.aws.nat_pair_removal:
     name: nat
 """
 
 RETURN = r"""
 goes:
-  description: What goes, in a few lines, and which Elastic IPs stay.
+  description: A summary of the resources to remove and the Elastic IPs to keep.
   returned: success
   type: list
   elements: str
   sample:
-    - "default route of rtb-0123456789abcdef0: these clients have no internet then"
-    - Elastic IP 198.51.100.7, for good
+    - "default route of rtb-0123456789abcdef0: these clients lose internet access"
+    - Elastic IP 198.51.100.7, permanently
     - instances nat-a (i-0fedcba9876543210) and nat-b (i-0123456789abcdef0)
 notes:
   description: A sentence about a Terraform cluster of the same name, whose resources the module never changes.
@@ -83,4 +85,4 @@ notes:
   version_added: 0.4.0
 """
 
-# What it does is in plugins/action/nat_pair_removal.py.
+# The implementation is in plugins/action/nat_pair_removal.py.

@@ -8,10 +8,10 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_verify
 version_added: 0.2.0
-short_description: Verify a NAT pair in AWS by the variables that describe it
+short_description: Verify the AWS resources of a NAT cluster against its variables
 description:
-  - Reads all that concerns a pair from AWS, and compares it with the variables of the role C(evernat.aws.provision).
-  - The task fails if something is wrong, and its message names each trouble. What may be wrong is a warning.
+  - Reads the cluster's AWS resources and compares them with the variables of the role C(evernat.aws.provision).
+  - If there are problems, the task fails and lists them. Possible problems are reported as warnings.
   - The playbooks run it in that role. It changes nothing.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -26,11 +26,11 @@ attributes:
     support: none
 options:
   must_be_sound:
-    description: Whether the task fails if something is wrong with the pair.
+    description: Whether to fail if the cluster has a problem.
     type: bool
     default: true
   asked_route_table_ids:
-    description: Route tables of another account that are not judged, because their owner has yet to change them.
+    description: Route tables to skip, because the account that owns them has not changed them yet.
     type: list
     elements: str
     default: []
@@ -39,24 +39,24 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Verify the pair in AWS
+- name: Verify the cluster in AWS
   evernat.aws.nat_pair_verify:
   register: pair
 """
 
 RETURN = r"""
 troubles:
-  description: What is wrong with the pair in AWS, a sentence each.
+  description: One message for each problem of the cluster in AWS.
   returned: if AWS has answered
   type: list
   elements: str
 hosts:
   description:
-    - The hosts with the variables that the roles C(router) and C(cluster) want.
-    - The list is empty if a part of the pair is missing, and a host without an address is left out.
+    - The nodes, each with its variables for the roles C(router) and C(cluster).
+    - The list is empty if one of the cluster's resources is missing. Nodes without an address are omitted.
   returned: if AWS has answered
   type: list
   elements: dict
 """
 
-# What it does is in plugins/action/nat_pair_verify.py.
+# The implementation is in plugins/action/nat_pair_verify.py.

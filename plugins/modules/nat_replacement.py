@@ -8,13 +8,14 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_replacement
 version_added: 0.3.0
-short_description: Have AWS replace lost hosts of a NAT pair
+short_description: Configure automatic replacement of failed NAT instances
 description:
-  - Keeps what AWS needs to start a lost host anew. For each host, that is an image of its disk, a launch template and
-    an Auto Scaling group of one instance.
-  - The variables of the role C(evernat.aws.provision) describe the pair.
-  - An image is made anew if what is on the host's disk has changed. That takes EC2 some minutes. Then the old one goes.
-  - A missing right is a warning, because the pair works without it.
+  - Maintains an AMI, a launch template and an Auto Scaling group of size one for each node, so that AWS can replace a
+    failed instance.
+  - The variables of the role C(evernat.aws.provision) describe the cluster.
+  - If a node's disk content has changed, the module creates a new AMI, which takes a few minutes, and then deletes the
+    old one.
+  - A missing IAM permission is only a warning, because the cluster works without automatic replacement.
   - The playbooks C(site) and C(upgrade) run it last.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -34,17 +35,17 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Have AWS replace lost hosts
+- name: Configure automatic replacement
   evernat.aws.nat_replacement:
 """
 
 RETURN = r"""
 steps:
-  description: What was done, or in check mode what would be.
+  description: The steps that were executed, or would be in check mode.
   returned: success
   type: list
   elements: str
-  sample: [make an image of nat-a, make the launch template nat-a]
+  sample: [make an image of nat-a, create the launch template nat-a]
 """
 
-# What it does is in plugins/action/nat_replacement.py.
+# The implementation is in plugins/action/nat_replacement.py.

@@ -8,10 +8,10 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_sourcedest
 version_added: 0.1.0
-short_description: Switch the source/destination check of network interfaces
+short_description: Enable or disable the source/destination check of network interfaces
 description:
-  - EC2 drops the packets that an instance forwards, unless the source/destination check of their network interface is
-    off. This module switches the check of each network interface, and verifies the result.
+  - EC2 drops the packets that an instance forwards, unless the source/destination check of the network interface is
+    disabled. This module sets the check on each network interface and verifies the result.
   - Works on instances with several network interfaces, for which EC2 refuses ModifyInstanceAttribute.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -24,7 +24,7 @@ options:
   instance_ids:
     description:
       - The instances whose network interfaces are changed. See O(interfaces).
-      - At least one of O(instance_ids) and O(eni_ids) is needed.
+      - At least one of O(instance_ids) and O(eni_ids) is required.
     type: list
     elements: str
   eni_ids:
@@ -41,7 +41,7 @@ options:
     choices: [all, primary]
     default: all
   wait_timeout:
-    description: The seconds that the whole task may take, with all calls, retries and reading back.
+    description: The timeout for the whole task in seconds, including all calls, retries and reading back.
     type: float
     default: 60.0
 seealso:
@@ -49,7 +49,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Let two instances and the network interface that moves between them forward packets
+- name: Allow two instances and their floating ENI to forward packets
   evernat.aws.nat_sourcedest:
     instance_ids:
       - i-0123456789abcdef0
@@ -57,7 +57,7 @@ EXAMPLES = r"""
     eni_ids:
       - eni-0123456789abcdef0
 
-- name: Switch the check on again for an instance that no longer forwards
+- name: Enable the check again on an instance that no longer forwards
   evernat.aws.nat_sourcedest:
     instance_ids:
       - i-0123456789abcdef0

@@ -10,25 +10,25 @@ module: role_settings
 version_added: 0.2.0
 short_description: Read a role's variables with their documented types
 description:
-  - Variables from C(-e name=value) are texts, and an INI inventory guesses the types. This module converts each
+  - Variables from C(-e name=value) are strings, and an INI inventory guesses the types. This module converts each
     variable to the type in the role's argument specification. A single value becomes a list if a list is needed.
-  - The task fails if a value has the wrong type, or if a name looks like a misspelled variable. The message names
-    each of them. The task only warns of other names that begin like the collection's variables.
+  - The task fails if a value has the wrong type or a variable name appears to be misspelled, and lists each case. Other
+    unknown names with one of the collection's prefixes only cause a warning.
   - The roles and playbooks of this collection run it before they change anything.
 author:
   - evernat.aws contributors (!UNKNOWN)
 options:
   role:
-    description: The role whose variables are returned. Their names lack the role's prefix, and secrets are left out.
+    description: The role whose variables are returned, without the role prefix and without secrets.
     type: str
   roles:
-    description: Several roles instead of O(role). A dictionary with the role's name has the variables of each.
+    description: Several roles, instead of O(role). The variables of each are returned under the role's name.
     type: list
     elements: str
     default: []
   others:
     description:
-      - Further roles whose variables are checked, if the host of the task has them.
+      - Additional roles whose variables are validated, if they are defined for the host.
       - If you name a role here, the variables of the collection's playbooks are checked too.
     type: list
     elements: str
@@ -55,4 +55,4 @@ replication:
   sample: true
 """
 
-# What it does is in plugins/action/role_settings.py.
+# The implementation is in plugins/action/role_settings.py.

@@ -8,11 +8,11 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: trial_questions
 version_added: 0.2.0
-short_description: Ask EC2 what its documentation leaves open
+short_description: Probe undocumented EC2 behavior
 description:
-  - Makes two network interfaces, an Elastic IP and a route table that nobody uses. It tries on them how EC2 treats
-    addresses that move, and how old EC2's answers are.
-  - It does not remove them. The role C(evernat.aws.trial), which runs this module, removes them by their tags.
+  - Creates two temporary network interfaces, an Elastic IP and a route table. It uses them to test how EC2 handles
+    moving an address, and to measure how long reads stay stale after a change.
+  - The module does not remove these resources. The role C(evernat.aws.trial), which runs it, removes them by tag.
 author:
   - evernat.aws contributors (!UNKNOWN)
 extends_documentation_fragment:
@@ -31,17 +31,17 @@ options:
     type: str
     required: true
   tags:
-    description: The tags of what is made.
+    description: The tags for the temporary resources.
     type: dict
     required: true
   wait_timeout:
-    description: The seconds that the whole task may take, with all calls and retries.
+    description: The timeout for the whole task in seconds, including all calls and retries.
     type: float
     default: 120.0
 """
 
 EXAMPLES = r"""
-- name: Ask EC2
+- name: Probe EC2
   evernat.aws.trial_questions:
     subnet_id: subnet-0123456789abcdef0
     tags:
@@ -50,7 +50,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 answers:
-  description: Each C(question), and what was C(seen).
+  description: Each probe's C(question) and its observed result (C(seen)).
   returned: success
   type: list
   elements: dict
@@ -58,17 +58,17 @@ answers:
     - question: Does an old association ID still disassociate the address?
       seen: "no: InvalidAssociationID.NotFound"
 ages:
-  description: How old EC2's answers are after a change of each kind.
+  description: EC2's read lag after each kind of change.
   returned: success
   type: list
   elements: dict
   contains:
     what:
-      description: What was changed.
+      description: The kind of change.
       type: str
       sample: a new tag on an Elastic IP
     n:
-      description: How often it was changed.
+      description: The number of changes.
       type: int
       sample: 5
     not_shown:
@@ -81,8 +81,8 @@ ages:
       sample: 0.31
     longest_old_after_new_s:
       description:
-        - The age in seconds of the oldest answer that came after a newer one. Its age is the time since the change.
-        - V(0) if none came within 3 seconds.
+        - The longest time in seconds from a change to a stale response that followed an up-to-date one.
+        - V(0) if there was none within 3 seconds.
       type: float
       sample: 0.0
 """

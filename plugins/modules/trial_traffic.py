@@ -8,24 +8,24 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: trial_traffic
 version_added: 0.2.0
-short_description: Tell what the client of a trial has seen
+short_description: Read the measurements of a failover trial's test client
 description:
-  - The playbook C(evernat.aws.trial) starts a client behind a NAT pair, which writes down what becomes of its packets.
-    This module reads that record, on a host that reaches the client by its private address.
-  - Without O(since) it waits until all connections are open and every packet is answered. With it, it waits until
-    packets are answered again and the connections had the time to go on.
+  - The playbook C(evernat.aws.trial) starts a test client behind the NAT cluster, which records the outcome of each
+    packet. Run this module on a host that can reach the client's private address to fetch that record.
+  - Without O(since), it waits until all connections are open and every packet is answered. With O(since), it waits
+    until packets are answered again and the connections have had time to resume.
 author:
   - evernat.aws contributors (!UNKNOWN)
 options:
   url:
-    description: Where the client's record is.
+    description: The URL of the client's record.
     type: str
     required: true
   since:
-    description: Judge what came after this moment alone. It is the RV(moment) of an earlier task.
+    description: Evaluate only the traffic after this time. Use the RV(moment) of an earlier task.
     type: float
   timeout:
-    description: Seconds to wait. What has not come by then, RV(settled) tells.
+    description: The seconds to wait. After a timeout, RV(settled) is V(false).
     type: float
     default: 60.0
 extends_documentation_fragment: evernat.aws._attributes.host
@@ -37,7 +37,7 @@ EXAMPLES = r"""
     url: http://10.0.2.30:8080/record.jsonl
   register: before
 
-- name: Tell what it saw since then
+- name: Get the measurements since then
   evernat.aws.trial_traffic:
     url: http://10.0.2.30:8080/record.jsonl
     since: "{{ before.moment }}"
@@ -45,7 +45,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 settled:
-  description: Whether that was seen which the task waited for.
+  description: Whether the traffic reached the expected state before the timeout.
   type: bool
   returned: success
 moment:
@@ -57,28 +57,28 @@ outage_ms:
   type: int
   returned: success
 probes:
-  description: The packets that were sent, one every 10 ms.
+  description: The number of probe packets sent, one every 10 ms.
   type: int
   returned: success
 probes_lost:
-  description: Those without an answer.
+  description: The number of unanswered probes.
   type: int
   returned: success
 connections:
-  description: The connections that were open at O(since).
+  description: The number of connections that were open at O(since).
   type: int
   returned: success
 connections_alive:
-  description: Those that still live.
+  description: The number of those connections that survived.
   type: int
   returned: success
 died:
-  description: The others, each with its reason.
+  description: The failed connections, each with its reason.
   type: list
   elements: str
   returned: success
 longest_pause_ms:
-  description: The longest time that a connection which lives had no data, in milliseconds.
+  description: The longest stall of a surviving connection, in milliseconds.
   type: int
   returned: success
 icmp_errors:

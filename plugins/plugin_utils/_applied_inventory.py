@@ -48,6 +48,6 @@ def variables(content: bytes, host: str, accepted: Collection[str], expected: Ma
 
 
 def _has_template(value: Any) -> bool:
-    """JSON's own braces never form a marker, because a key in quotes follows each opening one."""
+    """Search the value's JSON for a template. JSON's own braces never form a marker, as a quoted key follows them."""
     text = json.dumps(value)
     return any(marker in text for marker in TEMPLATE_MARKERS)

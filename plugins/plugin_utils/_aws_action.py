@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Actions that call AWS themselves, in the process that Ansible forks for their task. PRIVATE to the collection."""
+"""Base class for action plugins that call AWS from the control node. PRIVATE to the collection.
+
+The calls run in the worker process that Ansible forks for the task, without a separate module.
+"""
 
 from __future__ import annotations
 
@@ -23,17 +26,18 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils import _credentials
 
-Answer = TypeVar("Answer")
-MOST_SECONDS = 24 * 3600.0  # each call has a deadline of its own
-QUERY_SECONDS = 60.0
-ANYWHERE = "us-east-1"  # for who has named no region: the credentials are judged all the same
+Result = TypeVar("Answer")
+MAX_SECONDS = 24 * 3600.0  # effectively unlimited: each call has its own deadline
+QUERY_SECONDS = 60.0  # default timeout of AwsAction.request()
+FALLBACK_REGION = "us-east-1"  # lets STS check the credentials even if no region is set
 NO_BOTO3 = f"Ansible's Python has no boto3. Install it there: {sys.executable} -m pip install boto3"
-PROXIES = "import json, urllib.request; print(json.dumps(urllib.request.getproxies()))"
+# Run in a subprocess on macOS, where a forked process cannot read the system's proxy settings.
+PROXIES_SCRIPT = "import json, urllib.request; print(json.dumps(urllib.request.getproxies()))"
 PROXIES_SECONDS = 10.0
 
 
 class Clients(AWSPluginBase):
-    """Makes boto3's clients as the plugins of amazon.aws do. options: those that its modules have in common."""
+    """A boto3 client factory that takes the common options of amazon.aws, as that collection's plugins do."""
 
     ansible_name = "evernat.aws.nat_pair"
 
@@ -44,23 +48,23 @@ class Clients(AWSPluginBase):
         return dict(self._options)
 
     def client(self, service: str, retry_decorator: Any = None, **more: Any) -> Any:
-        place = {} if service != "sts" or self.region else {"region": ANYWHERE}
-        return super().client(service, retry_decorator, **place, **more)
+        fallback = {} if service != "sts" or self.region else {"region": FALLBACK_REGION}
+        return super().client(service, retry_decorator, **fallback, **more)
 
     def _do_fail(self, message: str) -> NoReturn:
         raise Refused(message)
 
 
 class AwsAction(ActionBase):
-    """What these actions have in common."""
+    """An action plugin with AWS connection options, clients and error reporting."""
 
     _requires_connection = True
     _apis: Mapping[str, Api] = {}
 
     def options(self, own: Mapping[str, Any]) -> dict[str, Any]:
-        """The task's own options. It may also have those that all modules of amazon.aws take.
+        """Return the task's options from the argument spec `own`, and store the common options of amazon.aws.
 
-        own: as a module's argument spec. The task's environment stays set, because this process is the task's own.
+        This also applies the task's environment. It is not restored, because the process runs only this task.
         """
         environment: dict[str, Any] = {}
         self._compute_environment_string(environment)
@@ -70,50 +74,53 @@ class AwsAction(ActionBase):
         return {name: given[name] for name in own}
 
     def connect(self, region: str = "") -> Mapping[str, Api]:
-        """AWS's services, by their names. Raises Refused. region: of the pair; the task's own stands without it."""
+        """Return the AWS clients by service name, or raise Refused. `region` overrides the task's region."""
         if not self._apis:
             self._apis = connect({**self._access, **({"region": region} if region else {})})
         return self._apis
 
     def request(
-        self, region: str, question: Callable[[Mapping[str, Any]], Answer], seconds: float = QUERY_SECONDS
-    ) -> Answer:
-        """What a question to AWS comes to. Raises NoPair or Refused. seconds: that it may take."""
+        self, region: str, query: Callable[[Mapping[str, Any]], Result], seconds: float = QUERY_SECONDS
+    ) -> Result:
+        """Return the result of `query`, called with clients that time out after `seconds`. Raise NoPair or Refused."""
         try:
-            return question({name: api.with_deadline(seconds) for name, api in self.connect(region).items()})
+            return query({name: api.with_deadline(seconds) for name, api in self.connect(region).items()})
         except NoPair:
             raise
-        except (Failure, Refused, EOFError) as error:  # boto3 has nobody to ask for a code
-            raise Refused(self.plainly(error)) from error
+        except (Failure, Refused, EOFError) as error:  # EOFError: boto3 cannot prompt for an MFA code
+            raise Refused(self.explain(error)) from error
 
-    def plainly(self, error: Exception) -> str:
-        """What went wrong in a call. If AWS answers nothing at all, that is said instead."""
+    def explain(self, error: Exception) -> str:
+        """Return the error's message, or the underlying cause if AWS cannot be used at all."""
         return (_credentials.problem(self._apis) if self._apis else "") or str(error)
 
 
 def connect(options: Mapping[str, Any]) -> dict[str, Api]:
-    """AWS's services, by their names. Raises Refused. options: those that the modules of amazon.aws have in common."""
-    _leave_terminal()
-    _keep_from_system_proxies()
+    """Return the AWS clients by service name, or raise Refused. `options` are the common options of amazon.aws."""
+    _detach_terminal()
+    _export_system_proxies()
     clients = Clients(options)
     try:
         clients.require_aws_sdk()
     except AnsibleBotocoreError as error:
         raise Refused(NO_BOTO3) from error
-    return services(clients, MOST_SECONDS)
+    return services(clients, MAX_SECONDS)
 
 
-def _leave_terminal() -> None:
-    """There boto3 would ask for a code, and wait for ever. ansible-core does the same from 2.19 on."""
-    with contextlib.suppress(OSError):  # it has none
+def _detach_terminal() -> None:
+    """Detach from the terminal, where boto3 would wait forever for an MFA code. ansible-core 2.19+ does this too."""
+    with contextlib.suppress(OSError):  # already detached
         os.setsid()
     sys.stdin = open(os.devnull, encoding="utf-8")  # noqa: SIM115
 
 
-def _keep_from_system_proxies() -> None:
-    """macOS ends a forked process that asks the system for its proxies. Python doesn't if the environment has any."""
+def _export_system_proxies() -> None:
+    """Copy the macOS proxy settings into the environment.
+
+    macOS kills a forked process that queries the system's proxies. Python skips that query if the environment sets any.
+    """
     if sys.platform == "darwin" and not urllib.request.getproxies_environment():
-        asked = [sys.executable, "-c", PROXIES]
-        told = subprocess.run(asked, capture_output=True, text=True, timeout=PROXIES_SECONDS, check=False).stdout
-        found = {f"{kind}_proxy": url for kind, url in json.loads(told or "{}").items()}
+        command = [sys.executable, "-c", PROXIES_SCRIPT]
+        output = subprocess.run(command, capture_output=True, text=True, timeout=PROXIES_SECONDS, check=False).stdout
+        found = {f"{kind}_proxy": url for kind, url in json.loads(output or "{}").items()}
         os.environ.update(found or {"no_proxy": "*"})

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What Pacemaker keeps running, by the settings of the role cluster. No I/O. PRIVATE to the collection.
+"""Derive the Pacemaker resources from the settings of the role cluster. No I/O. PRIVATE to the collection.
 
-The role's templates print it. The agents say what each parameter means (roles/cluster/files, `settings.py`).
+This implements the filters cluster_plan and cluster_order. The `settings.py` files in agent/evernat document the
+resource parameters. A service is an egress IP and its routes in a multi-AZ cluster.
 """
 
 from __future__ import annotations
@@ -15,49 +16,48 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DE
 
 Settings = Mapping[str, Any]
 
-# Parameters of the agents that are variables of the role, with the same name.
-OF_ALL = ("region", "endpoint")
-OF_DATA_PATH = ("data_path", "repair", "replication")
-OF_ENI = ("device_index", "detach_grace", "holddown")
-OF_ROUTING = ("route_table", "rule_priority")
-AHEAD = 300  # ms by which the watcher's answer is there before Corosync declares a host lost
+# Resource agent parameters that are copied from the role variables of the same name.
+COMMON_PARAMETERS = ("region", "endpoint")
+DATA_PATH_PARAMETERS = ("data_path", "repair", "replication")
+ENI_PARAMETERS = ("device_index", "detach_grace", "holddown")
+ROUTING_PARAMETERS = ("route_table", "rule_priority")
+WATCHER_LEAD_MS = 300  # the watcher decides this long before Corosync declares a node lost
 
 
 def plan(settings: Settings, host: str) -> dict[str, Any]:
-    """kept: the interface that the hosts share, or each of their services, as a resource and its watcher
+    """Return the data for the role's templates and checks.
 
-    suffix      of the watcher's node attributes
-    home        the host that has it where both could
-    strangers   hosts that can't have it
-    by_host     parameters that differ
-
-    rehearsals: what a verification has this host's agents try
-
-    node_ids: Corosync's ID of each node
-
-    second_addresses: of the hosts, for a second link of Corosync's. The user's own; or, of three hosts or more, those
-    at which two hosts reach each other by way of a third one
+    `kept`: a resource and its watcher daemon for the floating ENI, or for each service. The keys include:
+        `suffix`     the suffix of the watcher's node attributes
+        `home`       the preferred node
+        `strangers`  the nodes that cannot run the resource
+        `by_host`    the node-specific parameters
+    `rehearsals`: the agent dry runs that verification executes on `host`.
+    `node_ids`: the Corosync ID of each node.
+    `second_addresses`: the node addresses for Corosync's second link. Unless the user sets them, clusters of three
+        or more nodes get addresses at which two nodes reach each other through a third.
     """
-    kept = [_service(service, settings) for service in settings.get("services", [])] or [_interface(settings)]
+    resources = [_service(service, settings) for service in settings.get("services", [])] or [_interface(settings)]
     return {
-        "kept": kept,
-        "rehearsals": _rehearsals(kept, host),
+        "kept": resources,
+        "rehearsals": _dry_runs(resources, host),
         "node_ids": _node_ids(settings["nodes"]),
         "second_addresses": _second_addresses(settings["nodes"]),
     }
 
 
 def order(hosts: Sequence[str]) -> dict[str, dict[str, Any]]:
-    """For each host: the others in the order in which they are asked to take over, and when it is upgraded.
+    """Return each node's switchover targets in order of preference, and its upgrade batch.
 
-    Where all hosts serve, no two that stand in for each other are upgraded together. An odd number takes three turns.
+    If all nodes are active, a node and its standby are never in the same batch. An odd number of nodes needs three
+    batches.
     """
     found = {}
-    for place, host in enumerate(hosts):
-        is_late = (len(hosts) - 1 - place) % 2 == 1
-        is_last = place == 0 and len(hosts) % 2 == 1
+    for index, host in enumerate(hosts):
+        is_late = (len(hosts) - 1 - index) % 2 == 1
+        is_last = index == 0 and len(hosts) % 2 == 1
         turn = "remaining" if is_last else "holders" if is_late else "standbys"
-        found[host] = {"next": [*hosts[place + 1 :], *hosts[:place]], "turn": turn}
+        found[host] = {"next": [*hosts[index + 1 :], *hosts[:index]], "turn": turn}
     return found
 
 
@@ -70,13 +70,14 @@ def _second_addresses(nodes: Sequence[Settings]) -> list[str]:
     return given or [f"{DETOUR_NET}{node_id}" for node_id in _node_ids(nodes) if len(nodes) > 2]
 
 
-def _rehearsals(kept: list[dict[str, Any]], host: str) -> list[dict[str, Any]]:
-    """DryRun of attach and detach, by the agent's own client: the same credentials, endpoint and rights as in a
-    takeover. And the slow check's reads, with a DryRun of what it may put right.
+def _dry_runs(resources: list[dict[str, Any]], host: str) -> list[dict[str, Any]]:
+    """List the dry runs for a node: attach and detach, and the drift check's reads and repairs.
+
+    They use the agent's own EC2 client, so credentials, endpoint and permissions are the same as in a failover.
     """
     return [
         {"what": what, "agent": agent, "instance": instance, "parameters": {**parameters, **by_host.get(host, {})}}
-        for each in kept
+        for each in resources
         if host not in each["strangers"]
         for what, agent, instance, parameters, by_host in (
             ("move", each["agent"], each["resource"], each["parameters"], each["by_host"]),
@@ -98,21 +99,21 @@ def _interface(settings: Settings) -> dict[str, Any]:
             "mac_address": settings["eni_mac"],
             "private_ip": settings["eni_ip"],
             "subnet": settings["subnet_cidr"],
-            **_same(settings, *OF_ALL, *OF_ENI, *OF_ROUTING, *OF_DATA_PATH),
+            **_copy(settings, *COMMON_PARAMETERS, *ENI_PARAMETERS, *ROUTING_PARAMETERS, *DATA_PATH_PARAMETERS),
             "fencing": _fences(settings),
         },
         "by_host": {},
         "watcher_parameters": {
-            **_same(settings, "data_path", "repair"),
+            **_copy(settings, "data_path", "repair"),
             "interface_id": settings["eni_id"],
-            **_same(settings, "check_interval"),
+            **_copy(settings, "check_interval"),
             "elastic_ip": settings["eip_allocation_id"],
             "security_groups": _text(settings["security_group_ids"]),
             "route_tables": _text(settings["route_table_ids"]),
-            **_of_watcher(settings, [*_addresses(settings).values()]),
+            **_watcher_parameters(settings, [*_addresses(settings).values()]),
             "mac_address": settings["eni_mac"],
             "private_ip": settings["eni_ip"],
-            **_same(settings, *OF_ALL),
+            **_copy(settings, *COMMON_PARAMETERS),
         },
         "watcher_by_host": {},
     }
@@ -121,7 +122,7 @@ def _interface(settings: Settings) -> dict[str, Any]:
 def _service(service: Settings, settings: Settings) -> dict[str, Any]:
     suffix, home = f"-{service['name']}", service.get("home") or service["name"]
     addresses = _addresses(settings)
-    of_service = {
+    service_parameters = {
         "public_ip": service["public_ip"],
         "route_tables": _text(service["route_table_ids"]),
         "mark": _text(service["mark"]),
@@ -134,26 +135,26 @@ def _service(service: Settings, settings: Settings) -> dict[str, Any]:
         "home": home,
         "strangers": [name for name in addresses if name not in service["hosts"]],
         "parameters": {
-            **_same(settings, *OF_ALL, *OF_ROUTING, *OF_DATA_PATH),
+            **_copy(settings, *COMMON_PARAMETERS, *ROUTING_PARAMETERS, *DATA_PATH_PARAMETERS),
             "fencing": _fences(settings),
             "allocation_id": service["allocation_id"],
-            **of_service,
+            **service_parameters,
         },
         "by_host": {
-            host: {**_own(own), "subnet": own["subnet"], **_link(own)} for host, own in service["hosts"].items()
+            host: {**_node_eni(eni), "subnet": eni["subnet"], **_link(eni)} for host, eni in service["hosts"].items()
         },
         "watcher_parameters": {
-            **_same(settings, "data_path", "repair", "check_interval"),
+            **_copy(settings, "data_path", "repair", "check_interval"),
             "security_groups": _text(settings["security_group_ids"]),
-            **_of_watcher(settings, [addresses[name] for name in addresses if name in service["hosts"]]),
-            **_same(settings, *OF_ALL),
+            **_watcher_parameters(settings, [addresses[name] for name in addresses if name in service["hosts"]]),
+            **_copy(settings, *COMMON_PARAMETERS),
             "attribute": f"barred{suffix}",
             "elastic_ip": service["allocation_id"],
-            **of_service,
+            **service_parameters,
         },
         "watcher_by_host": {
-            host: {**_own(own), "home_after": _text(settings["home_after"] if host == home else 0), **_link(own)}
-            for host, own in service["hosts"].items()
+            host: {**_node_eni(eni), "home_after": _text(settings["home_after"] if host == home else 0), **_link(eni)}
+            for host, eni in service["hosts"].items()
         },
     }
 
@@ -162,27 +163,27 @@ def _addresses(settings: Settings) -> dict[str, str]:
     return {node["name"]: node["address"] for node in settings["nodes"]}
 
 
-def _of_watcher(settings: Settings, hosts: list[str]) -> dict[str, str]:
-    """hosts: the addresses of those that may have the service."""
+def _watcher_parameters(settings: Settings, hosts: list[str]) -> dict[str, str]:
+    """Return the watcher parameters for both topologies. `hosts` are the addresses of the eligible nodes."""
     targets = settings["path_targets"]
     lost_after = settings["token"] + (settings["consensus"] or int(settings["token"] * 1.2))
     return {
-        **_same(settings, "repair_drift", "path_targets"),
+        **_copy(settings, "repair_drift", "path_targets"),
         "path_holddown": _text(settings["path_holddown"]) if targets else "",
         "hosts": _text(hosts),
-        "patience_ms": _text(max(lost_after - AHEAD, 0)),
-        **_same(settings, "replication"),
+        "patience_ms": _text(max(lost_after - WATCHER_LEAD_MS, 0)),
+        **_copy(settings, "replication"),
     }
 
 
-def _own(own: Settings) -> dict[str, str]:
-    """A host's interface for the clients."""
-    return {key: own[key] for key in ("interface_id", "mac_address", "private_ip", "peer_ip")}
+def _node_eni(eni: Settings) -> dict[str, str]:
+    """Return the parameters of a node's ENI for client traffic."""
+    return {key: eni[key] for key in ("interface_id", "mac_address", "private_ip", "peer_ip")}
 
 
-def _link(own: Settings) -> dict[str, str]:
-    """The first one is the agents' default."""
-    link = own.get("link", 1)
+def _link(eni: Settings) -> dict[str, str]:
+    """Return the `link` parameter, unless it is the agents' default of 1."""
+    link = eni.get("link", 1)
     return {"link": _text(link)} if link > 1 else {}
 
 
@@ -190,12 +191,12 @@ def _fences(settings: Settings) -> str:
     return "true" if settings["fencing"] == "aws" else ""
 
 
-def _same(settings: Settings, *names: str) -> dict[str, str]:
+def _copy(settings: Settings, *names: str) -> dict[str, str]:
     return {name: _text(settings[name]) for name in names}
 
 
 def _text(value: Any) -> str:
-    """As the agents read it."""
+    """Format a value as an OCF parameter."""
     if isinstance(value, bool):
         return str(value).lower()
     return ",".join(value) if isinstance(value, list) else str(value)

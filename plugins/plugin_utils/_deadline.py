@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A question that may take longer than anybody wants to wait. PRIVATE to the collection."""
+"""Limit the wait for a blocking call on the control node, such as a DNS lookup. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from collections.abc import Callable
 from typing import Any
 
 
-def call_with_timeout(seconds: float, ask: Callable[[], Any]) -> Any:
-    """What `ask` returns, or None if it fails or takes longer: a name server knows no deadline."""
-    found: list[Any] = []
+def call_with_timeout(seconds: float, function: Callable[[], Any]) -> Any:
+    """Return the function's result, or None on an error or timeout. Use a thread, as DNS lookups take no timeout."""
+    results: list[Any] = []
 
-    def try_it() -> None:
+    def run() -> None:
         try:
-            found.append(ask())
-        except Exception:  # whatever it is, there is no answer
+            results.append(function())
+        except Exception:  # any failure means no result
             return
 
-    asking = threading.Thread(target=try_it, daemon=True)
-    asking.start()
-    asking.join(seconds)
-    return found[0] if found else None
+    thread = threading.Thread(target=run, daemon=True)
+    thread.start()
+    thread.join(seconds)
+    return results[0] if results else None

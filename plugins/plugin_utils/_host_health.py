@@ -1,7 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What is wrong with a host of a pair, by its answers. No I/O. PRIVATE to the collection."""
+"""Evaluate a node's health checks for the action nat_host_verify. No I/O. PRIVATE to the collection.
+
+`questions` are the checks that the role cluster defines, and `answers` are their exit codes and output. `pair` is the
+parsed output of `evernat status --json`, which calls a problem a trouble.
+"""
 
 from __future__ import annotations
 
@@ -12,13 +16,13 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import Answer, faults, parse_status, serves
 
-LOST = "host-lost"  # such a host may say nothing
-UNTRIED = 3  # exit code of `evernat trace`, and of an earlier release that doesn't know it
+HOST_LOST = "host-lost"  # a trouble kind that the affected node may be unable to report itself
+TRACE_SKIPPED = 3  # exit code if `evernat trace` could not test, or an earlier release lacks the subcommand
 # Problems of Terraform's rollout. They are warnings here: the run that fixes them includes a verification.
-OF_ROLLOUT = ("change-failed", "not-syncing")
+ROLLOUT_TROUBLES = ("change-failed", "not-syncing")
 # How to restore a missing file, by cluster_managed_by.
 RESTORE = {
-    "site": "Run the playbook site to have it again.",
+    "site": "Run the playbook site to restore it.",
     "configure": "Run the playbook configure to restore it.",
     "terraform": "Terminate this instance while it is a standby: its Auto Scaling group replaces it.",
 }
@@ -26,7 +30,7 @@ RESTORE = {
 
 @dataclass
 class Verdict:
-    """Each text is a sentence or more."""
+    """The messages of the checks that failed (`findings`), passed, or only warrant a warning (`unverified`)."""
 
     findings: list[str] = field(default_factory=list)
     passed: list[str] = field(default_factory=list)
@@ -34,7 +38,7 @@ class Verdict:
 
 
 def dry_run_command(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
-    """The command that asks an agent, which gets its parameters as from Pacemaker. ocf: the folder of all agents."""
+    """Return the command for a resource agent's dry run, with Pacemaker's environment. `ocf` is the OCF root."""
     given = {f"OCF_RESKEY_{name}": str(value) for name, value in agent["parameters"].items() if value != ""}
     call = {
         "OCF_ROOT": ocf,
@@ -47,94 +51,98 @@ def dry_run_command(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
 
 
 def evaluate(questions: Mapping[str, Any], answers: Mapping[str, Answer], others: Collection[str]) -> Verdict:
-    """others: the hosts that are asked too. A host says more of itself than the other one can say of it."""
+    """Evaluate all checks. Skip the problems of `others`, the nodes that report their own in more detail."""
     verdict, pair = Verdict(), parse_status(answers.get("status", {}))
     for trouble in faults(pair):
-        if trouble["kind"] not in OF_ROLLOUT and (trouble["host"] not in others or trouble["kind"] == LOST):
+        if trouble["kind"] not in ROLLOUT_TROUBLES and (trouble["host"] not in others or trouble["kind"] == HOST_LOST):
             verdict.findings.append(_with_fix(trouble))
-    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in OF_ROLLOUT]
-    judged = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
-    for is_good, fine, trouble in judged:
-        (verdict.passed if is_good else verdict.findings).append(fine if is_good else trouble)
+    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in ROLLOUT_TROUBLES]
+    results = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
+    for has_passed, success, trouble in results:
+        (verdict.passed if has_passed else verdict.findings).append(success if has_passed else trouble)
     verdict.unverified += _unverified(questions, answers, pair)
     return verdict
 
 
 def _with_fix(trouble: Mapping[str, Any]) -> str:
-    return f"{trouble['text'].removesuffix('.')}. To end that: {trouble['remedy']}."
+    return f"{trouble['text'].removesuffix('.')}. Fix: {trouble['remedy']}."
 
 
-Judged = Iterator[tuple[bool, str, str]]  # whether it is good, and what to say if it is and if it is not
+CheckResults = Iterator[tuple[bool, str, str]]  # whether the check passed, its success message, its failure message
 
 
-def _status(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> Judged:
+def _status(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> CheckResults:
     if "status" in answers:
-        unknown = f"`evernat status` does not know the pair. {answers['status']['stderr']}"
-        yield len(pair.get("hosts") or ()) > 1, _part(pair, questions["host"]), unknown
+        unknown = f"`evernat status` could not read the cluster state. {answers['status']['stderr']}"
+        yield len(pair.get("hosts") or ()) > 1, _node_role(pair, questions["host"]), unknown
 
 
-def _part(pair: Mapping[str, Any], host: str) -> str:
-    """What a host is to its pair."""
+def _node_role(pair: Mapping[str, Any], host: str) -> str:
+    """Describe whether a node is active or a standby."""
     if "services" in pair:
         served = " and ".join(each["name"] for each in pair["services"] or () if each["holder"] == host)
-        return f"serves {f'the clients of {served}' if served else 'nobody'}, and could take over the others."
+        return f"is active for {f'the clients of {served}' if served else 'no clients'}, and can take over the others."
     holder = pair.get("holder")
-    return "serves the interface." if holder == host else f"could take the interface from {holder}."
+    return "is active." if holder == host else f"is the standby for {holder}."
 
 
-def _agents(questions: Mapping[str, Any], answers: Mapping[str, Answer]) -> Judged:
-    """Of several services, the first whose rehearsal failed speaks for all."""
-    for what, may in (("move", "attach and detach the interface"), ("check", "check the interface in EC2")):
-        asked = [answers[agent["instance"]] for agent in questions.get("agents", ()) if agent["what"] == what]
-        failed = next((answer for answer in asked if answer["rc"] != 0), None)
-        if asked:
-            fine = may.replace(" in EC2", " there")
-            why = _said(failed) if failed else ""
-            yield failed is None, f"reaches EC2, and may {fine}.", f"may not, or cannot, {may}: {why}"
+def _agents(questions: Mapping[str, Any], answers: Mapping[str, Answer]) -> CheckResults:
+    """Evaluate the agents' dry runs. With several egress IPs, report only the first failure."""
+    for what, operation in (("move", "attach and detach the ENI"), ("check", "check the ENI in EC2")):
+        dry_runs = [answers[agent["instance"]] for agent in questions.get("agents", ()) if agent["what"] == what]
+        failed = next((answer for answer in dry_runs if answer["rc"] != 0), None)
+        if dry_runs:
+            success = operation.replace(" in EC2", " there")
+            why = _output(failed) if failed else ""
+            yield (
+                failed is None,
+                f"reaches EC2, and may {success}.",
+                f"is not permitted or not able to {operation}: {why}",
+            )
 
 
-def _others(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> Judged:
+def _others(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> CheckResults:
     if "fencing" in answers:
-        trouble = "may not, or cannot, fence the other host, so a failover from it would never end"
-        yield answers["fencing"]["rc"] == 0, "may fence the other host.", f"{trouble}: {_said(answers['fencing'])}"
+        trouble = "is not permitted or not able to fence the other node, so a failover from it would never finish"
+        yield answers["fencing"]["rc"] == 0, "may fence the other node.", f"{trouble}: {_output(answers['fencing'])}"
     if "data_path" in answers:
         answer = answers["data_path"]
         lost = f"{answer['stderr']}. {RESTORE[questions.get('managed_by', 'site')]}"
-        told = "; ".join(answer["stdout"].splitlines()) or (lost if answer["rc"] == 127 else answer["stderr"])
-        yield answer["rc"] == 0, "rules, routes and kernel switches are as the files say.", f"the data path: {told}"
+        details = "; ".join(answer["stdout"].splitlines()) or (lost if answer["rc"] == 127 else answer["stderr"])
+        yield answer["rc"] == 0, "rules, routes and sysctl settings match their files.", f"the data path: {details}"
     traced = _traced(answers)
-    # What the host has noticed itself is among its troubles.
+    # Avoid a duplicate if `evernat status` already reports the forwarding failure.
     if traced and "not-forwarding" not in [each["kind"] for each in faults(pair)]:
         blocked = [each for each in traced if not each["passes"]]
         texts, remedies = ("; ".join(dict.fromkeys(each[key] for each in blocked)) for key in ("text", "remedy"))
-        yield not blocked, "forwards what clients ask, and the answers.", f"{texts}. To end that: {remedies}."
+        yield not blocked, "forwards client traffic in both directions.", f"{texts}. Fix: {remedies}."
     if "egress" in answers:
         address, answer = questions["egress"]["address"], answers["egress"]
         trouble = f"the internet should see {address}, the Elastic IP. {questions['egress']['url']} answered"
         yield (
             answer["stdout"] == address,
             f"the internet sees {address}, the Elastic IP.",
-            f"{trouble}: {_said(answer)}",
+            f"{trouble}: {_output(answer)}",
         )
 
 
 def _traced(answers: Mapping[str, Answer]) -> list[dict[str, Any]]:
-    """What became of a connection that was begun as by a client, for each service here."""
-    said = answers.get("clients", {}).get("stdout", "")
-    return list(json.loads(said)) if said.startswith("[") else []
+    """Return the result of `evernat trace`, a simulated client connection, for each egress IP on this node."""
+    output = answers.get("clients", {}).get("stdout", "")
+    return list(json.loads(output)) if output.startswith("[") else []
 
 
 def _unverified(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> Iterator[str]:
     clients = answers.get("clients", {})
-    if clients.get("rc") == UNTRIED:
+    if clients.get("rc") == TRACE_SKIPPED:
         why = next(iter(clients["stderr"].splitlines()), "")
-        yield f"whether this host forwards what clients ask was NOT verified: {why}"
+        yield f"whether this node forwards client traffic was NOT verified: {why}"
     if "status" in answers and not questions.get("egress") and serves(pair, questions["host"]):
         yield "verify_egress_url is empty: whether the internet sees the Elastic IP was NOT verified."
 
 
 def summary(pair: Mapping[str, Any], hosts: Sequence[Mapping[str, Any]]) -> str:
-    """How a sound pair stands, and how to log in. pair: as a host tells of it. hosts: the variables of all."""
+    """Summarize a healthy cluster and how to log in. `hosts` contains each node's variables."""
     first = hosts[0]
     shared = {"elastic_ip": first.get("cluster_egress_ip", ""), "holder": pair.get("holder", "")}
     served = ", ".join(f"{each['elastic_ip']} is served by {each['holder']}" for each in pair.get("services", [shared]))
@@ -150,5 +158,5 @@ def _login(host: Mapping[str, Any]) -> str:
     return f"ssh {f'-p {port} ' if port != 22 else ''}{host.get('ansible_user', 'admin')}@{host.get('ansible_host')}"
 
 
-def _said(answer: Answer) -> str:
+def _output(answer: Answer) -> str:
     return str(answer["stderr"] or answer["stdout"])

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""AWS's regions, as botocore lists them, and names that are none. PRIVATE to the collection."""
+"""Validate an AWS region against botocore's list and suggest a correction. PRIVATE to the collection.
+
+The actions role_settings and nat_pair_parts call this before any AWS request.
+"""
 
 from __future__ import annotations
 
@@ -13,28 +16,28 @@ from collections.abc import Callable, Mapping
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import call_with_timeout
 
-FORM = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
-ANSWER_SECONDS = 3.0
+REGION_PATTERN = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
+DNS_TIMEOUT_SECONDS = 3.0
 
 
 def known_regions() -> dict[str, str]:
-    """The regions with their places, such as `Europe (Ireland)`. None if botocore isn't there or has another list."""
+    """Map each region to its location, such as `Europe (Ireland)`. Empty if botocore's list cannot be read."""
     try:
         from botocore.loaders import create_loader
 
         partitions = create_loader().load_data("partitions")["partitions"]
         return {
-            name: told.get("description", "")
+            name: details.get("description", "")
             for each in partitions
-            for name, told in each["regions"].items()
-            if FORM.fullmatch(name)
+            for name, details in each["regions"].items()
+            if REGION_PATTERN.fullmatch(name)
         }
-    except Exception:  # whatever it is: then AWS judges the name
+    except Exception:  # botocore is missing or its data format differs: leave the validation to AWS
         return {}
 
 
 def chosen(region: str) -> tuple[str, str]:
-    """Where the region is set that boto3 takes, and the region. region: that of the settings, if there is one."""
+    """Return the source and the name of the region that boto3 will use. `region` is the role's setting, if any."""
     if region:
         return "provision_region", region
     for name in ("AWS_REGION", "AWS_DEFAULT_REGION"):
@@ -44,20 +47,20 @@ def chosen(region: str) -> tuple[str, str]:
         from botocore.session import Session
 
         return "The region of your AWS profile", Session().get_config_variable("region") or ""
-    except Exception:  # such as a profile that isn't there, which AWS's modules name
+    except Exception:  # for example a missing profile, which the AWS modules report
         return "", ""
 
 
 def has_endpoint(region: str) -> bool:
-    """Whether EC2 has a name there. Where calls go elsewhere, or by a proxy, the name tells nothing."""
+    """Return whether the region's EC2 hostname resolves. Assume so with a custom endpoint or a proxy."""
     if any(name.upper().startswith(("AWS_ENDPOINT_URL", "HTTPS_PROXY")) for name in os.environ):
         return True
     name = f"ec2.{region}.amazonaws.com{'.cn' if region.startswith('cn-') else ''}"
-    return bool(call_with_timeout(ANSWER_SECONDS, lambda: socket.getaddrinfo(name, 443)))
+    return bool(call_with_timeout(DNS_TIMEOUT_SECONDS, lambda: socket.getaddrinfo(name, 443)))
 
 
 def nearest(text: str, regions: Mapping[str, str]) -> str:
-    """The region that is meant by a slip, a zone or a place, or an empty text."""
+    """Return the region that best matches a typo, an Availability Zone or a location, or an empty string."""
     typed = re.sub(r"[\s_]+", "-", text.strip().lower())
     by_place = [name for name, place in regions.items() if len(typed) > 3 and typed.replace("-", " ") in place.lower()]
     near = difflib.get_close_matches(typed, regions, n=1, cutoff=0.75)
@@ -65,25 +68,25 @@ def nearest(text: str, regions: Mapping[str, str]) -> str:
 
 
 def validate(region: str) -> tuple[str | None, str]:
-    """The region that is meant, and a sentence if AWS has none of that name. None if it's not clear what is meant."""
+    """Return the region and an empty string, or for an unknown region its closest match (or None) and an error."""
     name, text = chosen(region)
     regions = known_regions()
-    said = problem(name, text, regions, has_endpoint)
-    return (nearest(text, regions) or None) if said else region, said
+    message = problem(name, text, regions, has_endpoint)
+    return (nearest(text, regions) or None) if message else region, message
 
 
-def problem(name: str, text: str, regions: Mapping[str, str], answers: Callable[[str], bool]) -> str:
-    """A sentence if AWS has no such region, or an empty text.
+def problem(name: str, text: str, regions: Mapping[str, str], resolves: Callable[[str], bool]) -> str:
+    """Return an error message if the region does not exist, or an empty string.
 
-    botocore may be older than a region. So a name made of the usual words is a new one, if AWS `answers` there.
+    A region may be newer than botocore, so accept an unlisted name that consists of known words and `resolves`.
     """
     if not text or text in regions:
         return ""
-    is_formed = bool(FORM.fullmatch(text))
+    is_formed = bool(REGION_PATTERN.fullmatch(text))
     words = {word for region in regions for word in region.split("-")[:-1]}
-    if is_formed and (not regions or ({*text.split("-")[:-1]} <= words and answers(text))):
+    if is_formed and (not regions or ({*text.split("-")[:-1]} <= words and resolves(text))):
         return ""
-    meant = nearest(text, regions)
+    suggestion = nearest(text, regions)
     return f"{name} is {text}: AWS has no such region. " + (
-        f"Did you mean {meant}?" if meant else "A region has a name like eu-west-1."
+        f"Did you mean {suggestion}?" if suggestion else "A region has a name like eu-west-1."
     )

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""How a host routes the clients' packets, by the settings of the role router. No I/O. PRIVATE to the collection.
+"""Derive a node's routing configuration from the settings of the role router. No I/O. PRIVATE to the collection.
 
-The role's templates print it.
+This implements the filter router_plan. A service is an egress IP with the clients that use it.
 """
 
 from __future__ import annotations
@@ -13,29 +13,29 @@ from typing import Any
 
 Settings = Mapping[str, Any]
 
-# To the other hosts, for packets of clients that they serve: VXLAN between the primary addresses, because two
-# availability zones have no subnet in common. A node's ID is the last byte of its IP and MAC address in the tunnel.
+# A tunnel carries client packets to the node that is active for them. It is VXLAN between the primary addresses,
+# because Availability Zones share no subnet. A node's ID is the last byte of its IP and MAC address in the tunnel.
 TUNNEL_NET = "169.254.69."
 TUNNEL_MAC = "02:45:00:00:00:%02x"
-# Two of several hosts may lose each other while both reach the others. What Corosync sends by its second link takes the
-# way over one of these, which hands it on directly.
+# Two nodes may lose contact while both still reach the others. Corosync's second link therefore takes a detour through
+# a third node, which forwards the packets directly.
 DETOUR_NET = "169.254.70."
 
 
 def plan(settings: Settings) -> dict[str, Any]:
-    """An interface that the hosts share is a service, too: its only one, for all clients.
+    """Return the data for the role's templates. A floating ENI counts as a single service for all clients.
 
-    firewall, services   which rules there are, and for whom
-    addresses            this host's, with which clients' packets leave
-    macs                 of the links that are no business of other tools
+    firewall, services   the firewall backend, and the services that need rules
+    addresses            this node's source NAT addresses
+    macs                 the MAC addresses of the links that other network tools must not manage
     hosts                the primary addresses of all nodes
     node_ids, node_id    the ID of each node by its primary address, and this node's ID
-    neighbours           the hosts that share services with this one
+    neighbours           the nodes that share services with this one
     sync_ports           the UDP port for replication, or the range of all nodes' ports
-    mark                 of the packets that are forwarded through the interface, with its bits
-    tunnel               empty if the hosts share an interface
-    detours              routes to other hosts by way of third ones: table, destination and gateway
-    routing_rules        priority, what selects the packets, and their table
+    mark                 the firewall mark and mask of the packets that are forwarded through the ENI
+    tunnel               the tunnel's addresses; empty with a floating ENI
+    detours              the routes to other nodes through a third one: table, destination and gateway
+    routing_rules        the policy routing rules: priority, selector and table
     """
     has_tunnel = bool(settings["services"])
     hosts = settings["hosts"] or sorted([settings["sync_address"], settings["sync_peer"]])
@@ -44,11 +44,11 @@ def plan(settings: Settings) -> dict[str, Any]:
     tunnel = {"mac": TUNNEL_MAC % node_id, "mac_format": TUNNEL_MAC, "net": TUNNEL_NET, "detour_net": DETOUR_NET}
     services = settings["services"] or [{"client_cidrs": settings["client_cidrs"], "address": settings["eni_ip"]}]
     found = {
-        # Only nftables can exchange addresses below the tracking of connections.
+        # Only nftables can rewrite addresses statelessly, outside connection tracking.
         "firewall": "nftables" if has_tunnel else settings["firewall"],
         "services": services,
         "addresses": [service["address"] for service in services],
-        "mark": _selected(settings),
+        "mark": _fwmark(settings),
         "macs": [settings["eni_mac"], *([tunnel["mac"]] if has_tunnel else [])],
         "hosts": hosts,
         "node_ids": node_ids,
@@ -66,32 +66,33 @@ def _sync_ports(first: int, hosts: int) -> str:
 
 
 def _detour_table(settings: Settings) -> int:
-    """For what this host itself sends. The main table is for what it hands on."""
+    """Return the table for this node's own detour packets. Packets that it relays use the main table."""
     return int(settings["table"]) + 3
 
 
 def _routing_rules(settings: Settings, found: Settings) -> list[tuple[int, str, int]]:
-    """A packet of a client comes to the last ones where this host does not serve it.
+    """Return the policy routing rules.
 
-    While it does, the cluster puts a rule before them.
+    A client packet reaches the last rules, which lead into the tunnel, only if this node is not active for it. On the
+    active node, the resource agent inserts a rule before them.
     """
     first, table = settings["rule_priority"], settings["table"]
     rules = [(first, f"from {address}", table) for address in found["addresses"]]
-    rules.append((first + 1, f"fwmark {_selected(settings)}", table))
+    rules.append((first + 1, f"fwmark {_fwmark(settings)}", table))
     for neighbour in found["neighbours"]:
-        rules += [(first + 2, f"fwmark {_selected(service)}", neighbour["table"]) for service in neighbour["services"]]
+        rules += [(first + 2, f"fwmark {_fwmark(service)}", neighbour["table"]) for service in neighbour["services"]]
     if found["detours"]:
         rules.append((first, f"from {DETOUR_NET}{found['node_id']}", _detour_table(settings)))
     return rules
 
 
-def _selected(marked: Settings) -> str:
-    """Its mark, in the bits that are the pair's."""
+def _fwmark(marked: Settings) -> str:
+    """Format the firewall mark with the mask of the bits that the cluster uses."""
     return f"{marked['mark']:#x}/0xff"
 
 
 def _neighbours(settings: Settings, node_ids: Mapping[str, int]) -> list[dict[str, Any]]:
-    """As a rule one. Each has a conntrackd and a routing table of its own here."""
+    """Return the nodes that share services with this one, usually one. Each gets a conntrackd and a routing table."""
     by_link: dict[int, list[Settings]] = {}
     for service in settings["services"]:
         by_link.setdefault(service.get("link", 1), []).append(service)
@@ -122,7 +123,7 @@ def _detours(table: int, own: int, node_ids: Sequence[int]) -> list[tuple[int | 
     for other in node_ids if len(node_ids) > 2 else ():
         if other != own:
             between = [each for each in node_ids if each not in (own, other)]
-            by = between[(own + other) % len(between)]
+            relay = between[(own + other) % len(between)]
             routes.append(("main", f"{DETOUR_NET}{other}", f"{TUNNEL_NET}{other}"))
-            routes.append((table, f"{DETOUR_NET}{other}", f"{TUNNEL_NET}{by}"))
+            routes.append((table, f"{DETOUR_NET}{other}", f"{TUNNEL_NET}{relay}"))
     return routes

@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What is wrong with the settings of a host's roles, a sentence for each problem. No I/O. PRIVATE to the collection.
+"""Validate the settings of the roles router, cluster and monitoring. No I/O. PRIVATE to the collection.
 
-`settings` are a role's variables as they are meant, without the role's name. `host` is the host's name in the
-inventory, and `facts` are what Ansible knows of it, if it has asked.
+The action role_settings calls these checks, which return one message per problem. `settings` are a role's converted
+variables without the role prefix, `host` is the node's inventory name, and `facts` are its Ansible facts, if gathered.
+Start each message with its variable's name: _typos.py uses that to suppress follow-up errors.
 """
 
 from __future__ import annotations
@@ -19,13 +20,13 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 Settings = Mapping[str, Any]
 
 AUTHKEY_LENGTH = 256
-# Milliseconds: the token must leave room for its four retransmits, the consensus for several answers to a join (50 ms
-# each).
-LEAST_TOKEN = LEAST_CONSENSUS = 200
-SAFE_TOKEN = 1000  # from here on Corosync derives a sound heartbeat from it
-LINK_CHECK = 200  # ms between two looks of Corosync at a link
+# Corosync's token timeout must allow for four retransmits, and its consensus timeout for several replies to a join (50
+# ms each).
+MIN_TOKEN_MS = MIN_CONSENSUS_MS = 200
+SAFE_TOKEN_MS = 1000  # from this token timeout up, Corosync derives a stable link heartbeat
+LINK_CHECK_MS = 200  # the interval at which Corosync checks a link
 DAY = 86400
-# Of the role cluster, from and to. The agents have the same ones, and would refuse others on the hosts only.
+# Inclusive limits for the role cluster. The resource agents enforce the same limits, but only on the nodes.
 RANGES = {
     "device_index": (1, 31),
     "detach_grace": (0, 600),
@@ -39,18 +40,18 @@ MAC = re.compile(r"([0-9a-fA-F]{2}:){5}[0-9a-fA-F]{2}\Z")
 INSTANCE = re.compile(r"i-[0-9a-f]{8,17}\Z")
 TARGET = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*:[1-9][0-9]{0,4}\Z")
 URL = re.compile(r"https?://[^\s/]+.*\Z", re.IGNORECASE)
-# What leaves the host without encryption.
+# A URL whose requests leave the node unencrypted.
 CLEAR_TEXT = re.compile(r"http://(?!(localhost|127(\.[0-9]+){3}|\[::1\])([:/]|\Z))", re.IGNORECASE)
-# Free text, but it stands in Corosync's settings and on command lines.
+# Free text, except for characters that are unsafe in corosync.conf or on a command line.
 CLUSTER_NAME = re.compile(r"[^\s\x00-\x1f'\"$`{}\\#][^\x00-\x1f'\"$`{}\\]*\Z")
 DEFAULT_TABLE = 100
-OWN_TABLES = (253, 254, 255)
+RESERVED_TABLES = (253, 254, 255)
 NAMESPACE = re.compile(r"(?!AWS/)[A-Za-z0-9_./#-][A-Za-z0-9_./#:-]{0,254}\Z")
 TOPIC = re.compile(r"arn:[a-z-]+:sns:[a-z0-9-]+:[0-9]{12}:[A-Za-z0-9_.-]+\Z")
 
 
 def check_without_host(role: str, settings: Settings) -> list[str]:
-    """What is wrong whatever the hosts are: before they are made, and before they are asked."""
+    """Run the checks that are possible before the nodes exist or are contacted."""
     if role == "router":
         return [*_router_values(settings)]
     if role == "cluster":
@@ -64,15 +65,15 @@ def check_router(settings: Settings, host: str, facts: Mapping[str, Any]) -> lis
         return missing
     problems = [*_router_values(settings)]
     if not MAC.match(settings["eni_mac"]):
-        problems.append(f"router_eni_mac: {settings['eni_mac']} is no MAC address.")
+        problems.append(f"router_eni_mac: {settings['eni_mac']} is not a MAC address.")
     if not settings["client_cidrs"] and not settings.get("services"):
-        problems.append("router_client_cidrs is empty: nobody could use the NAT.")
+        problems.append("router_client_cidrs is empty: no client could use the NAT.")
     if settings["replication"]:
         own = settings["sync_address"]
         problems += _addresses("router", settings, ("sync_address", "sync_peer"))
         links = [fact for fact in facts.values() if isinstance(fact, Mapping) and "device" in fact]
         if links and own not in [(link.get("ipv4") or {}).get("address") for link in links]:
-            problems.append(f"router_sync_address: no link of this host has the address {own}.")
+            problems.append(f"router_sync_address: no interface of this node has the address {own}.")
     hosts = settings.get("hosts", [])
     for name in ("sync_address", "sync_peer") if hosts else ():
         if settings[name] not in hosts:
@@ -90,72 +91,72 @@ def _node_ids(variable: str, node_ids: list[int], nodes: int) -> Iterable[str]:
 
 
 def _addresses(role: str, settings: Settings, names: Iterable[str]) -> Iterable[str]:
-    told = {name: address_problem(settings[name]) for name in names if name in settings}
-    return [f"{role}_{name}: {problem}" for name, problem in told.items() if problem]
+    messages = {name: address_problem(settings[name]) for name in names if name in settings}
+    return [f"{role}_{name}: {problem}" for name, problem in messages.items() if problem]
 
 
 def _router_values(settings: Settings) -> Iterable[str]:
-    """Of those that are there."""
+    """Check the router variables that are defined."""
     yield from _addresses("router", settings, ("eni_ip", "eni_last_ip"))
-    told = map(cidr_problem, settings.get("client_cidrs", []))
-    yield from (f"router_client_cidrs: {problem}" for problem in told if problem)
+    messages = map(cidr_problem, settings.get("client_cidrs", []))
+    yield from (f"router_client_cidrs: {problem}" for problem in messages if problem)
     if not 0 < settings["mark"] < 256:
         yield f"router_mark: {settings['mark']} is not in 1 to 255."
     table = settings.get("table", DEFAULT_TABLE)
-    if table in OWN_TABLES or not 0 < table < 2**32:
+    if table in RESERVED_TABLES or not 0 < table < 2**32:
         yield f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."
 
 
 def check_across_roles(settings: Mapping[str, Settings]) -> Iterable[str]:
-    """What is wrong between the roles, if both are judged. settings: of each role, as far as they are set."""
+    """Check that the roles router and cluster agree, if both are in `settings`, which is keyed by role."""
     if not {"router", "cluster"} <= settings.keys():
         return
     table = settings["router"].get("table", DEFAULT_TABLE)
-    of_cluster = settings["cluster"].get("route_table", DEFAULT_TABLE)
-    if table != of_cluster:
+    cluster_table = settings["cluster"].get("route_table", DEFAULT_TABLE)
+    if table != cluster_table:
         yield (
-            f"router_table is {table}, and cluster_route_table is {of_cluster}: both are the number of the interface's"
-            " routing table. Set them to the same number."
+            f"router_table is {table}, and cluster_route_table is {cluster_table}: both are the number of the"
+            " interface's routing table. Set them to the same number."
         )
 
 
 def monitoring_warnings(settings: Settings) -> list[str]:
-    """Pairs of earlier releases may have it, and go on."""
+    """Warn about a token sent in clear text. It is not an error, so clusters of earlier releases keep working."""
     if settings.get("webhook_token") and CLEAR_TEXT.match((settings.get("webhook") or "").strip()):
         return [
-            "monitoring_webhook begins with http://, so everybody on the way can read monitoring_webhook_token. Use"
-            " https://, or leave the token out."
+            "monitoring_webhook begins with http://, so anyone on the network path can read monitoring_webhook_token."
+            " Use https://, or leave the token out."
         ]
     return []
 
 
 def check_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
     problems = []
-    webhook = settings["webhook"].strip()  # often a secret, and so in no message
+    webhook = settings["webhook"].strip()  # often a secret, so never include it in a message
     if webhook and not URL.match(webhook):
-        problems.append("monitoring_webhook is no URL: it must begin with https://.")
+        problems.append("monitoring_webhook is not a URL: it must begin with https://.")
     if settings["topic_arn"] and not TOPIC.match(settings["topic_arn"]):
         problems.append(f"monitoring_topic_arn: {settings['topic_arn']} is not the ARN of an SNS topic.")
     if settings["cloudwatch_namespace"] and not NAMESPACE.match(settings["cloudwatch_namespace"]):
         problems.append(
-            f"monitoring_cloudwatch_namespace: {settings['cloudwatch_namespace']} is none of yours. It must have"
+            f"monitoring_cloudwatch_namespace: {settings['cloudwatch_namespace']} is not valid. It must have"
             " up to 255 letters, digits and ._/#-, and must not begin with AWS/."
         )
-    # Without facts there is no host yet, and so no region.
+    # Without facts, the node does not exist yet, so its region is unknown.
     if settings["cloudwatch_namespace"] and facts and not settings.get("region"):
-        problems.append("monitoring_region is missing: CloudWatch has a server in each region.")
+        problems.append("monitoring_region is missing: CloudWatch endpoints are regional.")
     if settings["interval"] < 5:
         problems.append(f"monitoring_interval is {settings['interval']}: it must be 5 seconds or more.")
     return problems
 
 
 def check_cluster(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
-    """The nodes are judged where they are known: before the hosts are made, they are not."""
-    problems = [*_authkey(settings["authkey"]), *_timers(settings), *_upkeep(settings)]
+    """Check the role cluster. The nodes are checked only if they are defined, which is after provisioning."""
+    problems = [*_authkey(settings["authkey"]), *_timers(settings), *_resource_settings(settings)]
     if not CLUSTER_NAME.match(settings.get("name", "nat")):
         problems.append(
             f"cluster_name is {settings['name']}: it must be one line, without quotes, braces and"
-            " the signs # $ ` \\ in it."
+            " the characters # $ ` \\ in it."
         )
     if settings["fencing"] != "none":
         problems += _fencing(settings)
@@ -170,31 +171,31 @@ def check_required(role: str, settings: Settings, names: Iterable[str]) -> list[
 
 
 def _authkey(key: str) -> Iterable[str]:
-    strange = len(re.sub(r"[!-~]", "", key))
-    if key and (len(key) != AUTHKEY_LENGTH or strange):
+    invalid = len(re.sub(r"[!-~]", "", key))
+    if key and (len(key) != AUTHKEY_LENGTH or invalid):
         yield (
-            f"cluster_authkey has {len(key)} characters, {strange} of them not printable ASCII (a blank or the end of"
+            f"cluster_authkey has {len(key)} characters, {invalid} of them not printable ASCII (a space or the end of"
             f" a line counts); it must have exactly {AUTHKEY_LENGTH}, all of them printable ASCII. Or leave it empty,"
-            " and one is made."
+            " and a key is generated."
         )
 
 
 def _timers(settings: Settings) -> Iterable[str]:
     token, consensus = settings["token"], settings["consensus"]
     interval, timeout = (settings["knet_ping"].get(name) or 0 for name in ("interval", "timeout"))
-    if token < LEAST_TOKEN:
-        yield f"cluster_token is {token} ms: Corosync needs {LEAST_TOKEN} at least."
-    elif token < SAFE_TOKEN and not (interval and timeout):
+    if token < MIN_TOKEN_MS:
+        yield f"cluster_token is {token} ms: Corosync needs {MIN_TOKEN_MS} at least."
+    elif token < SAFE_TOKEN_MS and not (interval and timeout):
         yield (
-            f"cluster_token is {token} ms: below {SAFE_TOKEN} ms the link flaps unless cluster_knet_ping sets interval"
-            " and timeout."
+            f"cluster_token is {token} ms: below {SAFE_TOKEN_MS} ms the link flaps unless cluster_knet_ping sets"
+            " interval and timeout."
         )
-    if 0 < consensus < LEAST_CONSENSUS:
-        yield f"cluster_consensus is {consensus} ms: it must be 0 (1.2 times the token) or {LEAST_CONSENSUS} at least."
-    if 0 < interval < LINK_CHECK:
+    if 0 < consensus < MIN_CONSENSUS_MS:
+        yield f"cluster_consensus is {consensus} ms: it must be 0 (1.2 times the token) or {MIN_CONSENSUS_MS} at least."
+    if 0 < interval < LINK_CHECK_MS:
         yield (
-            f"cluster_knet_ping.interval is {interval} ms: below {LINK_CHECK} ms it has no effect, because Corosync"
-            f" checks links every {LINK_CHECK} ms."
+            f"cluster_knet_ping.interval is {interval} ms: below {LINK_CHECK_MS} ms it has no effect, because Corosync"
+            f" checks links every {LINK_CHECK_MS} ms."
         )
     if 0 < timeout < 2 * interval:
         yield (
@@ -203,20 +204,20 @@ def _timers(settings: Settings) -> Iterable[str]:
         )
 
 
-def _upkeep(settings: Settings) -> Iterable[str]:
+def _resource_settings(settings: Settings) -> Iterable[str]:
     check = settings["check_interval"]
-    strange = [target for target in settings["path_targets"] if not TARGET.match(target)]
+    invalid = [target for target in settings["path_targets"] if not TARGET.match(target)]
     if check != 0 and not 10 <= check <= DAY:
         yield f"cluster_check_interval is {check}: it must be 0 (never), or from 10 s to a day ({DAY})."
-    if strange:
-        yield f"cluster_path_targets: each must be NAME:PORT, and {', '.join(strange)} is not."
-    for name, (least, most) in RANGES.items():
-        if not least <= settings.get(name, least) <= most:
-            yield f"cluster_{name} is {settings[name]}: it must be from {least} to {most}."
+    if invalid:
+        yield f"cluster_path_targets: each must be NAME:PORT, and {', '.join(invalid)} is not."
+    for name, (minimum, maximum) in RANGES.items():
+        if not minimum <= settings.get(name, minimum) <= maximum:
+            yield f"cluster_{name} is {settings[name]}: it must be from {minimum} to {maximum}."
     if settings["stickiness"] <= 0:
         yield (
-            f"cluster_stickiness is {settings['stickiness']}: it must be above 0, or the interface would go back as"
-            " soon as a host returns."
+            f"cluster_stickiness is {settings['stickiness']}: it must be above 0, or the cluster would fail back as"
+            " soon as a node returns."
         )
 
 
@@ -230,11 +231,11 @@ def _fencing(settings: Settings) -> Iterable[str]:
         )
     if not settings["wait_for_all"]:
         yield (
-            f"cluster_wait_for_all is false, and cluster_fencing is {fencing}: a host that boots alone would fence the"
-            " other one, which may serve. Set it to true."
+            f"cluster_wait_for_all is false, and cluster_fencing is {fencing}: a node that boots alone would fence the"
+            " other one, which may be active. Set it to true."
         )
     if not 3 <= delay <= 60:
-        yield f"cluster_fencing_delay is {delay}: it must be from 3 to 60 seconds, or both hosts may fence each other."
+        yield f"cluster_fencing_delay is {delay}: it must be from 3 to 60 seconds, or both nodes may fence each other."
     if not 60 <= timeout <= 3600:
         yield f"cluster_fencing_timeout is {timeout}: it must be from 60 to 3600 seconds."
 
@@ -245,19 +246,19 @@ def _nodes(settings: Settings, host: str, own_addresses: list[str]) -> Iterable[
     is_ring = len(nodes) > 2
     if len(nodes) < 2 or host not in names or (is_ring and not settings["services"]):
         yield (
-            f"cluster_nodes must name exactly two hosts (more only with cluster_services), and one of them must be"
+            f"cluster_nodes must name exactly two nodes (more only with cluster_services), and one of them must be"
             f" {host}. It names {', '.join(names)}."
         )
         return
     if is_ring and settings["fencing"] != "none":
         yield (
-            f"cluster_fencing is {settings['fencing']}, and there are {len(nodes)} hosts: only two can fence each"
-            " other. Set it to none. EC2 decides who has an Elastic IP."
+            f"cluster_fencing is {settings['fencing']}, and there are {len(nodes)} nodes: only two can fence each"
+            " other. Set it to none. EC2 decides which node holds an Elastic IP."
         )
     node_ids = [node["node_id"] for node in nodes if node.get("node_id") is not None]
     yield from _node_ids("cluster_nodes", node_ids, len(nodes))
-    seconds = {node["name"]: node["second_address"] for node in nodes if node.get("second_address")}
-    addresses = [node["address"] for node in nodes] + [*seconds.values()]
+    secondary = {node["name"]: node["second_address"] for node in nodes if node.get("second_address")}
+    addresses = [node["address"] for node in nodes] + [*secondary.values()]
     yield from map(address_problem, addresses)
     subnet = settings["subnet_cidr"]
     yield cidr_problem(subnet)
@@ -269,18 +270,18 @@ def _nodes(settings: Settings, host: str, own_addresses: list[str]) -> Iterable[
             f"cluster_fencing is {settings['fencing']}, so both of cluster_nodes need an instance_id (i-...) of their"
             f" own, and they have {' and '.join(each or 'none' for each in ids)}. The role provision sets it."
         )
-    if 0 < len(seconds) < len(nodes) or len(set(addresses)) != len(addresses):
+    if 0 < len(secondary) < len(nodes) or len(set(addresses)) != len(addresses):
         given = "; ".join(
-            f"{node['name']}: {node['address']} and {seconds.get(node['name'], 'none')}" for node in nodes
+            f"{node['name']}: {node['address']} and {secondary.get(node['name'], 'none')}" for node in nodes
         )
         yield (
-            "cluster_nodes: for a second link, all hosts need a second_address, and all addresses must be different."
-            f" Given are {given}."
+            "cluster_nodes: for a second link, all nodes need a second_address, and all addresses must be different."
+            f" Found {given}."
         )
     # Corosync would not start with a link that has no interface.
-    if seconds and own_addresses and seconds.get(host, "") not in own_addresses:
+    if secondary and own_addresses and secondary.get(host, "") not in own_addresses:
         yield (
-            f"cluster_nodes: {host} has no interface with the second_address {seconds.get(host, '')}, only"
+            f"cluster_nodes: {host} has no interface with the second_address {secondary.get(host, '')}, only"
             f" {', '.join(own_addresses)}. Attach and configure it first."
         )
 

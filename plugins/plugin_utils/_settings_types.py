@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What a role's variables mean, whatever type they came with. PRIVATE to the collection.
+"""Convert role variables to the types in the role's argument_specs.yml. No I/O. PRIVATE to the collection.
 
-`-e name=value` gives texts, an INI inventory guesses, and YAML takes an unquoted `no` for a yes or no. What a variable
-is to be stands in its role's argument_specs.yml, and these pure functions read its value as that.
+The action role_settings needs this because `-e name=value` yields strings, an INI inventory guesses types, and YAML
+reads an unquoted `no` as a boolean.
 """
 
 from __future__ import annotations
@@ -20,52 +20,52 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 Option = Mapping[str, Any]
 
-# Between these a single text holds several values. No list that the roles take has values with one of them inside.
+# Split a string into list items. No valid item of the roles' lists contains these characters.
 SEPARATORS = re.compile(r"[\s,;]+")
-# An INI inventory takes what stands behind a value for a part of it.
+# An INI inventory includes a trailing comment in the value.
 COMMENT = re.compile(r"\s+#\s.*$")
-# What a text from a web page or a word processor has around it, beside blanks.
-AROUND = "\u200b\u200c\u200d\u2060\ufeff\u201c\u201d\u201e\u2018\u2019\u201a"
+# Invisible characters and typographic quotes around text pasted from a web page or a word processor.
+PASTED_CHARACTERS = "\u200b\u200c\u200d\u2060\ufeff\u201c\u201d\u201e\u2018\u2019\u201a"
 
-NOTHING: Mapping[str, Any] = {"str": "", "int": 0, "bool": False, "list": [], "dict": {}}
+EMPTY_VALUES: Mapping[str, Any] = {"str": "", "int": 0, "bool": False, "list": [], "dict": {}}
 
 
 class InvalidValue(Exception):
-    """A value that cannot be what its variable is to be. Each of its texts goes on from the variable's name.
+    """A value that cannot be converted. Each message continues a sentence that starts with the variable's name.
 
-    remains: the value without what is wrong, so that the rest can be judged. None if nothing can be read.
+    valid_part: the value without its invalid parts, so that validation can continue. None if nothing is usable.
     """
 
-    def __init__(self, *texts: str, remains: Any = None) -> None:
-        super().__init__(*texts)
-        self.remains = remains
+    def __init__(self, *messages: str, valid_part: Any = None) -> None:
+        super().__init__(*messages)
+        self.valid_part = valid_part
 
 
 def convert_all(given: Mapping[str, Any], options: Mapping[str, Option]) -> tuple[dict[str, Any], list[str]]:
-    """The `given` values of `options`, each as it is meant, and a sentence for each that has no meaning."""
+    """Return the converted values of the `given` options, and a message for each invalid one."""
     values: dict[str, Any] = {}
     problems: list[str] = []
     for name in [name for name in options if name in given]:
         try:
             values[name] = convert(given[name], options[name])
-        except InvalidValue as misread:
-            # A message would show a secret to whoever reads the log.
-            texts = [" must be one text, in quotes."] if options[name].get("no_log") else misread.args
-            problems += [f"{name}{text}" for text in dict.fromkeys(texts)]
+        except InvalidValue as error:
+            # The detailed message would leak the secret to the log.
+            messages = [" must be a single string, in quotes."] if options[name].get("no_log") else error.args
+            problems += [f"{name}{text}" for text in dict.fromkeys(messages)]
     return values, problems
 
 
 def fallback_value(value: Any, option: Option) -> Any:
-    """What can be judged of a value that was misread, or else the option's default, or nothing of its type."""
+    """Return the usable part of a value, or else the option's default, or else the empty value of its type."""
     try:
         return convert(value, option)
-    except InvalidValue as misread:
+    except InvalidValue as error:
         kind = option.get("type", "str")
-        return misread.remains if misread.remains is not None else option.get("default", NOTHING[kind])
+        return error.valid_part if error.valid_part is not None else option.get("default", EMPTY_VALUES[kind])
 
 
 def convert(value: Any, option: Option) -> Any:
-    """`value` as the option's type. One that is empty is the option's default. The roles take secrets as they are."""
+    """Convert a value to the option's type. An empty value becomes the default, and secrets are left unchanged."""
     kind = option.get("type", "str")
     if isinstance(value, str) and option.get("no_log"):
         return value
@@ -76,11 +76,11 @@ def convert(value: Any, option: Option) -> Any:
         if "default" not in option:
             raise InvalidValue(" has no value: give one, or leave the variable out.")
         return option["default"]
-    return _READERS[kind](_plain(value), option)
+    return _CONVERTERS[kind](_plain(value), option)
 
 
 def _plain(value: Any) -> Any:
-    """A text for what is none of YAML's types, such as an encrypted value."""
+    """Convert a value that has no plain YAML type, such as a vault-encrypted one, to a string."""
     known = (bool, int, float, str, list, tuple, Mapping, datetime.date)
     return value if isinstance(value, known) else str(value)
 
@@ -95,23 +95,25 @@ def _text(value: Any, option: Option) -> str:
     if isinstance(value, (list, tuple)) and len(value) == 1:
         return _text(_plain(value[0]), option)
     if isinstance(value, (list, tuple, Mapping)):
-        raise InvalidValue(f" is a {'dictionary' if isinstance(value, Mapping) else 'list'}, and must be one text.")
+        raise InvalidValue(
+            f" is a {'dictionary' if isinstance(value, Mapping) else 'list'}, and must be a single string."
+        )
     text = str(value)
     if not text.isprintable() and any("\ud800" <= letter <= "\udfff" for letter in text):
-        raise InvalidValue(" has letters that are not in UTF-8: save the file in that encoding.")
-    if "\n" not in text.strip():  # more than one line is a document, to be left as it is
-        text = text.strip().strip(AROUND).strip()
+        raise InvalidValue(" has characters that are not valid UTF-8: save the file in that encoding.")
+    if "\n" not in text.strip():  # leave multi-line documents unchanged
+        text = text.strip().strip(PASTED_CHARACTERS).strip()
     return _choice(text, option["choices"]) if "choices" in option else text
 
 
 def _choice(text: str, choices: Iterable[str]) -> str:
-    """The choice that is written like the text, but for capitals, blanks and dashes. A no is the choice `none`."""
+    """Return the matching choice, ignoring case, spaces and punctuation. A false value selects `none`."""
 
     def bare(word: str) -> str:
         return re.sub(r"[\W_]", "", word).lower()
 
     by_bare = {bare(choice): choice for choice in choices}
-    found = by_bare.get(bare(text)) or (by_bare.get("none") if _yes_or_no(text) is False else None)
+    found = by_bare.get(bare(text)) or (by_bare.get("none") if _parse_boolean(text) is False else None)
     if found is None:
         *others, last = choices
         raise InvalidValue(f" is {text}: it must be {', '.join(others)} or {last}.")
@@ -126,19 +128,19 @@ def _number(value: Any, option: Option) -> int:
             return int(str(value), base)
         except ValueError:
             pass
-    if _yes_or_no(value) is False:  # cluster_check_interval: no
+    if _parse_boolean(value) is False:  # cluster_check_interval: no
         return 0
-    raise InvalidValue(f" is {_shown(value)}: it must be a whole number, without a unit.")
+    raise InvalidValue(f" is {_describe(value)}: it must be a whole number, without a unit.")
 
 
-def _truth(value: Any, option: Option) -> bool:
-    found = _yes_or_no(value)
+def _boolean(value: Any, option: Option) -> bool:
+    found = _parse_boolean(value)
     if found is None:
-        raise InvalidValue(f" is {_shown(value)}: it must be true or false.")
+        raise InvalidValue(f" is {_describe(value)}: it must be true or false.")
     return found
 
 
-def _yes_or_no(value: Any) -> bool | None:
+def _parse_boolean(value: Any) -> bool | None:
     try:
         return bool(boolean(value))
     except TypeError:
@@ -159,51 +161,55 @@ def _list(value: Any, option: Option) -> list[Any]:
     if isinstance(value, Mapping) and value and all(isinstance(each, Mapping) for each in value.values()):
         value = [{"name": key, **each} for key, each in value.items()]  # {a: {...}, b: {...}}
     values: list[Any] = []
-    texts: list[str] = []
+    messages: list[str] = []
     for each in value if isinstance(value, (list, tuple)) else [value]:
         if each not in (None, ""):
             try:
                 values.append(convert(each, element))
-            except InvalidValue as misread:
-                texts += misread.args
-                values += [] if misread.remains is None else [misread.remains]
-    if texts:
-        raise InvalidValue(*texts, remains=values or None)
+            except InvalidValue as error:
+                messages += error.args
+                values += [] if error.valid_part is None else [error.valid_part]
+    if messages:
+        raise InvalidValue(*messages, valid_part=values or None)
     return values
 
 
 def _dictionary(value: Any, option: Option) -> dict[str, Any]:
-    parts = option.get("options", {})
+    suboptions = option.get("options", {})
     if isinstance(value, str):
-        value = _flow(value) if value.lstrip().startswith("{") else _pairs(value, parts)
-    if not parts:
+        value = _flow(value) if value.lstrip().startswith("{") else _pairs(value, suboptions)
+    if not suboptions:
         value = _tags(value)
     if not isinstance(value, Mapping):
-        raise InvalidValue(f" is {_shown(value)}: it must be a dictionary, as in {{key: value}}.")
-    if not parts:
+        raise InvalidValue(f" is {_describe(value)}: it must be a dictionary, as in {{key: value}}.")
+    if not suboptions:
         return {str(key): each for key, each in value.items()}
-    given = dict(_part(str(key), each, parts) for key, each in value.items())
-    known = ", ".join(parts)
-    texts = [f" has an unknown key {key}. The known ones are {known}." for key in given if key not in parts]
-    meant = {(key if key in parts else _nearest(key, parts)): each for key, each in given.items() if each is not None}
-    values, problems = convert_all(meant, parts)
-    needed = [key for key, part in parts.items() if part.get("required")]
-    missing = [key for key in needed if meant.get(key) in (None, "")]
-    if missing and not texts:
+    given = dict(_suboption(str(key), each, suboptions) for key, each in value.items())
+    known = ", ".join(suboptions)
+    messages = [f" has an unknown key {key}. The known ones are {known}." for key in given if key not in suboptions]
+    corrected = {
+        (key if key in suboptions else _nearest(key, suboptions)): each
+        for key, each in given.items()
+        if each is not None
+    }
+    values, problems = convert_all(corrected, suboptions)
+    needed = [key for key, part in suboptions.items() if part.get("required")]
+    missing = [key for key in needed if corrected.get(key) in (None, "")]
+    if missing and not messages:
         entry = ", ".join(f"{key}: {each}" for key, each in given.items())
-        texts = [f" has an entry without {' and '.join(missing)}: {{{entry}}}."]
-    texts += [f".{problem}" for problem in problems]
-    if texts:
-        raise InvalidValue(*texts, remains=values if {*needed} <= values.keys() else None)
+        messages = [f" has an entry without {' and '.join(missing)}: {{{entry}}}."]
+    messages += [f".{problem}" for problem in problems]
+    if messages:
+        raise InvalidValue(*messages, valid_part=values if {*needed} <= values.keys() else None)
     return values
 
 
-def _nearest(key: str, parts: Iterable[str]) -> str:
-    return next(iter(difflib.get_close_matches(key, parts, n=1, cutoff=0.75)), key)
+def _nearest(key: str, suboptions: Iterable[str]) -> str:
+    return next(iter(difflib.get_close_matches(key, suboptions, n=1, cutoff=0.75)), key)
 
 
 def _tags(value: Any) -> Any:
-    """AWS's own form, {Key: Name, Value: main}, as what it means; and a list of dictionaries as one."""
+    """Convert AWS's tag format, {Key: Name, Value: main}, to a mapping, and merge a list of mappings into one."""
     entries = [_tags(each) for each in value] if isinstance(value, (list, tuple)) else [value]
     if not all(isinstance(each, Mapping) for each in entries):
         return value
@@ -213,18 +219,18 @@ def _tags(value: Any) -> Any:
     return {key: each for entry in entries for key, each in entry.items()}
 
 
-def _part(key: str, value: Any, parts: Mapping[str, Option]) -> tuple[str, Any]:
-    """A key as it is known, with its value. Without a blank behind the colon, YAML takes both for the key."""
+def _suboption(key: str, value: Any, suboptions: Mapping[str, Option]) -> tuple[str, Any]:
+    """Normalize a suboption's key. Also split `key:value`, which YAML reads as one key without a space."""
     first, colon, rest = key.partition(":")
-    if value is None and colon and first.strip() in parts:
+    if value is None and colon and first.strip() in suboptions:
         return first.strip(), rest
-    usual = key.strip().lower().replace("-", "_")
-    return (usual if usual in parts else key), value
+    normalized = key.strip().lower().replace("-", "_")
+    return (normalized if normalized in suboptions else key), value
 
 
-def _pairs(text: str, parts: Mapping[str, Option]) -> dict[str, str]:
-    """`a=1,b=2`; or the one value that is needed, as the name of a host in provision_hosts."""
-    needed = [key for key, part in parts.items() if part.get("required")]
+def _pairs(text: str, suboptions: Mapping[str, Option]) -> dict[str, str]:
+    """Parse `a=1,b=2`. A bare value sets the only required key, such as `name` in provision_hosts."""
+    needed = [key for key, part in suboptions.items() if part.get("required")]
     if "=" not in text and len(needed) == 1:
         return {needed[0]: text}
     pairs = [pair.partition("=") for pair in text.split(",") if pair.strip()]
@@ -234,25 +240,25 @@ def _pairs(text: str, parts: Mapping[str, Option]) -> dict[str, str]:
 
 
 def _flow(text: str) -> Any:
-    """A list or dictionary that came as a text: JSON, or YAML's short form."""
+    """Parse a list or dictionary from a string in JSON or YAML flow style."""
     if text.lstrip().startswith("{") and "[" not in text:
-        text = re.sub(r"([{,]\s*[\w.-]+):(?=\S)", r"\1: ", text)  # a blank would end the value on a command line
+        text = re.sub(r"([{,]\s*[\w.-]+):(?=\S)", r"\1: ", text)  # on a command line, a space would end the value
     try:
         return yaml.safe_load(text)
     except yaml.YAMLError:
         raise InvalidValue(f" is {text}: its brackets and quotes do not make a list or dictionary.") from None
 
 
-def _shown(value: Any) -> str:
+def _describe(value: Any) -> str:
     if isinstance(value, (list, tuple)):
         return "a list"
     return "a dictionary" if isinstance(value, Mapping) else str(value)
 
 
-_READERS: dict[str, Callable[[Any, Option], Any]] = {
+_CONVERTERS: dict[str, Callable[[Any, Option], Any]] = {
     "str": _text,
     "int": _number,
-    "bool": _truth,
+    "bool": _boolean,
     "list": _list,
     "dict": _dictionary,
 }

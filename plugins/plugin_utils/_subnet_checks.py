@@ -25,11 +25,11 @@ RESERVED_AT_START = 4
 
 
 def address_problem(address: Any, subnet: str = "") -> str:
-    """One sentence on why `address` cannot be an interface's in `subnet` (a CIDR), or ''."""
+    """Return an error message if `address` cannot be assigned in `subnet` (a CIDR), or ''."""
     try:
         wanted = ipaddress.IPv4Address(str(address))
     except ValueError:
-        return f"{address} is no IPv4 address."
+        return f"{address} is not an IPv4 address."
     if not subnet:
         return ""
     network = ipaddress.IPv4Network(subnet)
@@ -41,13 +41,13 @@ def address_problem(address: Any, subnet: str = "") -> str:
 
 
 def cidr_problem(text: Any, within: str = "", apart_from: Iterable[str] = ()) -> str:
-    """One sentence on why `text` is no IPv4 network, or outside of `within`, or overlaps one of `apart_from`; or ''."""
-    return _form_problem(text) or _place_problem(ipaddress.IPv4Network(str(text)), within, apart_from)
+    """Return an error message if `text` is not an IPv4 CIDR, is outside `within` or overlaps `apart_from`; or ''."""
+    return _syntax_problem(text) or _range_problem(ipaddress.IPv4Network(str(text)), within, apart_from)
 
 
-def _form_problem(text: Any) -> str:
+def _syntax_problem(text: Any) -> str:
     if "/" not in str(text):
-        return f"{text} is no CIDR: it has no prefix length, as in 10.0.2.0/24."
+        return f"{text} is not a CIDR: it has no prefix length, as in 10.0.2.0/24."
     try:
         ipaddress.IPv4Network(str(text))
     except ValueError:
@@ -57,23 +57,23 @@ def _form_problem(text: Any) -> str:
     try:
         network = ipaddress.IPv4Network(str(text), strict=False)
     except ValueError:
-        return f"{text} is no CIDR of an IPv4 network."
-    return f"{text} is no CIDR: it has bits behind its prefix length; the network is {network}."
+        return f"{text} is not an IPv4 CIDR."
+    return f"{text} is not a CIDR: it has host bits set; the network is {network}."
 
 
-def _place_problem(network: ipaddress.IPv4Network, within: str, apart_from: Iterable[str]) -> str:
+def _range_problem(network: ipaddress.IPv4Network, within: str, apart_from: Iterable[str]) -> str:
     if within and not network.subnet_of(ipaddress.IPv4Network(within)):
-        return f"{network} is outside of {within}: give a part of {within}."
+        return f"{network} is outside of {within}: use a range within {within}."
     for other in apart_from:
         if network.overlaps(ipaddress.IPv4Network(other)):
-            return f"{network} overlaps {other}: give a CIDR of its own to each."
+            return f"{network} overlaps {other}: use CIDRs that do not overlap."
     return ""
 
 
 def cidrs_behind(
     subnets: Iterable[Mapping[str, Any]], route_tables: Sequence[Raw], table_ids: Iterable[str]
 ) -> list[str]:
-    """The CIDRs of the subnets that use one of these tables."""
+    """Return the CIDRs of the subnets that use one of the tables in `table_ids`."""
     vpcs = {table.get("vpc_id") for table in route_tables}
     wanted = set(table_ids)
     return [
@@ -91,12 +91,12 @@ def client_subnet_problem(
     client_table_ids: Iterable[str],
     client_cidrs: Iterable[str],
 ) -> str:
-    """One sentence on why the machines of this subnet would have no internet, or ''."""
+    """Return an error message if the subnet is routed through the NAT but not covered by `client_cidrs`, or ''."""
     table = table_of(subnet["subnet_id"], route_tables).get("id")
     if table not in client_table_ids or not subnet.get("cidr_block"):
         return ""
     network, clients = ipaddress.IPv4Network(subnet["cidr_block"]), list(client_cidrs)
-    missing = _left_out(network, map(ipaddress.IPv4Network, clients))
+    missing = _uncovered(network, map(ipaddress.IPv4Network, clients))
     if not missing:
         return ""
     start = f"{subnet['subnet_id']} ({network}) gets its default route from {table}, and"
@@ -107,8 +107,8 @@ def client_subnet_problem(
     return f"{start} {named} leaves out {parts}: the machines there would have no internet."
 
 
-def _left_out(network: Network, cidrs: Iterable[Network]) -> list[Network]:
-    """The parts of a network that are in none of the others."""
+def _uncovered(network: Network, cidrs: Iterable[Network]) -> list[Network]:
+    """Return the parts of a network that none of the CIDRs cover."""
     missing = [network]
     for cidr in cidrs:
         missing = [part for each in missing for part in _without(each, cidr)]
@@ -124,28 +124,28 @@ def _without(network: Network, cidr: Network) -> Iterable[Network]:
 def default_route_problem(
     table: Raw, interface_id: str = "", pairs_interfaces: Iterable[Mapping[str, Any]] = ()
 ) -> str:
-    """One sentence on who would lose this table's default route, or ''."""
+    """Return an error message if the table's default route has a live target other than `interface_id`, or ''."""
     route = default_route(table["routes"])
     to_interface = route.get("network_interface_id") or ""
     if route.get("state", "blackhole") == "blackhole" or (interface_id and to_interface == interface_id):
         return ""
     pair = next((each["tags"][PAIR_TAG] for each in pairs_interfaces if each["id"] == to_interface), "")
-    whose = f", the interface of the pair {pair} (a pair cannot be renamed)" if pair else ""
+    whose = f", the ENI of the cluster {pair} (a cluster cannot be renamed)" if pair else ""
     return f"Route table {table['id']} sends 0.0.0.0/0 to {target(route) or 'another target'}{whose}."
 
 
 def public_subnet_problem(subnet_id: str, route_tables: Sequence[Raw], client_table_ids: Iterable[str] = ()) -> str:
-    """One sentence on why a NAT in this subnet would not reach the internet, or ''."""
+    """Return an error message if a NAT instance in this subnet could not reach the internet, or ''."""
     table = table_of(subnet_id, route_tables)
     if not table:
         return ""
     table_id = table["id"]
     problem = internet_route_problem(table["routes"])
     if problem:
-        return f"{subnet_id} is no public subnet: its route table {table_id} {problem}."
+        return f"{subnet_id} is not a public subnet: its route table {table_id} {problem}."
     if table_id in client_table_ids:
         return (
-            f"{table_id} is the route table of {subnet_id}, the pair's own subnet. If its 0.0.0.0/0 led to the"
-            " interface, the hosts could not reach the internet. Remove it from the clients' route tables."
+            f"{table_id} is the route table of {subnet_id}, the cluster's own subnet. If its 0.0.0.0/0 pointed to the"
+            " cluster, the nodes could not reach the internet. Remove it from the clients' route tables."
         )
     return ""

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""What a trial of a pair has shown: a table, figures and a picture. Pure. PRIVATE to the collection."""
+"""Format the results of a failover trial, for the filter trial_report. No I/O. PRIVATE to the collection.
+
+The role trial injects faults into a cluster. A run is one test client's measurement of one fault.
+"""
 
 from __future__ import annotations
 
@@ -11,36 +14,35 @@ from typing import Any, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._traffic.timeline import Lane, Timeline, timeline_svg
 
-# Of a start, those phases in which EC2 is waited for: of an interface, and of an Elastic IP with its routes.
+# The failover phases that wait for EC2: first for a floating ENI, then for an Elastic IP and its routes.
 EC2_PHASES = ("describe", "detach", "attach", "link", "disassociate", "associate", "routes")
-OTHER = "other zone"  # its clients, which should notice nothing
-AGES_HEAD = ("changed in EC2", "n", "shown after, at the longest", "oldest answer after a newer one")
-HEAD = ("fault", "n", "median", "worst", "EC2's part", "connections alive", "longest pause", "address seen")
-UNEXPLAINED = "Nothing is known to be wrong with the pair. Its hosts' journals tell more: journalctl -t 'eni(eni)'."
+OTHER_AZ = "other zone"  # labels the clients in an AZ that the fault should not affect
+READ_LAG_HEADER = ("changed in EC2", "n", "shown after, at the longest", "oldest answer after a newer one")
+FAULTS_HEADER = ("fault", "n", "median", "worst", "EC2's part", "connections alive", "longest pause", "address seen")
+UNEXPLAINED = "The cluster reports no problem. Check the journal on its nodes: journalctl -t 'eni(eni)'."
 DEVELOPERS = "For the developers of evernat.aws:"
-LEAD, TAIL = 1.0, 1.0  # seconds that the picture shows around the outage
+LEAD_SECONDS, TAIL_SECONDS = 1.0, 1.0  # the chart's margins before and after the outage
 
 Run = Mapping[str, Any]
 
 
 def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
-    """lines: for the screen. record: for a file. picture: SVG. harm: what the clients suffered beside the outages.
+    """Return `lines` to display, a `record` to save, an SVG `picture`, and `harm`: failures beyond a short outage.
 
-    runs: each with its fault, the hosts it went from and to, the phases of the start, and what the client saw.
-    With a host per zone, a run also has their home and its Elastic IP, and says whether the fault
-    hit the other host.
-    pair: its name and Elastic IPs, what is known to be wrong with it, EC2's own times, its answers, and their ages.
+    runs: each has the fault, the old and new active nodes, the failover phases and the client's measurements. In a
+    multi-AZ cluster, it also has the client's preferred node and Elastic IP, and whether the fault hit another node.
+    pair: the cluster's name, Elastic IPs and known problems, and EC2's timings, probe results and read lag.
     """
     faults = {row_of(run): [each for each in runs if row_of(each) == row_of(run)] for run in runs}
-    figures = {fault: summary(of) for fault, of in faults.items()}
+    figures = {fault: summary(group) for fault, group in faults.items()}
     harm = [line for run in runs for line in harm_of(run, pair["elastic_ips"])]
-    lines = table([HEAD, *(row(fault, each) for fault, each in figures.items())])
+    lines = table([FAULTS_HEADER, *(row(fault, each) for fault, each in figures.items())])
     if harm:
         lines += ["", "What went wrong:", *(f"  {line}" for line in harm)]
         lines += ["What to do:", *(f"  {cause}" for cause in pair["causes"] or [UNEXPLAINED])]
     lines += ["", DEVELOPERS, *ec2_lines(pair["ec2"])]
     if pair.get("ages"):
-        lines += ["", *table([AGES_HEAD, *map(age_row, pair["ages"])])]
+        lines += ["", *table([READ_LAG_HEADER, *map(age_row, pair["ages"])])]
     lines += ["", "What EC2 does:", *(f"  {each['question']} {each['seen']}" for each in pair["answers"])]
     return {
         "lines": lines,
@@ -51,30 +53,30 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def row_of(run: Run) -> str:
-    """By what the runs are summed up."""
-    return f"{run['fault']}, {OTHER}" if run.get("is_other") else str(run["fault"])
+    """Return the label of the table row that a run is grouped into."""
+    return f"{run['fault']}, {OTHER_AZ}" if run.get("is_other") else str(run["fault"])
 
 
 def summary(runs: Sequence[Run]) -> dict[str, Any]:
-    """The figures of one fault. An outage that did not end in time has no length."""
-    seen = [run["traffic"] for run in runs]
-    outages = [each["outage_ms"] for each in seen if each["outage_ms"] is not None]
+    """Aggregate the runs of one fault. An outage that did not end in time is counted, but has no duration."""
+    traffic = [run["traffic"] for run in runs]
+    outages = [each["outage_ms"] for each in traffic if each["outage_ms"] is not None]
     parts = [ec2_part_ms(run) for run in runs if run["phases"]]
     return {
         "n": len(runs),
-        "unended": len(seen) - len(outages),
+        "unended": len(traffic) - len(outages),
         "median_ms": _median(outages),
         "worst_ms": max(outages, default=None),
         "ec2_ms": _median(parts),
-        "connections": sum(each["connections"] for each in seen),
-        "connections_alive": sum(each["connections_alive"] for each in seen),
-        "longest_pause_ms": max((each["longest_pause_ms"] for each in seen), default=0),
-        "addresses": list(dict.fromkeys(address for each in seen for address in each["addresses"])),
+        "connections": sum(each["connections"] for each in traffic),
+        "connections_alive": sum(each["connections_alive"] for each in traffic),
+        "longest_pause_ms": max((each["longest_pause_ms"] for each in traffic), default=0),
+        "addresses": list(dict.fromkeys(address for each in traffic for address in each["addresses"])),
     }
 
 
 def ec2_part_ms(run: Run) -> int:
-    """How long the new active host waited for EC2."""
+    """Return how long the new active node waited for EC2."""
     return round(1000 * sum(run["phases"].get(phase, 0.0) for phase in EC2_PHASES))
 
 
@@ -93,23 +95,23 @@ def row(fault: str, figures: Mapping[str, Any]) -> tuple[str, ...]:
 
 
 def harm_of(run: Run, elastic_ips: Sequence[str]) -> list[str]:
-    """What a client suffers that an outage of some seconds does not explain."""
-    seen, name = run["traffic"], f"{run['fault']} of {run['from']}{f', {OTHER}' if run.get('is_other') else ''}"
+    """Return the client's failures that an outage of a few seconds does not explain."""
+    traffic, name = run["traffic"], f"{run['fault']} of {run['from']}{f', {OTHER_AZ}' if run.get('is_other') else ''}"
     elastic_ips = run.get("elastic_ips", elastic_ips)
     found = []
-    if not seen["addresses"] or seen["outage_ms"] is None:
+    if not traffic["addresses"] or traffic["outage_ms"] is None:
         found.append(f"{name}: the client's packets were not answered any more.")
-    elif len(seen["addresses"]) > 1 or seen["addresses"][0] not in elastic_ips:
+    elif len(traffic["addresses"]) > 1 or traffic["addresses"][0] not in elastic_ips:
         wanted = " or ".join(elastic_ips)
-        found.append(f"{name}: the server saw {', then '.join(seen['addresses'])}, and should see {wanted} alone.")
-    if seen["connections_alive"] < seen["connections"]:
-        died = seen["connections"] - seen["connections_alive"]
-        found.append(f"{name}: {died} of {seen['connections']} connections died ({seen['died'][0]}).")
+        found.append(f"{name}: the server saw {', then '.join(traffic['addresses'])}, and should see {wanted} alone.")
+    if traffic["connections_alive"] < traffic["connections"]:
+        died = traffic["connections"] - traffic["connections_alive"]
+        found.append(f"{name}: {died} of {traffic['connections']} connections died ({traffic['died'][0]}).")
     return found
 
 
 def ec2_lines(measured: Mapping[str, Any]) -> list[str]:
-    """How long EC2 itself takes, by `evernat measure`, or why that is not known."""
+    """Format the EC2 timings from `evernat measure`, or the reason why there are none."""
     if "runs" not in measured:
         return [f"EC2's own times were not measured: {measured.get('why') or 'the trial ended before'}."]
     runs = measured["runs"]
@@ -121,7 +123,7 @@ def ec2_lines(measured: Mapping[str, Any]) -> list[str]:
 
 
 def age_row(age: Mapping[str, Any]) -> tuple[str, ...]:
-    """The longest times after a change of one kind."""
+    """Format the worst read lag after one kind of change."""
     shown, old = age["longest_until_shown_s"], age["longest_old_after_new_s"]
     return (
         age["what"],
@@ -132,7 +134,7 @@ def age_row(age: Mapping[str, Any]) -> tuple[str, ...]:
 
 
 def table(rows: Sequence[Sequence[str]]) -> list[str]:
-    """Aligned columns: the first one to the left, the others to the right."""
+    """Format rows with the first column left-aligned and the others right-aligned."""
     widths = [max(map(len, column)) for column in zip(*rows)]
     first = widths[0]
     return [
@@ -142,12 +144,12 @@ def table(rows: Sequence[Sequence[str]]) -> list[str]:
 
 
 def picture(runs: Sequence[Run], pair: Mapping[str, Any]) -> str:
-    """A row of packets for each run, from a second before its outage on."""
+    """Draw an SVG timeline with one lane of packets per run, starting a second before the outage."""
     lanes = [
         Lane(
-            OTHER if run.get("is_other") else f"{run['fault']}, to {run['to']}",
+            OTHER_AZ if run.get("is_other") else f"{run['fault']}, to {run['to']}",
             _dots(run["traffic"]["answers"]),
-            note=_in_short(run["traffic"]),
+            note=_caption(run["traffic"]),
         )
         for run in runs
     ]
@@ -156,7 +158,7 @@ def picture(runs: Sequence[Run], pair: Mapping[str, Any]) -> str:
         Timeline(
             title=f"{pair['name']}: what a client saw in {sum(not run.get('is_other') for run in runs)} faults",
             subtitle=f"{pair['measured']}. A UDP packet every 10 ms: green was answered, red was not.",
-            window=(-LEAD, max(ends, default=0.0) + TAIL),
+            window=(-LEAD_SECONDS, max(ends, default=0.0) + TAIL_SECONDS),
             outage=None,
             lanes=lanes,
             phases=(),
@@ -164,14 +166,14 @@ def picture(runs: Sequence[Run], pair: Mapping[str, Any]) -> str:
     )
 
 
-def _in_short(seen: Mapping[str, Any]) -> str:
-    """Beside a row: how long its clients waited, and that their connections live."""
-    outage = "no end" if seen["outage_ms"] is None else _seconds(seen["outage_ms"])
-    return f"{outage}, {seen['connections_alive']} of {seen['connections']} connections alive"
+def _caption(traffic: Mapping[str, Any]) -> str:
+    """Return a lane's caption: the downtime and the number of surviving connections."""
+    outage = "no end" if traffic["outage_ms"] is None else _seconds(traffic["outage_ms"])
+    return f"{outage}, {traffic['connections_alive']} of {traffic['connections']} connections alive"
 
 
 def _dots(answers: Sequence[Sequence[Any]]) -> list[tuple[float, bool]]:
-    """The ends of each bar, and what is between them often enough for one bar, with the first lost packet at 0."""
+    """Expand each interval into dots that are dense enough to form a bar. The first lost packet is at time 0."""
     zero = next((start for start, _end, good in answers if not good), 0.0)
     return [
         (start - zero + (end - start) * step / steps, good)

@@ -1,7 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Slips in the names of variables and groups, told from the user's own names. No I/O. PRIVATE to the collection."""
+"""Detect misspelled variable and group names, and suppress follow-up errors. No I/O. PRIVATE to the collection.
+
+The action role_settings uses this to distinguish typos from the user's own, unrelated variables.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import hos
 
 Option = Mapping[str, Any]
 
-# What the playbooks take, hand over to the hosts and look for in an inventory, beside the variables of the roles.
+# The variables and inventory groups that the playbooks use, in addition to the role variables.
 PLAYBOOKS = (
     "verify_egress_url", "teardown_wait", "switchover_from", "switchover_service", "evernat_instance_id",
     "evernat_public_ip", "evernat_owner",
@@ -28,63 +31,63 @@ GROUPS = (
     "evernat_upgrades",
     "evernat_preexisting",
 )
-# The hosts are told these (roles/provision/tasks/inventory.yml, playbooks/configure.yml). So nobody misspells them.
+# roles/provision/tasks/inventory.yml and playbooks/configure.yml set these, so a similar name is not a typo.
 DERIVED_VARIABLES = frozenset(host_vars.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))
-# Of two names that are this much alike, one is the other one misspelled: cluster_fencng, provision_instance_typ.
-# Other people's variables begin with `cluster_` or `router_`, too. So these must be nearer.
-ALIKE, NEARER = 0.75, 0.85
-OWN_BEGINNINGS = ("provision", "evernat")
+# The difflib similarity from which a name counts as a typo, such as cluster_fencng or provision_instance_typ. The
+# strict limit applies to prefixes that other projects use too, such as `cluster_` and `router_`.
+SIMILARITY, STRICT_SIMILARITY = 0.75, 0.85
+OWN_PREFIXES = ("provision", "evernat")
 VARIABLE = re.compile(r"\b(?:provision|router|cluster|monitoring|trial)_\w+(?:\.\w+)?")
 
 
 def check_names(
-    given: Mapping[str, Any], options: Mapping[str, Option], settled: Iterable[str] = ()
+    given: Mapping[str, Any], options: Mapping[str, Option], assigned: Iterable[str] = ()
 ) -> tuple[dict[str, str], list[str]]:
-    """Of the `given` variables, the slips with what is meant; and a sentence for each that only begins like ours.
+    """Return the typos in `given` with their corrections, and warnings for other unknown names with our prefixes.
 
-    options: all that are known. settled: those that have their value, so that no slip of theirs can be missed.
+    options: all known variables. assigned: the variables that already have a value, so a similar name is not a typo.
     """
-    settled = {*settled}
-    beginnings = tuple({name.partition("_")[0] + "_" for name in options})
-    slips: dict[str, str] = {}
-    strangers = []
+    assigned = {*assigned}
+    prefixes = tuple({name.partition("_")[0] + "_" for name in options})
+    typos: dict[str, str] = {}
+    warnings = []
     for name in sorted(name for name in given if name not in options):
-        is_like_ours = _usual(name).startswith(beginnings)
-        meant = misspelled(name, options) if is_like_ours else _misbegun(name, options)
-        meant = "" if meant in settled else meant
-        if meant and _is_meant(name, given[name], options[meant], meant):
-            slips[name] = meant
-        elif meant or is_like_ours:
-            asked = f" Did you mean {meant}?" if meant else ""
-            strangers.append(f"{name} is no variable of evernat.aws, and has no effect on the pair.{asked}")
-    return slips, strangers
+        is_like_ours = _normalize(name).startswith(prefixes)
+        intended = misspelled(name, options) if is_like_ours else _misspelled_prefix(name, options)
+        intended = "" if intended in assigned else intended
+        if intended and _is_typo(name, given[name], options[intended], intended):
+            typos[name] = intended
+        elif intended or is_like_ours:
+            hint = f" Did you mean {intended}?" if intended else ""
+            warnings.append(f"{name} is not a variable of evernat.aws, and has no effect on the cluster.{hint}")
+    return typos, warnings
 
 
-def typo_message(slip: str, meant: str) -> str:
-    """The sentence. It doesn't show the value, which may be a secret."""
-    return f"There is no variable {slip}. Did you mean {meant}? If it is your own, give it another name."
+def typo_message(typo: str, intended: str) -> str:
+    """Return the error for a typo. It omits the value, which may be a secret."""
+    return f"There is no variable {typo}. Did you mean {intended}? If it is your own, give it another name."
 
 
 def check_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str) -> list[str]:
-    """A sentence for each group that came as a variable, and for each that is a slip of the pairs' own."""
+    """Return a message for each group that was passed as a variable, and for each misspelling of evernat_pairs."""
     pairs = GROUPS[0]
     given = [name for name in GROUPS if name in variables]
-    slips = [name for name in groups if name not in (pairs, f"evernat_{pair}") and misspelled(name, [pairs])]
+    typos = [name for name in groups if name not in (pairs, f"evernat_{pair}") and misspelled(name, [pairs])]
     return [
-        *(f"{name} is a group, not a variable. Describe it in an inventory, and give that with -i." for name in given),
-        *(f"The inventory has a group {name}. Did you mean {pairs}?" for name in slips if not groups.get(pairs)),
+        *(f"{name} is a group, not a variable. Define it in an inventory, and pass that with -i." for name in given),
+        *(f"The inventory has a group {name}. Did you mean {pairs}?" for name in typos if not groups.get(pairs)),
     ]
 
 
 def invalid_variables(problems: Iterable[str]) -> set[str]:
-    """The variables, or parts of them, that these sentences are about: each begins with its own."""
+    """Return the variables or suboptions that the messages are about. Each message starts with that name."""
     return {found[0] for each in problems if (found := VARIABLE.match(each))}
 
 
 def additional_problems(problems: Iterable[str], more: Iterable[str]) -> list[str]:
-    """Of `more` sentences, those that name no variable which has a problem already: their judge saw another value.
+    """Return the messages in `more` that name no variable already in `problems`: its checks saw a fallback value.
 
-    What AWS hasn't is told all the same.
+    Messages about missing AWS resources are always kept. They must start with "There is no ".
     """
     known = invalid_variables(problems)
     return [
@@ -95,32 +98,32 @@ def additional_problems(problems: Iterable[str], more: Iterable[str]) -> list[st
 
 
 def misspelled(name: str, known: Iterable[str]) -> str:
-    """The one of the `known` names that `name` is a slip of, or an empty text."""
-    prefix, _unused, end = _usual(name).partition("_")  # they begin alike, so their ends are compared
+    """Return the known name that `name` is a misspelling of, or an empty string."""
+    prefix, _unused, end = _normalize(name).partition("_")  # the prefixes are equal, so compare only the rest
     ends = [other.partition("_")[2] for other in known if other.startswith(f"{prefix}_")]
-    near = difflib.get_close_matches(end, ends, n=1, cutoff=ALIKE if prefix in OWN_BEGINNINGS else NEARER)
+    near = difflib.get_close_matches(end, ends, n=1, cutoff=SIMILARITY if prefix in OWN_PREFIXES else STRICT_SIMILARITY)
     return f"{prefix}_{near[0]}" if near else ""
 
 
-def _misbegun(name: str, known: Iterable[str]) -> str:
-    """The one of the `known` names that is like `name` but for a slip in its first word: provison_region."""
-    first, _unused, end = _usual(name).partition("_")
+def _misspelled_prefix(name: str, known: Iterable[str]) -> str:
+    """Return the known name that differs from `name` only by a typo in the prefix, as in provison_region."""
+    first, _unused, end = _normalize(name).partition("_")
     words = [other.partition("_")[0] for other in known if end and other.partition("_")[2] == end]
     near = [word for word in words if abs(len(word) - len(first)) <= 1]
-    return "".join(f"{word}_{end}" for word in difflib.get_close_matches(first, near, n=1, cutoff=NEARER))
+    return "".join(f"{word}_{end}" for word in difflib.get_close_matches(first, near, n=1, cutoff=STRICT_SIMILARITY))
 
 
-def _usual(name: str) -> str:
-    """As variables are written: provision_region for Provision-Region."""
+def _normalize(name: str) -> str:
+    """Normalize a variable name, for example Provision-Region to provision_region."""
     return str(name).lower().replace("-", "_")
 
 
-def _is_meant(name: str, value: Any, option: Option, meant: str) -> bool:
-    """Whether this is a slip for sure. Of another shape than the option, or without our beginning, it may not be."""
-    if meant.startswith(OWN_BEGINNINGS):
+def _is_typo(name: str, value: Any, option: Option, intended: str) -> bool:
+    """Return whether the name is certainly a typo. With another type or prefix, it may be the user's own variable."""
+    if intended.startswith(OWN_PREFIXES):
         return True
     kind, has_parts = option.get("type", "str"), "dict" in (option.get("type"), option.get("elements"))
-    if not _usual(name).startswith(meant.partition("_")[0]):
+    if not _normalize(name).startswith(intended.partition("_")[0]):
         return False
     if isinstance(value, Mapping):
         return has_parts

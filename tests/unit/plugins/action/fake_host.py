@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An action whose host gives prepared answers."""
+"""Run an action plugin against a fake host with canned responses."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A user's file beside the role's defaults, as a task of the role provision finds them, and without a playbook."""
+"""Build the task variables of the role provision from its defaults and a user's file, without a playbook."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages are installed before the files are written."""
+"""Test that host_state installs packages before it writes files."""
 
 from __future__ import annotations
 

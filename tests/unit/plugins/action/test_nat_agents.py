@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When the agents are sent to a host, and what comes of a failure there."""
+"""Test when nat_agents uploads the agents, and how it reports failures."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a task makes of the answer of `evernat move`."""
+"""Test how nat_host_move turns the output of `evernat move` into a task result."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long a new host is waited for, and what its cloud-init means."""
+"""Test the connection timeout of nat_host_ready and its handling of cloud-init's exit codes."""
 
 from __future__ import annotations
 
@@ -37,7 +37,9 @@ def test_after_five_minutes_it_has_failed() -> None:
     assert result["msg"].startswith("nat-a could not be reached at 203.0.113.8 within 300 s.")
 
 
-@pytest.mark.parametrize(("code", "how"), [(1, "ended with an error"), (124, "is not done ten minutes after the boot")])
+@pytest.mark.parametrize(
+    ("code", "how"), [(1, "ended with an error"), (124, "has not finished ten minutes after boot")]
+)
 def test_trouble_of_cloud_init_is_a_warning(code: int, how: str) -> None:
     result, _times = waited([said(rc=code)])
     assert "failed" not in result

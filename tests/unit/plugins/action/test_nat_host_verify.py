@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a task makes of a host's verdict. test_host_health.py has the verdict itself."""
+"""Test how nat_host_verify reports a verdict. test_host_health.py covers the verdict itself."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.action.nat_host_verify import ActionModule
 from fake_host import action, said
 
-QUESTIONS = {"host": "nat-a", "commands": {}, "closing": "The routes are as they were."}
+QUESTIONS = {"host": "nat-a", "commands": {}, "closing": "The client routes were not changed."}
 VARIABLES = {
     "inventory_hostname": "nat-a",
     "ansible_play_hosts": ["nat-a", "nat-b"],
@@ -26,7 +26,10 @@ def verified(answer: dict[str, Any], **settings: Any) -> dict[str, Any]:
 
 def test_a_finding_fails_the_task() -> None:
     result = verified({"answers": {"data_path": said("a rule is missing", rc=1)}})
-    assert result == {"failed": True, "msg": "nat-a: the data path: a rule is missing The routes are as they were."}
+    assert result == {
+        "failed": True,
+        "msg": "nat-a: the data path: a rule is missing The client routes were not changed.",
+    }
 
 
 def test_each_finding_has_a_line() -> None:
@@ -43,7 +46,7 @@ def test_a_pair_with_a_host_outside_of_the_inventory_has_no_summary() -> None:
 def test_a_sound_host_tells_what_is_fine_and_what_it_has_said() -> None:
     status = '{"holder": "nat-a", "hosts": [{}, {}]}'
     result = verified({"answers": {"status": said(status)}})
-    assert (result["fine"], result["stdout"]) == (["nat-a: serves the interface."], status)
+    assert (result["fine"], result["stdout"]) == (["nat-a: is active."], status)
 
 
 def test_a_host_that_was_not_asked_for_the_status_has_no_summary() -> None:
@@ -60,9 +63,7 @@ def test_the_module_gets_the_hosts_variables() -> None:
 def test_what_was_not_verified_is_a_warning() -> None:
     result = verified({"answers": {"clients": said(rc=3, stderr="it is a standby")}})
     assert (result["changed"], result.get("failed")) == (False, None)
-    assert result["warnings"] == [
-        "nat-a: whether this host forwards what clients ask was NOT verified: it is a standby"
-    ]
+    assert result["warnings"] == ["nat-a: whether this node forwards client traffic was NOT verified: it is a standby"]
 
 
 def test_a_module_that_fails_fails_the_task() -> None:

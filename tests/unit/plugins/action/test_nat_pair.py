@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What `site` says beside what AWS tells of the pair's VPC, and the key that only an ssh agent has."""
+"""Test the error messages of nat_pair, and its use of a key from the SSH agent."""
 
 from __future__ import annotations
 
@@ -27,18 +27,18 @@ ED25519, RSA = "ssh-ed25519 AAAAC3Nz me@laptop", "ssh-rsa AAAAB3Nz me@laptop"
 @pytest.mark.parametrize(
     ("limit", "advice"),
     [
-        (None, "What went wrong is said above. Correct it, and run the same command again."),
-        ("localhost,nat-a", "What went wrong is said above."),
-        ("localhost:evernat_nat", "What went wrong is said above."),
-        ("localhost,evernat_hosts", "What went wrong is said above."),
-        ("all", "What went wrong is said above."),
+        (None, "Fix the errors above and run the same command again."),
+        ("localhost,nat-a", "Fix the errors above and run the same command again."),
+        ("localhost:evernat_nat", "Fix the errors above and run the same command again."),
+        ("localhost,evernat_hosts", "Fix the errors above and run the same command again."),
+        ("all", "Fix the errors above and run the same command again."),
         ("localhost", "--limit localhost leaves them out: add them, as in --limit 'localhost,nat-*'."),
     ],
 )
 def test_advice_on_limit_is_for_who_gave_one(limit: str | None, advice: str) -> None:
     given = {"ansible_limit": limit} if limit else {}
     said = unconfigured_message(PAIR, {"inventory_hostname": "localhost", **given})
-    assert said.startswith(f"No route was put, because this run has configured none of the hosts of nat. {advice}")
+    assert said.startswith(f"No route was changed, because this run configured none of the nodes of nat. {advice}")
 
 
 def test_the_advice_is_about_the_limit_of_this_run() -> None:
@@ -47,7 +47,7 @@ def test_the_advice_is_about_the_limit_of_this_run() -> None:
     action._task = SimpleNamespace(check_mode=False)
     judged = action.pair_settings(inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
     with pytest.raises(Refused, match="--limit east leaves them out"):
-        action._refuse(judged, {"routes": "only", "asks": False, "is_served": False}, variables)
+        action._validate(judged, {"routes": "only", "asks": False, "is_served": False}, variables)
 
 
 @pytest.mark.parametrize(
@@ -172,7 +172,7 @@ def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
         inside("provision", {**same, "provision_subnet_id": "subnet-1"}, "east")
     )
     with pytest.raises(Refused, match=r"^provision_route_table_ids is the same for several of east, west: rtb-1\."):
-        module(ActionModule)._refuse(judged, {"routes": "only", "asks": False, "is_served": True}, variables)
+        module(ActionModule)._validate(judged, {"routes": "only", "asks": False, "is_served": True}, variables)
 
 
 def test_a_pair_without_a_name_claims_the_one_that_it_has_in_the_inventory() -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair of objects that exist already: all that is wrong with its inventory, before a host is asked."""
+"""Test inventory validation for a cluster on existing AWS resources, before any node is contacted."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_the_task_fails_with_a_mistake_and_warns_with_and_without_one() -> None:
         action(ActionModule, []).run(task_vars=variables(SHARED, {"cluster_size": 3, "router_mark": mark}))
         for mark in (69, 999)
     )
-    warnings = ["cluster_size is no variable of evernat.aws, and has no effect on the pair."]
+    warnings = ["cluster_size is not a variable of evernat.aws, and has no effect on the cluster."]
     assert sound == {"changed": False, "variables": judged(SHARED, {}).settings, "warnings": warnings}
     assert sound["variables"]["router_sync_peer"]
     assert wrong == {"failed": True, "msg": "router_mark: 999 is not in 1 to 255.", "warnings": warnings}
@@ -65,4 +65,4 @@ def test_a_mistake_of_each_host_is_named_at_once() -> None:
     said = judged(ZONES, {"cluster_nodes": wrong}).problems
     assert len(said) == 2
     assert said[0].startswith("cluster_nodes: nat-a has no mac_address.")
-    assert said[1].startswith("cluster_nodes: nat-b: 10.0.3.0 is no CIDR")
+    assert said[1].startswith("cluster_nodes: nat-b: 10.0.3.0 is not a CIDR")

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All that is wrong with a user's variables, in one go and without AWS."""
+"""Test that role_settings reports all invalid variables at once, without calling AWS."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def test_mistakes_in_the_settings_of_all_roles_are_named() -> None:
 @pytest.mark.parametrize(
     ("given", "said"),
     [
-        ({}, "No pair is described. Give the file that describes it with -e @pair.yml"),
+        ({}, "No cluster is defined. Pass its variables file with -e @pair.yml"),
         ({"_raw_params": "pair.yml"}, "-e pair.yml needs an @ to be read as a file: -e @pair.yml."),
         (
             {"name": "nat", "subnet_id": SUBNET},
@@ -111,7 +111,7 @@ def test_ordinary_input_just_works(given: dict[str, Any]) -> None:
 
 def test_a_variable_of_ones_own_is_told_with_a_warning() -> None:
     (warning,) = judged({**PAIR, "router_host": "10.0.0.1"}).warnings
-    assert warning == "router_host is no variable of evernat.aws, and has no effect on the pair."
+    assert warning == "router_host is not a variable of evernat.aws, and has no effect on the cluster."
 
 
 def test_a_token_in_clear_text_is_told_with_a_warning() -> None:
@@ -147,7 +147,7 @@ def test_no_secret_is_in_a_message(name: str, secret: Any) -> None:
 def test_a_secret_that_is_a_template_with_a_mistake_is_in_no_message() -> None:
     given = inside("monitoring", {"monitoring_webhook_token": trust_as_template("{{ SECRET }}")})
     problems = module().validate_role(given, "monitoring", (), is_inside=True).problems
-    assert problems == ["monitoring_webhook_token cannot be read: it is a template with a mistake"]
+    assert problems == ["monitoring_webhook_token cannot be read: it is an invalid template"]
 
 
 def test_a_task_for_several_roles_fails_with_all_mistakes_of_each() -> None:
@@ -166,7 +166,7 @@ def test_a_task_returns_the_settings_without_secrets_or_fails_and_warns_either_w
     sound, wrong = result("20"), result(trust_as_template("{{ nowhere }}"))
     assert (sound.get("monitoring", sound)["interval"], "SECRET" in str(sound)) == (20, False)
     assert (wrong["failed"], wrong["msg"].partition(":")[0]) == (True, "monitoring_interval cannot be read")
-    warning = "monitoring_mine is no variable of evernat.aws, and has no effect on the pair."
+    warning = "monitoring_mine is not a variable of evernat.aws, and has no effect on the cluster."
     assert sound["warnings"] == wrong["warnings"] == [warning]
 
 
@@ -214,7 +214,7 @@ def test_a_role_is_judged_with_the_facts_of_its_host() -> None:
     given = inside("router", {f"router_{name}": value for name, value in known.items()})
     given.update(ansible_facts={"ens5": {"device": "ens5"}}, router_host=["10.0.0.1"])
     problems = module().validate_role(given, "router", (), is_inside=True).problems
-    assert problems == ["router_sync_address: no link of this host has the address 10.0.1.11."]
+    assert problems == ["router_sync_address: no interface of this node has the address 10.0.1.11."]
 
 
 def test_a_routing_table_that_is_none_is_told_once() -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The programs of a trial travel in user data."""
+"""Test the packaging of the trial's client and server for user data."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""AnsibleModule without a process of its own, on a host whose commands say what was prepared."""
+"""An in-process fake of AnsibleModule with canned command output."""
 
 from __future__ import annotations
 

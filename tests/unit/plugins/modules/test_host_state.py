@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module host_state finds, compares and writes."""
+"""Test how the module host_state reads, compares and changes files and services."""
 
 from __future__ import annotations
 
@@ -230,7 +230,7 @@ def test_a_running_unit_is_restarted_if_its_check_ends_with_1(state: str, code: 
     assert module.run(host_state, services=[{"name": "a", "check": "check"}]).get("changed") is changed
 
 
-@pytest.mark.parametrize(("written", "told"), [(999, "check ended with 2: broken"), (1001, None)])
+@pytest.mark.parametrize(("written", "told"), [(999, "check exited with 2: broken"), (1001, None)])
 def test_a_unit_is_checked_only_if_no_file_restarts_it(item: dict[str, Any], written: int, told: str | None) -> None:
     os.utime(item["path"], (written, written))
     services = [{"name": "a", "check": "check", "restart_for": [item["path"]]}]

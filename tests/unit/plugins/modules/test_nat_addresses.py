@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module nat_addresses asks EC2 for, and what it returns."""
+"""Test the EC2 calls and return values of the module nat_addresses."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When the module nat_cluster fails, and what it calls a change."""
+"""Test the failures and change reporting of the module nat_cluster."""
 
 from __future__ import annotations
 
@@ -25,14 +25,18 @@ def test_the_next_run_knows_whether_corosync_has_read_its_settings(said: tuple[i
 @pytest.mark.parametrize(
     ("given", "said", "told"),
     [
-        ({"forget": ["nat-c"]}, {"crm_node": BROKEN}, "did not forget nat-c within 0 s: broken"),
-        ({"forget": ["nat-c"]}, {"crm_node": (1, "", "")}, "did not forget nat-c within 0 s: nothing was said"),
+        ({"forget": ["nat-c"]}, {"crm_node": BROKEN}, "did not remove nat-c within 0 s: broken"),
+        ({"forget": ["nat-c"]}, {"crm_node": (1, "", "")}, "did not remove nat-c within 0 s: no output"),
         (PATCH, {"sh -c": BROKEN}, "could not be compared within 0 s: broken"),
-        ({"forget": ["nat-c", "nat-d"]}, {"crm_node --force --remove nat-d": BROKEN}, "did not forget nat-d"),
-        ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "a"}, {"text": "b"}]}', "")}, "says: a; b"),
-        (PATCH, {"cibadmin --query": (0, "<cib>", "")}, "did not elect one of them"),
+        ({"forget": ["nat-c", "nat-d"]}, {"crm_node --force --remove nat-d": BROKEN}, "did not remove nat-d"),
+        (
+            {"status": "/evernat"},
+            {"/evernat": (2, '{"troubles": [{"text": "a"}, {"text": "b"}]}', "")},
+            "reports: a; b",
+        ),
+        (PATCH, {"cibadmin --query": (0, "<cib>", "")}, "did not elect a DC"),
         (PATCH, {"cibadmin --patch": BROKEN}, "broken"),
-        ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "no route"}]}', "")}, "says: no route"),
+        ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "no route"}]}', "")}, "reports: no route"),
     ],
 )
 def test_a_step_that_is_not_done_fails_and_says_why(given: dict[str, Any], said: dict[str, Any], told: str) -> None:
@@ -57,7 +61,7 @@ def test_members_may_be_named_in_any_order() -> None:
 def test_an_older_schema_is_only_a_warning() -> None:
     module = Module({**DIFFERS, "cibadmin --upgrade": BROKEN})
     assert module.run(nat_cluster, **PATCH)["changed"] is True
-    assert module.warnings == ["Pacemaker's settings keep their older schema: broken"]
+    assert module.warnings == ["The CIB schema could not be upgraded: broken"]
 
 
 class Changing(Module):
@@ -81,7 +85,7 @@ FIRST, SECOND, NO_DIFFERENCE = (1, "<first/>", ""), (1, "<second/>", ""), (0, ""
 
 @pytest.fixture(autouse=True)
 def _no_pause(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(nat_cluster, "PAUSE", 0)
+    monkeypatch.setattr(nat_cluster, "POLL_SECONDS", 0)
 
 
 @pytest.mark.parametrize(

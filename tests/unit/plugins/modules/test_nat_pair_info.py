@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module nat_pair_info reads, and what it returns."""
+"""Test the AWS queries and return values of the module nat_pair_info."""
 
 from __future__ import annotations
 

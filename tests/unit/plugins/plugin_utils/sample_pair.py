@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair as its variables describe it, and as AWS tells of it."""
+"""A sample cluster: its variables and the matching AWS responses."""
 
 from __future__ import annotations
 

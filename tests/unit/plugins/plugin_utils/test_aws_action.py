@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The way to AWS from an action: as the task says, and as the user's environment does."""
+"""Test how action plugins connect to AWS, using the task's options and the user's environment."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import R
 from ansible_collections.evernat.aws.plugins.plugin_utils import _aws_action
 
 KEYS = {"AWS_ACCESS_KEY_ID": "AKIAEVERNATOPERATOR0", "AWS_SECRET_ACCESS_KEY": "x"}
-LEAVE_TERMINAL = _aws_action._leave_terminal
+LEAVE_TERMINAL = _aws_action._detach_terminal
 
 
 @pytest.fixture(autouse=True)
@@ -29,7 +29,7 @@ def _own_environment(monkeypatch: pytest.MonkeyPatch) -> None:
         if not name.lower().endswith("_proxy") and not name.startswith("AWS_")
     }
     monkeypatch.setattr(os, "environ", kept)
-    monkeypatch.setattr(_aws_action, "_leave_terminal", lambda: None)
+    monkeypatch.setattr(_aws_action, "_detach_terminal", lambda: None)
 
 
 def action(arguments: dict[str, Any], environment: dict[str, str]) -> _aws_action.AwsAction:
@@ -97,7 +97,7 @@ def test_a_mac_is_asked_for_its_proxies_by_another_process(
 
     monkeypatch.setattr(subprocess, "run", run)
     monkeypatch.setattr(_aws_action.sys, "platform", "darwin")
-    _aws_action._keep_from_system_proxies()
+    _aws_action._export_system_proxies()
     assert [name for name in os.environ if name.endswith("_proxy")] == [expected]
 
 
@@ -108,7 +108,7 @@ def test_a_mac_is_asked_for_its_proxies_by_another_process(
 def test_only_a_mac_without_a_proxy_of_the_users_gets_the_systems(
     monkeypatch: pytest.MonkeyPatch, platform: str, own: dict[str, str], proxy: str | None
 ) -> None:
-    monkeypatch.setattr(_aws_action, "PROXIES", """print('{"https": "system"}')""")
+    monkeypatch.setattr(_aws_action, "PROXIES_SCRIPT", """print('{"https": "system"}')""")
     monkeypatch.setattr(_aws_action, "sys", SimpleNamespace(platform=platform, executable=_aws_action.sys.executable))
     monkeypatch.setattr(_aws_action, "PROXIES_SECONDS", None)
     os.environ.update(own)
@@ -123,7 +123,7 @@ def test_a_failure_is_told_as_it_is_unless_aws_answers_nothing(
     monkeypatch.setattr(_aws_action._credentials, "problem", lambda apis: problem)
     made = action({}, KEYS)
     made._apis = {"ec2": None}
-    assert made.plainly(Refused("the call failed")) == told
+    assert made.explain(Refused("the call failed")) == told
 
 
 def test_a_question_that_boto3_cannot_ask_is_a_refusal() -> None:
@@ -131,12 +131,12 @@ def test_a_question_that_boto3_cannot_ask_is_a_refusal() -> None:
     made._apis = dict.fromkeys(
         ("ec2", "sts"), mock.Mock(**{"with_deadline.return_value.request.side_effect": EOFError})
     )
-    with pytest.raises(Refused, match="your profile asks for a code"):
+    with pytest.raises(Refused, match="your profile requires an MFA code"):
         made.request("", lambda apis: apis["ec2"].request("describe_subnets"))
 
 
 def test_a_failure_before_aws_is_reached_is_told_as_it_is() -> None:
-    assert action({}, KEYS).plainly(Refused("no boto3")) == "no boto3"
+    assert action({}, KEYS).explain(Refused("no boto3")) == "no boto3"
 
 
 def test_a_process_that_has_left_its_terminal_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -149,7 +149,7 @@ def test_a_process_that_has_left_its_terminal_goes_on(monkeypatch: pytest.Monkey
 
 def test_boto3_finds_no_terminal_at_which_to_wait_for_a_code(monkeypatch: pytest.MonkeyPatch) -> None:
     left = []
-    monkeypatch.setattr(_aws_action, "_leave_terminal", LEAVE_TERMINAL)
+    monkeypatch.setattr(_aws_action, "_detach_terminal", LEAVE_TERMINAL)
     monkeypatch.setattr(_aws_action, "sys", SimpleNamespace(platform="linux"))
     monkeypatch.setattr(os, "setsid", lambda: left.append("the terminal"))
     _aws_action.connect({})

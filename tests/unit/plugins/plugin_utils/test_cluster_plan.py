@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Pacemaker keeps running. tests/expected has the configuration that comes of it."""
+"""Test the derived Pacemaker resources. tests/expected contains the rendered configuration."""
 
 from __future__ import annotations
 

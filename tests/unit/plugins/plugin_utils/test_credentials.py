@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a user is told whom AWS answers nothing."""
+"""Test the messages for missing or invalid AWS credentials and a missing region."""
 
 from __future__ import annotations
 
@@ -34,14 +34,18 @@ class Service:
         (None, NO_REGION, ["No AWS region was given"]),
         (NO_CREDENTIALS, NO_REGION, ["No AWS region was given", "No AWS credentials were found"]),
         (NO_CREDENTIALS, NO_CREDENTIALS, ["No AWS credentials were found"]),
-        (ApiError("ExpiredToken"), NO_REGION, ["No AWS region was given", "AWS refuses to answer: ExpiredToken"]),
-        (None, ApiError("UnauthorizedOperation"), ["AWS refuses to answer: UnauthorizedOperation"]),
+        (ApiError("ExpiredToken"), NO_REGION, ["No AWS region was given", "Cannot access AWS: ExpiredToken"]),
+        (None, ApiError("UnauthorizedOperation"), ["Cannot access AWS: UnauthorizedOperation"]),
         (
             ApiError("SSOTokenLoadError", "Token for corp does not exist"),
             None,
-            ["AWS refuses to answer: SSOTokenLoadError: Token for", "aws sso login --profile ops"],
+            ["Cannot access AWS: SSOTokenLoadError: Token for", "aws sso login --profile ops"],
         ),
-        (EOFError(), EOFError(), ["AWS refuses to answer: your profile asks for a code", "--profile ops --format env"]),
+        (
+            EOFError(),
+            EOFError(),
+            ["Cannot access AWS: your profile requires an MFA code", "--profile ops --format env"],
+        ),
     ],
 )
 def test_all_that_is_missing_is_said_at_once(
@@ -51,7 +55,7 @@ def test_all_that_is_missing_is_said_at_once(
     told = problem({"sts": Service(caller), "ec2": Service(zones)})
     assert [part for part in parts if part not in told] == [], told
     assert told.count("No AWS") == len([part for part in parts if part.startswith("No AWS")])
-    assert ("AWS refuses" in told) == any(part.startswith("AWS refuses") for part in parts)
+    assert ("Cannot access AWS" in told) == any(part.startswith("Cannot access AWS") for part in parts)
 
 
 def test_without_a_profile_the_command_has_a_place_for_one(monkeypatch: pytest.MonkeyPatch) -> None:

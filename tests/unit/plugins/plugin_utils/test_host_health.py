@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a host's answers mean, and how it is asked."""
+"""Test the commands for a node's health checks and the evaluation of their results."""
 
 from __future__ import annotations
 
@@ -58,12 +58,12 @@ def judged(**answers: Any) -> Verdict:
 def test_a_sound_host_has_no_findings() -> None:
     assert judged() == Verdict(
         passed=[
-            "serves the interface.",
-            "reaches EC2, and may attach and detach the interface.",
-            "reaches EC2, and may check the interface there.",
-            "may fence the other host.",
-            "rules, routes and kernel switches are as the files say.",
-            "forwards what clients ask, and the answers.",
+            "is active.",
+            "reaches EC2, and may attach and detach the ENI.",
+            "reaches EC2, and may check the ENI there.",
+            "may fence the other node.",
+            "rules, routes and sysctl settings match their files.",
+            "forwards client traffic in both directions.",
             "the internet sees 198.51.100.7, the Elastic IP.",
         ]
     )
@@ -72,40 +72,43 @@ def test_a_sound_host_has_no_findings() -> None:
 @pytest.mark.parametrize(
     ("answers", "findings"),
     [
-        ({"status": answer(rc=127, stderr="no such file")}, ["`evernat status` does not know the pair. no such file"]),
-        ({"status": status(trouble("failed", "nat-a"))}, ["nat-a is failed. To end that: mend failed."]),
+        (
+            {"status": answer(rc=127, stderr="no such file")},
+            ["`evernat status` could not read the cluster state. no such file"],
+        ),
+        ({"status": status(trouble("failed", "nat-a"))}, ["nat-a is failed. Fix: mend failed."]),
         ({"status": status(trouble("ec2", "nat-b"), trouble("updates", "nat-a"))}, []),
         ({"status": status(trouble("reboot", "nat-a"), trouble("rights", "nat-a"))}, []),
         ({"status": status(trouble("throttled", "nat-a"))}, []),
-        ({"status": status(trouble("host-lost", "nat-b"))}, ["nat-b is host-lost. To end that: mend host-lost."]),
-        ({"eni": answer(rc=1, stderr="denied")}, ["may not, or cannot, attach and detach the interface: denied"]),
-        ({"watch": answer(rc=1, stderr="denied")}, ["may not, or cannot, check the interface in EC2: denied"]),
+        ({"status": status(trouble("host-lost", "nat-b"))}, ["nat-b is host-lost. Fix: mend host-lost."]),
+        ({"eni": answer(rc=1, stderr="denied")}, ["is not permitted or not able to attach and detach the ENI: denied"]),
+        ({"watch": answer(rc=1, stderr="denied")}, ["is not permitted or not able to check the ENI in EC2: denied"]),
         (
             {"fencing": answer(rc=1, stderr="denied")},
-            ["may not, or cannot, fence the other host, so a failover from it would never end: denied"],
+            ["is not permitted or not able to fence the other node, so a failover from it would never finish: denied"],
         ),
         ({"data_path": answer("rule 1\nrule 2", rc=1)}, ["the data path: rule 1; rule 2"]),
         ({"data_path": answer(rc=1, stderr="nft failed")}, ["the data path: nft failed"]),
         ({"data_path": answer("rule 1", rc=1, stderr="a warning")}, ["the data path: rule 1"]),
         (
             {"data_path": answer(rc=127, stderr="evernat-router: Permission denied")},
-            ["the data path: evernat-router: Permission denied. Run the playbook site to have it again."],
+            ["the data path: evernat-router: Permission denied. Run the playbook site to restore it."],
         ),
-        ({"clients": answer([BLOCKED], rc=2)}, ["a chain drops them. To end that: remove it."]),
+        ({"clients": answer([BLOCKED], rc=2)}, ["a chain drops them. Fix: remove it."]),
         (
             {"clients": answer([{**BLOCKED, "passes": True}, BLOCKED, {**BLOCKED, "text": "no route"}], rc=2)},
-            ["a chain drops them; no route. To end that: remove it."],
+            ["a chain drops them; no route. Fix: remove it."],
         ),
         (
             {
                 "clients": answer([BLOCKED], rc=2),
                 "status": status(trouble("failed", "nat-a"), trouble("not-forwarding", "nat-a")),
             },
-            [f"nat-a is {kind}. To end that: mend {kind}." for kind in ("failed", "not-forwarding")],
+            [f"nat-a is {kind}. Fix: mend {kind}." for kind in ("failed", "not-forwarding")],
         ),
         (
             {"clients": answer([BLOCKED], rc=2), "status": status(trouble("not-forwarding", "nat-a"))},
-            ["nat-a is not-forwarding. To end that: mend not-forwarding."],
+            ["nat-a is not-forwarding. Fix: mend not-forwarding."],
         ),
         (
             {"egress": answer("192.0.2.1")},
@@ -118,7 +121,7 @@ def test_each_trouble_is_a_finding(answers: dict[str, Any], findings: list[str])
 
 
 def test_a_standby_says_so_and_nothing_of_what_it_was_not_asked() -> None:
-    assert evaluate({"host": "nat-b"}, {"status": status()}, []).passed == ["could take the interface from nat-a."]
+    assert evaluate({"host": "nat-b"}, {"status": status()}, []).passed == ["is the standby for nat-a."]
 
 
 def test_what_was_not_verified_is_told() -> None:
@@ -126,18 +129,18 @@ def test_what_was_not_verified_is_told() -> None:
     answers = {"status": status(), "clients": answer(rc=3, stderr="usage: evernat\n...")}
     verdict = evaluate({"host": "nat-a", "egress": {}}, answers, [])
     assert verdict.unverified == [
-        "whether this host forwards what clients ask was NOT verified: usage: evernat",
+        "whether this node forwards client traffic was NOT verified: usage: evernat",
         "verify_egress_url is empty: whether the internet sees the Elastic IP was NOT verified.",
     ]
     assert [text for text in verdict.passed if "forwards" in text] == []
     assert evaluate({"host": "nat-b", "egress": {}}, {"status": status()}, []).unverified == []
 
 
-@pytest.mark.parametrize(("holder", "part"), [("nat-a", "the clients of nat-a and nat-b"), ("nat-b", "nobody")])
+@pytest.mark.parametrize(("holder", "part"), [("nat-a", "the clients of nat-a and nat-b"), ("nat-b", "no clients")])
 def test_in_two_zones_it_says_whose_clients_it_serves(holder: str, part: str) -> None:
     services = [{"name": name, "holder": holder} for name in ("nat-a", "nat-b")]
     verdict = judged(status=status(services=services, holder=None))
-    assert verdict.passed[0] == f"serves {part}, and could take over the others."
+    assert verdict.passed[0] == f"is active for {part}, and can take over the others."
     assert host_verify.serves({"services": services}, "nat-a") is (holder == "nat-a")
 
 
@@ -159,7 +162,7 @@ def shell(line: str, **more: Any) -> dict[str, Any]:
 def ask(**questions: Any) -> tuple[dict[str, Any], list[float]]:
     pauses: list[float] = []
     return host_verify.run_checks(
-        {"commands": {}, "host": "nat-a", "patience": 3.0, **questions}, pauses.append
+        {"commands": {}, "host": "nat-a", "settle_seconds": 3.0, **questions}, pauses.append
     ), pauses
 
 
@@ -250,7 +253,7 @@ def test_who_serves_which_zone_is_told_and_what_another_account_has_to_do() -> N
 @pytest.mark.parametrize("kind", ["change-failed", "not-syncing"])
 def test_a_problem_of_terraforms_rollout_is_only_a_warning(kind: str) -> None:
     verdict = evaluate(QUESTIONS, {**SOUND, "status": status(trouble(kind, "nat-a"))}, [])
-    assert (verdict.findings, verdict.unverified) == ([], [f"nat-a is {kind}. To end that: mend {kind}."])
+    assert (verdict.findings, verdict.unverified) == ([], [f"nat-a is {kind}. Fix: mend {kind}."])
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Names of AWS's regions, and what people type instead."""
+"""Test region validation and the suggestions for mistyped names."""
 
 from __future__ import annotations
 

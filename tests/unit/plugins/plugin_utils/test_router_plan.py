@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a host routes the clients' packets. tests/expected has the files that come of it."""
+"""Test the derived routing configuration. tests/expected contains the rendered files."""
 
 from __future__ import annotations
 

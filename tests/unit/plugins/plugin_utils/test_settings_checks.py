@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the settings of the roles router, monitoring and cluster are refused for."""
+"""Test the validation of the settings of the roles router, monitoring and cluster."""
 
 from __future__ import annotations
 
@@ -36,10 +36,10 @@ FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "1
         ({}, []),
         (
             {"eni_ip": "10.0.1", "eni_last_ip": "10.0.1"},
-            [f"router_{name}: 10.0.1 is no IPv4 address." for name in ("eni_ip", "eni_last_ip")],
+            [f"router_{name}: 10.0.1 is not an IPv4 address." for name in ("eni_ip", "eni_last_ip")],
         ),
-        ({"eni_mac": "06:00"}, ["router_eni_mac: 06:00 is no MAC address."]),
-        ({"client_cidrs": []}, ["router_client_cidrs is empty: nobody could use the NAT."]),
+        ({"eni_mac": "06:00"}, ["router_eni_mac: 06:00 is not a MAC address."]),
+        ({"client_cidrs": []}, ["router_client_cidrs is empty: no client could use the NAT."]),
         ({"mark": 256}, ["router_mark: 256 is not in 1 to 255."]),
         *(
             ({"table": table}, [f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."])
@@ -47,10 +47,10 @@ FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "1
         ),
         (
             {"sync_address": "10.0.1.13"},
-            ["router_sync_address: no link of this host has the address 10.0.1.13."],
+            ["router_sync_address: no interface of this node has the address 10.0.1.13."],
         ),
         ({"sync_address": "", "replication": False}, []),
-        ({"sync_peer": "10.0.1"}, ["router_sync_peer: 10.0.1 is no IPv4 address."]),
+        ({"sync_peer": "10.0.1"}, ["router_sync_peer: 10.0.1 is not an IPv4 address."]),
         ({"hosts": ["10.0.1.11"]}, ["router_hosts has 10.0.1.11, and not router_sync_peer (10.0.1.12)."]),
         ({"hosts": ["10.0.1.12", "10.0.1.11"]}, []),
         ({"hosts": ["10.0.1.12", "10.0.1.11"], "node_ids": [32, 1]}, []),
@@ -82,7 +82,7 @@ def test_what_a_router_cannot_do_without_is_named() -> None:
 
 def test_without_facts_of_links_only_the_form_of_the_own_address_is_judged() -> None:
     said = check_router({**ROUTER, "sync_address": "10.0.1"}, "nat-a", {"python": {"version": 3}})
-    assert said == ["router_sync_address: 10.0.1 is no IPv4 address."]
+    assert said == ["router_sync_address: 10.0.1 is not an IPv4 address."]
 
 
 @pytest.mark.parametrize(
@@ -90,18 +90,18 @@ def test_without_facts_of_links_only_the_form_of_the_own_address_is_judged() -> 
     [
         ({}, []),
         ({"webhook": "https://hooks.example/nat", "topic_arn": "arn:aws:sns:eu-west-1:123456789012:nat"}, []),
-        ({"webhook": "hooks.example/T0/SECRET"}, ["monitoring_webhook is no URL: it must begin with https://."]),
+        ({"webhook": "hooks.example/T0/SECRET"}, ["monitoring_webhook is not a URL: it must begin with https://."]),
         ({"topic_arn": "nat"}, ["monitoring_topic_arn: nat is not the ARN of an SNS topic."]),
         ({"cloudwatch_namespace": "Company/NAT"}, []),
         ({"region": ""}, []),
         (
             {"cloudwatch_namespace": "NAT", "region": ""},
-            ["monitoring_region is missing: CloudWatch has a server in each region."],
+            ["monitoring_region is missing: CloudWatch endpoints are regional."],
         ),
         (
             {"cloudwatch_namespace": "AWS/NATGateway"},
             [
-                "monitoring_cloudwatch_namespace: AWS/NATGateway is none of yours. It must have up to 255 letters,"
+                "monitoring_cloudwatch_namespace: AWS/NATGateway is not valid. It must have up to 255 letters,"
                 " digits and ._/#-, and must not begin with AWS/."
             ],
         ),
@@ -172,10 +172,10 @@ CLUSTER = {"nodes": NODES, "services": [{}], "fencing": "none", "subnet_cidr": "
     [
         ({}, ""),
         ({"eni_ip": "10.0.2.5"}, "10.0.2.5"),
-        ({"subnet_cidr": "10.0.1.0"}, "10.0.1.0 is no CIDR"),
-        ({"services": []}, "must name exactly two hosts (more only with cluster_services)"),
-        ({"fencing": "aws"}, "there are 3 hosts: only two can fence each other. Set it to none."),
-        ({"nodes": [{**NODES[0], "second_address": "10.0.9.4"}, *NODES[1:]]}, "all hosts need a second_address"),
+        ({"subnet_cidr": "10.0.1.0"}, "10.0.1.0 is not a CIDR"),
+        ({"services": []}, "must name exactly two nodes (more only with cluster_services)"),
+        ({"fencing": "aws"}, "there are 3 nodes: only two can fence each other. Set it to none."),
+        ({"nodes": [{**NODES[0], "second_address": "10.0.9.4"}, *NODES[1:]]}, "all nodes need a second_address"),
     ],
 )
 def test_a_cluster_of_three(changed: dict[str, Any], said: str) -> None:
@@ -238,8 +238,8 @@ def test_one_mistake_hides_no_other() -> None:
     [
         ({}, {}, ""),
         ({"name": "nat-c"}, {}, "one of them must be nat-a"),
-        ({}, None, "must name exactly two hosts"),
-        ({"address": "10.0.1"}, {}, "10.0.1 is no IPv4 address"),
+        ({}, None, "must name exactly two nodes"),
+        ({"address": "10.0.1"}, {}, "10.0.1 is not an IPv4 address"),
         ({}, {"instance_id": "i-00000001"}, "need an instance_id (i-...) of their own"),
         ({}, {"instance_id": ""}, "they have i-00000001 and none."),
         ({}, {"address": "10.0.1.4"}, "all addresses must be different"),

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a variable's value means, as people type it: on a command line, in an INI inventory, in YAML."""
+"""Test type conversion of variables from the command line, INI inventories and YAML."""
 
 from __future__ import annotations
 
@@ -114,9 +114,9 @@ def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: A
         *((value, NUMBER, f"x is {value}: it must be a whole number") for value in (2.5, "1.000", True, "yes")),
         (False, TEXT, "x is False, because YAML reads yes, no, on and off as true or false. Put the text in quotes."),
         (1.1, TEXT, "x is the number 1.1, and YAML may have removed zeros from it. Put it in quotes."),
-        (["a", "b"], TEXT, "x is a list, and must be one text."),
-        ("K\udcf6ln", TEXT, "x has letters that are not in UTF-8: save the file in that encoding."),
-        ({"a": 1}, TEXT, "x is a dictionary, and must be one text."),
+        (["a", "b"], TEXT, "x is a list, and must be a single string."),
+        ("K\udcf6ln", TEXT, "x has characters that are not valid UTF-8: save the file in that encoding."),
+        ({"a": 1}, TEXT, "x is a dictionary, and must be a single string."),
         ("gcp", FENCING, "x is gcp: it must be none or aws."),
         (True, FENCING, "x is True: it must be none or aws."),
         ("rout", DRIFT, "x is rout: it must be source_dest_check or route."),
@@ -127,7 +127,7 @@ def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: A
         ({"interval": "soon"}, PING, "x.interval is soon: it must be a whole number"),
         ({"pause": 1}, PING, "x has an unknown key pause. The known ones are interval, timeout."),
         (None, {"type": "str"}, "x has no value: give one, or leave the variable out."),
-        (1.5, {"type": "str", "no_log": True}, "x must be one text, in quotes."),
+        (1.5, {"type": "str", "no_log": True}, "x must be a single string, in quotes."),
         ([{"subnet_id": "x"}], HOSTS, "x has an entry without name: {subnet_id: x}."),
         ([{"name": ""}], HOSTS, "x has an entry without name"),
         ([{"name": "", "subnet_id": "x"}], HOSTS, "x has an entry without name: {name: , subnet_id: x}."),

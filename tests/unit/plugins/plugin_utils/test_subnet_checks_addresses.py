@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filters that judge addresses and networks."""
+"""Test the filters that validate addresses and CIDRs."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ def test_a_network_has_no_problem(text: str) -> None:
     [
         ("10.0.2.0", "no prefix length"),
         ("10.0.2.1/24", "the network is 10.0.2.0/24"),
-        ("10.0.2.0/33", "no CIDR"),
-        ("fd00::/8", "no CIDR"),
-        ("here/there", "no CIDR"),
+        ("10.0.2.0/33", "not an IPv4 CIDR"),
+        ("fd00::/8", "not an IPv4 CIDR"),
+        ("here/there", "not an IPv4 CIDR"),
         (None, "no prefix length"),
     ],
 )
@@ -43,7 +43,7 @@ def test_an_address_that_the_subnet_can_give_has_no_problem(address: str) -> Non
         ("10.0.1.0", "reserved"),
         ("10.0.1.3", "reserved"),
         ("10.0.1.255", "reserved"),
-        ("10.0.1", "no IPv4 address"),
+        ("10.0.1", "not an IPv4 address"),
     ],
 )
 def test_an_address_that_it_cannot_give_is_told_in_one_sentence(address: str, part: str) -> None:
@@ -60,11 +60,11 @@ def test_without_a_subnet_only_the_form_is_judged() -> None:
     [
         ("10.0.2.0/24", "10.0.0.0/16", ["10.0.1.0/24"], ""),
         ("10.0.0.0/16", "10.0.0.0/16", [], ""),
-        ("10.0.0.0/15", "10.0.0.0/16", [], "10.0.0.0/15 is outside of 10.0.0.0/16: give a part of 10.0.0.0/16."),
-        ("10.1.0.0/24", "10.0.0.0/16", [], "10.1.0.0/24 is outside of 10.0.0.0/16: give a part of 10.0.0.0/16."),
-        ("10.0.1.0/25", "", ["10.0.1.0/24"], "10.0.1.0/25 overlaps 10.0.1.0/24: give a CIDR of its own to each."),
-        ("10.0.0.0/23", "", ["10.0.1.0/24"], "10.0.0.0/23 overlaps 10.0.1.0/24: give a CIDR of its own to each."),
-        ("10.0.1.0", "10.0.0.0/16", [], "10.0.1.0 is no CIDR: it has no prefix length, as in 10.0.2.0/24."),
+        ("10.0.0.0/15", "10.0.0.0/16", [], "10.0.0.0/15 is outside of 10.0.0.0/16: use a range within 10.0.0.0/16."),
+        ("10.1.0.0/24", "10.0.0.0/16", [], "10.1.0.0/24 is outside of 10.0.0.0/16: use a range within 10.0.0.0/16."),
+        ("10.0.1.0/25", "", ["10.0.1.0/24"], "10.0.1.0/25 overlaps 10.0.1.0/24: use CIDRs that do not overlap."),
+        ("10.0.0.0/23", "", ["10.0.1.0/24"], "10.0.0.0/23 overlaps 10.0.1.0/24: use CIDRs that do not overlap."),
+        ("10.0.1.0", "10.0.0.0/16", [], "10.0.1.0 is not a CIDR: it has no prefix length, as in 10.0.2.0/24."),
     ],
 )
 def test_a_cidr_has_its_place(text: str, within: str, apart_from: list[str], problem: str) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filters that judge where a pair is, and whom its interface serves, by the VPC's route tables."""
+"""Test the filters that check public and client subnets against the VPC's route tables."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ PRIVATE = table("rtb-private", "subnet-private", nat_gateway_id="nat-1")
         ),
         ({"instance_id": "i-1", "instance_owner_id": "1", "network_interface_id": "eni-1"}, "sends 0.0.0.0/0 to eni-1"),
         ({"gateway_id": "igw-1", "state": "blackhole"}, "sends 0.0.0.0/0 to igw-1"),
-        ({}, "subnet-own is no public subnet: its route table rtb-own has no route for 0.0.0.0/0"),
+        ({}, "subnet-own is not a public subnet: its route table rtb-own has no route for 0.0.0.0/0"),
         ({"gateway_id": "igw-1", "destination_cidr_block": "128.0.0.0/1"}, ""),
     ],
 )
@@ -61,7 +61,7 @@ def test_the_pairs_own_route_table_is_none_of_the_clients() -> None:
 
 def test_a_private_subnet_in_place_of_the_pairs_own_is_the_mistake_and_not_its_route_table() -> None:
     assert public_subnet_problem("subnet-private", [MAIN, PRIVATE], ["rtb-private"]).startswith(
-        "subnet-private is no public subnet: its route table rtb-private sends 0.0.0.0/0 to nat-1"
+        "subnet-private is not a public subnet: its route table rtb-private sends 0.0.0.0/0 to nat-1"
     )
 
 
@@ -111,7 +111,7 @@ def test_a_part_of_a_subnet_that_is_left_out_is_named(clients: list[str], left_o
         ({"network_interface_id": "eni-none"}, "Route table rtb-1 sends 0.0.0.0/0 to eni-none."),
         (
             {"instance_id": "i-1", "network_interface_id": "eni-old"},
-            "Route table rtb-1 sends 0.0.0.0/0 to eni-old, the interface of the pair old (a pair cannot be renamed).",
+            "Route table rtb-1 sends 0.0.0.0/0 to eni-old, the ENI of the cluster old (a cluster cannot be renamed).",
         ),
     ],
 )

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The result of a trial: its table, its record, its picture, and what it says of harm."""
+"""Test the trial report: its table, record, chart and list of client failures."""
 
 from __future__ import annotations
 
@@ -73,13 +73,13 @@ def test_the_picture_has_a_row_for_each_run() -> None:
 
 def test_harm_is_named_with_what_to_do() -> None:
     dead = a_run(connections_alive=1, died=["echo-1: no data"])
-    lines = report([dead], {**PAIR, "causes": ["AWS tracks the flows. To end that: do this."]})["lines"]
+    lines = report([dead], {**PAIR, "causes": ["AWS tracks the flows. Fix: do this."]})["lines"]
     unexplained = report([dead], PAIR)
     assert unexplained["lines"][3:7:3] == ["What went wrong:", f"  {_trial_report.UNEXPLAINED}"]
     assert unexplained["lines"][5] == "What to do:"
     assert (unexplained["record"]["harm"], unexplained["record"]["runs"]) == (unexplained["harm"], [dead])
     assert "  crash of nat-a: 20 of 21 connections died (echo-1: no data)." in lines
-    assert "  AWS tracks the flows. To end that: do this." in lines[: lines.index("For the developers of evernat.aws:")]
+    assert "  AWS tracks the flows. Fix: do this." in lines[: lines.index("For the developers of evernat.aws:")]
 
 
 def test_an_outage_without_an_end_and_a_strange_address_are_harm() -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the clients of a trial are put, and what is kept of what they saw."""
+"""Test the placement of a trial's clients and the records of their measurements."""
 
 from __future__ import annotations
 

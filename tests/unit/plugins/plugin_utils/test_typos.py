@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Slips in names, and names that are the user's own."""
+"""Test that misspelled names are distinguished from the user's own variables."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_a_slip_is_told_with_what_is_meant_and_a_variable_of_ones_own_with_a_war
     given = {"provision_tag": {"a": "b"}, "cluster_size": 3, "nodes": 2, "provision_tags": {}}
     slips, strangers = check_names(given, KNOWN)
     assert slips == {"provision_tag": "provision_tags"}
-    assert strangers == ["cluster_size is no variable of evernat.aws, and has no effect on the pair."]
+    assert strangers == ["cluster_size is not a variable of evernat.aws, and has no effect on the cluster."]
 
 
 @pytest.mark.parametrize(
@@ -72,14 +72,14 @@ def test_a_slip_is_told_with_what_is_meant_and_a_variable_of_ones_own_with_a_war
 def test_what_only_looks_like_ours_is_left_alone(name: str, value: Any) -> None:
     slips, warnings = check_names({name: value}, KNOWN, _typos.DERIVED_VARIABLES)
     assert slips == {}
-    assert all(each.startswith(f"{name} is no variable of evernat.aws") for each in warnings)
+    assert all(each.startswith(f"{name} is not a variable of evernat.aws") for each in warnings)
 
 
 def test_a_slip_in_the_first_word_is_seen() -> None:
     slips, warnings = check_names({"provison_tags": {}, "cluser_fencing": "aws", "routes_hosts": "x"}, KNOWN)
     assert slips == {"provison_tags": "provision_tags"}
     (warning,) = warnings
-    assert warning.startswith("cluser_fencing is no variable of")
+    assert warning.startswith("cluser_fencing is not a variable of")
     assert warning.endswith("Did you mean cluster_fencing?")
 
 
@@ -119,7 +119,7 @@ def test_a_variable_is_complained_of_once() -> None:
             "The inventory has a group evernat_pars. Did you mean evernat_pairs?",
         ),
         (["evernat_hosts"], {}, "evernat_hosts is a group, not a variable."),
-        (["evernat_pairs"], {}, "evernat_pairs is a group, not a variable. Describe it in an inventory, and give that"),
+        (["evernat_pairs"], {}, "evernat_pairs is a group, not a variable. Define it in an inventory, and pass that"),
     ],
 )
 def test_pairs_in_no_group_that_the_playbooks_know_are_named(
@@ -137,7 +137,10 @@ def test_each_group_that_is_amiss_is_named_unless_the_pairs_have_theirs() -> Non
 
 def test_no_slip_is_seen_of_what_has_its_value() -> None:
     slips, strangers = check_names({"provision_tag": {}}, KNOWN, ["provision_tags"])
-    assert (slips, strangers) == ({}, ["provision_tag is no variable of evernat.aws, and has no effect on the pair."])
+    assert (slips, strangers) == (
+        {},
+        ["provision_tag is not a variable of evernat.aws, and has no effect on the cluster."],
+    )
 
 
 @pytest.mark.parametrize(
