@@ -61,7 +61,7 @@ def wait_for(what: str, holds: Callable[[], bool], timeout: float, last_seen: Ca
 
 
 def wait_settled(host: Host, timeout: float) -> None:
-    """Wait until Pacemaker has nothing left to do. Raises HostError if it still has after so many seconds."""
+    """Wait until Pacemaker is idle. Raises HostError if it still has after so many seconds."""
     wait = ["crm_resource", "--wait", f"--timeout={timeout:.0f}s"]
     host.run(wait, timeout=timeout + 10, check=True)
 

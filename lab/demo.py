@@ -27,7 +27,7 @@ from lab.takeover import StartRecord, phases_after, starts_in
 from lab.vpc.traffic import Traffic, TrafficError
 from plugins.module_utils._traffic.record import Flow, Record
 from plugins.module_utils._traffic.timeline import Lane, Phase, Timeline, timeline_svg
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.waiting import recovery_timeout
 
 TAKEOVER_LIMIT = 120.0  # seconds until the demo gives up
 BEAT = 0.1  # seconds between two dots of the download in the picture
@@ -106,7 +106,7 @@ def _cut_power(pair: Pair, traffic: Traffic, progress: Progress) -> Takeover:
     flowing = traffic.wait_until_flowing(time.monotonic() + TAKEOVER_LIMIT, since=fault)
     progress.say(f"traffic flows again {flowing - fault:.1f} s after the power cut")
     with contextlib.suppress(TrafficError):  # a flow that never comes back is told as dead by the record
-        traffic.wait_for_flows(time.monotonic() + patience(flowing - fault), since=flowing)
+        traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - fault), since=flowing)
     after = pair.holder
     starts = [start for start in starts_in(pair.journal(after, fault)) if start.began > fault]
     return Takeover(fault, before, after, len(pair.lab.moves_since(calls)), starts[0], traffic.stop())

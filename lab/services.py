@@ -16,7 +16,7 @@ from lab.cluster import wait_for
 from lab.hosts.errors import HostError
 from lab.pair import Pair
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.waiting import recovery_timeout
 
 SETTLED_LIMIT = 120.0  # seconds; a host may have to boot
 MOVE_LIMIT = 60.0
@@ -126,7 +126,7 @@ class Services:
             flowing = max(each.wait_until_flowing(until, since=began) for each in traffics.values())
             for traffic in traffics.values():
                 with contextlib.suppress(TrafficError):  # the record tells which did not go on
-                    traffic.wait_for_flows(time.monotonic() + patience(flowing - began), since=flowing)
+                    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - began), since=flowing)
             records = {
                 name: traffics[name].stop(minimum_gap=0.0) for name in reversed(names)
             }  # the first has the servers

@@ -110,8 +110,7 @@ gate_lint() {
   check mypy "$VENV/bin/mypy" --cache-dir "$VENV/mypy/controller" plugins/module_utils lab release
   # On a node, _evernat_core is a top-level package beside evernat.
   check mypy-agent env "MYPYPATH=plugins/module_utils:agent" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/hosts" "$agent"
-  # On an instance of the Terraform module, signature.py is beside bucket.py.
-  check mypy-terraform env "MYPYPATH=terraform/host:$agent/aws:agent:plugins/module_utils" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/terraform" terraform/host
+  check mypy-terraform env "MYPYPATH=terraform/host:agent:plugins/module_utils" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/terraform" terraform/host
   scripts=$(git ls-files ':!*.j2' | while IFS= read -r file; do
     if [ -f "$file" ] && head -n 1 "$file" | grep -Eq '^#!.*(bash|/sh)( |$)'; then echo "$file"; fi
   done)

@@ -20,7 +20,7 @@ from lab.operator import PlaybookFailed
 from lab.pair import Pair
 from lab.report import table
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.waiting import recovery_timeout
 
 START_SECONDS = 60.0
 PLAYBOOK_SECONDS = 1800.0  # the client ends by itself then
@@ -77,7 +77,7 @@ def _play(pair: Pair, name: str, number: int) -> Planned:
         played = pair.playbook(name, *PLAYBOOKS[name])
         ended = time.monotonic()
         with contextlib.suppress(TrafficError):  # the record tells which did not go on
-            traffic.wait_for_flows(ended + patience(0), since=ended)
+            traffic.wait_for_flows(ended + recovery_timeout(0), since=ended)
         record = traffic.stop(minimum_gap=0.0)
     outage = sum(found.milliseconds or 0.0 for found in record.outages)
     return Planned(name, number, played.seconds, len(moves), round(outage), record.lost, *record.survived())

@@ -26,7 +26,7 @@ from lab.pair import Pair
 from lab.report import table
 from lab.takeover import REQUESTED, RESULT, fields_of, started_with
 from lab.vpc.traffic import Traffic, TrafficError
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.waiting import recovery_timeout
 
 TIMES = (1, 3)
 WHOLE = "none"  # the step of a start that goes well: what the others are compared with
@@ -100,7 +100,7 @@ def _measure(pair: Pair, start: Start) -> Start:
                 pair.run(new, "evernat", "move", "--timeout=200", timeout=SERVED_LIMIT, check=False)
             flowing = traffic.wait_until_flowing(began + SERVED_LIMIT, since=began)
         with contextlib.suppress(TrafficError):  # the record tells which did not go on
-            traffic.wait_for_flows(time.monotonic() + patience(flowing - began), since=flowing)
+            traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - began), since=flowing)
         record = traffic.stop(minimum_gap=0.0)
     journals = {host: pair.journal(host, began) for host in ([new] if start.fault == POWER_CUT else [old, new])}
     failed = [seconds for journal in journals.values() for seconds in failures_in(journal, began)]

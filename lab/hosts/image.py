@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Root file systems for hosts: Debian as its EC2 images are, and beside it the packages that a role may install.
+"""Build root file systems that resemble Debian's EC2 images, with a repository of the packages that roles install.
 
-What those have is listed in https://github.com/mozi1924/debian-cloud-images, a copy of the Debian cloud team's recipe
-(config_space: SYSTEM_BOOT, CLOUD, EC2). Left out is what a container has no use for: kernel, boot loader, time service,
-editors. An instance is set up by cloud-init at its first boot. A host that no cloud has made leaves it off by itself.
+The package list follows https://github.com/mozi1924/debian-cloud-images, a copy of the Debian cloud team's recipe
+(config_space: SYSTEM_BOOT, CLOUD, EC2). It omits what a container does not need: kernel, boot loader, time service and
+editors. cloud-init configures an instance at first boot, and disables itself on a host that no cloud launched.
 
-The packages lie in a repository inside the image, the only source that its apt knows. So `apt-get install` on a running
-host needs no network, and the maintainer scripts run as on a fresh machine: Debian starts what it installs.
+The repository is inside the image and is apt's only source. `apt-get install` on a running host therefore needs no
+network, and maintainer scripts run as on a fresh machine: Debian starts the services that it installs.
 """
 
 from __future__ import annotations

@@ -18,7 +18,7 @@
         loop_var: kind
         label: "{{ kind.name }}"
 
-    - name: Make it a router with iptables
+    - name: Configure NAT routing with iptables
       ansible.builtin.include_role:
         name: evernat.aws.router
 

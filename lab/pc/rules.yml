@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: "Make it a router: {{ kind.name }}"
+- name: "Configure NAT routing: {{ kind.name }}"
   ansible.builtin.include_role:
     name: evernat.aws.router
   vars:

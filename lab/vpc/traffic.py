@@ -150,7 +150,7 @@ class Traffic:
         self.wait_until_flowing(deadline, since=now, probes=round(ESTABLISHED_SECONDS / self._settings.udp_interval))
 
     def wait_for_flows(self, deadline: float, since: float) -> None:
-        """Wait until every long connection got data after `since`, or was closed: see `waiting.patience()`."""
+        """Wait until every long connection got data after `since`, or was closed: see `waiting.recovery_timeout()`."""
         while True:
             self._follow()
             waiting = [name for name, last in self._flows.items() if last <= since]

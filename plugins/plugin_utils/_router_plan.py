@@ -13,6 +13,7 @@ from typing import Any
 
 Settings = Mapping[str, Any]
 
+NODE_IDS = range(1, 33)  # the valid values of node_id in cluster_nodes
 # A tunnel carries client packets to the node that is active for them. It is VXLAN between the primary addresses,
 # because Availability Zones share no subnet. A node's ID is the last byte of its IP and MAC address in the tunnel.
 TUNNEL_NET = "169.254.69."

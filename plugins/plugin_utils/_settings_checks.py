@@ -14,7 +14,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars import NODE_IDS
+from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import NODE_IDS
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Settings = Mapping[str, Any]

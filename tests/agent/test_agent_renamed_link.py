@@ -57,10 +57,10 @@ for number in range(rounds):
     try:
         netconfig.prepare(wanted)
         netconfig.configure(wanted)
-        netconfig.look(wanted)  # a monitor
+        netconfig.read_view(wanted)  # a monitor
         until(lambda: name() == "ens6")
         netconfig.configure(wanted)  # a repair, where the rename came last
-        failed += [f"{number}: {found}" for found in netconfig.faults(netconfig.look(wanted), wanted)]
+        failed += [f"{number}: {found}" for found in netconfig.faults(netconfig.read_view(wanted), wanted)]
         with netconfig.Netlink() as kernel:
             links = [rule.link for rule in kernel.rules() if rule.table == wanted.table]
         failed += [f"{number}: rules {links}"] if links != [None, "ens6"] else []

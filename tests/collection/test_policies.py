@@ -108,7 +108,7 @@ def test_the_boundary_gives_no_way_to_more_rights() -> None:
     assert not is_allowed([BOUNDARY], "ec2:StopInstances", f"{EC2}instance/i-1", {})
 
 
-OBJECTS = iam_policy.Objects(["eni-1"], ["eipalloc-1"], ["rtb-1"], ["nat-a"]).named(EC2)
+OBJECTS = iam_policy.Resources(["eni-1"], ["eipalloc-1"], ["rtb-1"], ["nat-a"]).as_arns(EC2)
 WANTED = {
     "name": "nat",
     "repair_drift": ["elastic_ip", "route", "source_dest_check", "delete_on_termination"],
@@ -119,7 +119,7 @@ WANTED = {
 }
 
 
-@pytest.mark.parametrize("write", [iam_policy.to_move_interface, iam_policy.to_move_services])
+@pytest.mark.parametrize("write", [iam_policy.shared_eni_policy, iam_policy.per_zone_policy])
 def test_hosts_do_all_their_work_within_the_boundary(write: Any) -> None:
     """Whatever is switched on. The user's Elastic IPs and route tables have no tag of the pair's."""
     for statement in write(WANTED, OBJECTS)["Statement"]:
@@ -144,10 +144,10 @@ def test_hosts_do_all_their_work_within_the_boundary(write: Any) -> None:
         (OPERATOR, "ec2:DisassociateAddress", "network-interface/eni-1"),
         (BOUNDARY, "ec2:StopInstances", "instance/i-1"),
         (BOUNDARY, "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
-        (iam_policy.to_move_interface(WANTED, OBJECTS), "ec2:StopInstances", "instance/i-1"),
-        (iam_policy.to_move_interface(WANTED, OBJECTS), "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
-        (iam_policy.to_move_services(WANTED, OBJECTS), "ec2:AttachNetworkInterface", "instance/i-1"),
-        (iam_policy.to_move_services(WANTED, OBJECTS), "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
+        (iam_policy.shared_eni_policy(WANTED, OBJECTS), "ec2:StopInstances", "instance/i-1"),
+        (iam_policy.shared_eni_policy(WANTED, OBJECTS), "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
+        (iam_policy.per_zone_policy(WANTED, OBJECTS), "ec2:AttachNetworkInterface", "instance/i-1"),
+        (iam_policy.per_zone_policy(WANTED, OBJECTS), "ec2:AssociateAddress", "elastic-ip/eipalloc-1"),
     ],
 )
 def test_no_policy_matches_a_terraform_cluster(document: dict[str, Any], action: str, resource: str) -> None:

@@ -143,7 +143,7 @@ def test_no_fact_hides_a_task_s_own_variable() -> None:
 
 # Tied to something outside of the hosts, or of playbooks other than site.
 UNCHANGED = {
-    *_typos.HANDED,
+    *_typos.DERIVED_VARIABLES,
     "cluster_home_after",
     "cluster_managed_by",
     "cluster_switchover_from",

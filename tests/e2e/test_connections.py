@@ -11,7 +11,7 @@ from pair_under_test import PairUnderTest
 
 from lab.takeover import started_with
 from lab.vpc.traffic import Traffic, TrafficError
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.waiting import recovery_timeout
 
 LIMIT = 60.0  # seconds; generous: figures are the benchmark's business
 ALL = (22, 22)
@@ -25,7 +25,7 @@ def wait_until_replicated(pair: PairUnderTest, traffic: Traffic) -> None:
 def wait_until_recovered(traffic: Traffic, since: float) -> float:
     """Wait until probes are answered again and every long connection had data; returns when the first answer came."""
     flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=since)
-    traffic.wait_for_flows(time.monotonic() + patience(flowing - since), since=flowing)
+    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - since), since=flowing)
     return flowing
 
 
@@ -68,7 +68,7 @@ def test_without_a_replica_the_move_is_made_and_the_record_says_what_died(pair: 
             asked = pair.lab.switch_over(pair.lab.peer(before), time.monotonic() + LIMIT)
             flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=asked)
             with pytest.raises(TrafficError, match=r"no data on .*bulk"):
-                traffic.wait_for_flows(time.monotonic() + patience(0), since=flowing)
+                traffic.wait_for_flows(time.monotonic() + recovery_timeout(0), since=flowing)
             record = traffic.stop()
     finally:
         for instance_id in pair.lab.pair():

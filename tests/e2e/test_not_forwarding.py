@@ -116,7 +116,7 @@ def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None
         assert run.rc != 0
         told = [line for line in failures(run.output) if "'inet other forward'" in line]
         assert told, run.tail(60)
-        assert all("routes are as they were" in line for line in told), told
+        assert all("routes were not changed" in line for line in told), told
         (found,) = pair.lab.ec2.describe_route_tables(RouteTableIds=[table_id])["RouteTables"]
         assert [each for each in found["Routes"] if each["DestinationCidrBlock"] == "0.0.0.0/0"] == []
     pair.playbook("site")

@@ -51,7 +51,7 @@ def test_check_mode_says_what_would_change_and_writes_nothing(pair: PairUnderTes
     mark = pair.lab.aws.calls.mark()
     checked = pair.playbook("site", "--check", "--diff", *NEW)
     changed = {name.rpartition(" : ")[2] for name in checked.changed_tasks()}
-    assert {"Configure and start Corosync and Pacemaker", "Bring the cluster into service"} <= changed
+    assert {"Configure and start Corosync and Pacemaker", "Configure and start the cluster resources"} <= changed
     assert re.search(r'"path": "/etc/corosync/authkey",\n.*"secret": "another one"', checked.output)
     assert "token: 1500" in checked.output
     assert KEY not in checked.output
@@ -127,7 +127,7 @@ def test_what_an_interrupted_run_has_written_takes_effect_with_the_next_one(pair
     with pair.moves() as moves:
         finished = pair.playbook("site", *NEW)
     names = [name.rpartition(" : ")[2] for name in finished.changed_tasks()]
-    assert names == ["Set up the data path", "Bring the cluster into service"]
+    assert names == ["Set up the data path", "Configure and start the cluster resources"]
     assert finished.changed == len(names)
     assert moves == []
     pair.wait_replicated()

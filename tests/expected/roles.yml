@@ -17,7 +17,7 @@
         tasks_from: verify
         rolespec_validate: false
 
-    - name: Tell the standby from the active host
+    - name: Group the nodes into active and standby
       ansible.builtin.import_role:
         name: evernat.aws.cluster
         tasks_from: sort

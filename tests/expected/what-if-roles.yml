@@ -60,7 +60,7 @@ second links:
         nodelist.node.0.ring0_addr (str) = 10.0.1.11
         nodelist.node.0.ring1_addr (str) = 10.0.7.11
         nodelist.node.1.ring1_addr (str) = 10.0.7.99
-  shows: [corosync.conf.j2, __cluster_old_addresses, &prepare {setup.yml: Prepare for other settings what is there already}]
+  shows: [corosync.conf.j2, __cluster_old_addresses, &prepare {setup.yml: Prepare the existing installation}]
 second links are to go:
   role: cluster
   with: {__cluster_ours: *other_link}
@@ -158,7 +158,7 @@ a replaced host is still a member, in check mode:
     __cluster_partition: {stdout: nat-a nat-b}
   shows:
     - configure/prepare.yml: Remove the old addresses from Corosync
-    - configure/replaced_host.yml: Check that the host with the old address is gone
+    - configure/replaced_host.yml: Check that the replaced node has left the cluster
 
 # --- the cluster: moves and upgrades
 the first host has failed earlier in the run:
@@ -167,9 +167,9 @@ the first host has failed earlier in the run:
   shows:
     - __cluster_speaks
     - __cluster_new_host
-    - could_move.yml: Ask whether the other host could take over
-    - switchover.yml: Move what the hosts serve
-    - &whole {sort.yml: Check that the whole pair is here}
+    - check_switchover.yml: Check that the standby can take over
+    - switchover.yml: Run the switchover
+    - &whole {sort.yml: Check that all nodes are present and one is active}
 the second host serves:
   role: cluster
   with: {__cluster_status: {stdout: {holder: nat-b}}}
@@ -185,7 +185,7 @@ two of three hosts have failed earlier in the run:
 the host does not answer:
   role: cluster
   with: {__cluster_status: {stdout: ""}}
-  shows: [__cluster_members, __cluster_new_host, *whole, &served {upgrade.yml: Check that others serve all clients}]
+  shows: [__cluster_members, __cluster_new_host, *whole, &served {upgrade.yml: Check that other nodes carry all client traffic}]
 the host knows nothing of the cluster:
   role: cluster
   with: {__cluster_status: &nothing {stdout: {served: null, holder: null, hosts: null, services: null, troubles: null}}}
@@ -210,7 +210,7 @@ a host only needs a reboot:
 a host has nothing to upgrade:
   role: cluster
   with: {__cluster_upgrades: {stdout: ""}}
-  shows: &upgrades [__cluster_has_upgrades, __cluster_wants_boot, playbooks/upgrade.yml: Say what there is to upgrade]
+  shows: &upgrades [__cluster_has_upgrades, __cluster_wants_boot, playbooks/upgrade.yml: Report pending upgrades]
 a host has nothing to upgrade, and is always to boot:
   role: cluster
   with: {__cluster_upgrades: {stdout: ""}, cluster_boot: always}
@@ -222,7 +222,7 @@ a host needs a reboot, and is never to boot:
 only the host that serves has something to upgrade:
   role: cluster
   with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_upgrades: [nat-a], evernat_holders: [nat-a]}}
-  shows: &plays [playbooks/upgrade.yml: Upgrade the standby, playbooks/upgrade.yml: Upgrade the host that has served until now]
+  shows: &plays [playbooks/upgrade.yml: Upgrade the standby, playbooks/upgrade.yml: Upgrade the active node]
 only the standby has something to upgrade:
   role: cluster
   with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_upgrades: [nat-a], evernat_standbys: [nat-a]}}
@@ -247,7 +247,7 @@ only one host was configured:
   role: provision
   with: {__provision_shown: {hosts: [{name: nat-a}, {name: nat-b}]}}
   peer: {__site_configured: {}}
-  shows: [playbooks/site.yml: Put the routes]
+  shows: [playbooks/site.yml: Set the client routes]
 the hosts look for drift each second:
   role: provision
   with: {cluster_check_interval: 1}
@@ -301,7 +301,7 @@ the owner of the VPC was asked for the routes:
     __provision_routed: {asked_route_table_ids: [rtb-a, rtb-b]}
     groups: {all: []}
   peer: {__provision_routed: {owners_part: Ask the owner.}}
-  shows: [verify.yml: Verify the pair in AWS, inventory.yml: Add the hosts to the inventory of the next plays]
+  shows: [verify.yml: Verify the cluster in AWS, inventory.yml: Add the instances to the inventory]
 the inventory has a group for this pair:
   role: provision
   with: {__provision_ssh: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
@@ -322,7 +322,7 @@ the controller has no key, and the inventory an empty port:
 the controller has a key that EC2 takes:
   role: provision
   with: {__provision_key: ssh-rsa AAAAB3}
-  shows: [__provision_own_key, make.yml: Make the AWS objects]
+  shows: [__provision_own_key, create.yml: Create the AWS resources]
 the inventory names a user and a Python for all, and the hosts have another port:
   role: provision
   with:
@@ -341,21 +341,21 @@ the inventory has its own way to the hosts:
   shows: *connection
 a user's own playbook puts the routes:
   role: provision
-  shows: [routes.yml: Put the clients' default routes on the pair]
+  shows: [routes.yml: Point the client default routes to the cluster]
 only the second of two pairs has something to remove:
   role: provision
   with: {__provision_removal: {goes: []}, __provision_wait: "10"}
   peer: {__provision_removal: {goes: [an instance]}}
-  shows: [teardown.yml: Leave time to think again]
+  shows: [teardown.yml: Pause to allow canceling]
 only the first of two pairs has something to remove:
   role: provision
   with: {__provision_removal: {goes: [an instance]}, __provision_wait: 1}
   peer: {__provision_removal: {goes: []}}
-  shows: [teardown.yml: Leave time to think again]
+  shows: [teardown.yml: Pause to allow canceling]
 there is nothing to remove:
   role: provision
   with: {__provision_removal: {goes: []}, __provision_wait: 10}
-  shows: [teardown.yml: Say what goes, teardown.yml: Leave time to think again]
+  shows: [teardown.yml: List the resources to remove, teardown.yml: Pause to allow canceling]
 
 # --- the trial
 a trial of spot instances, with several runs:
@@ -371,17 +371,17 @@ a trial of a host per zone, with a service away from home:
   shows:
     - __trial_service
     - __trial_kept
-    - wait_until_sound.yml: Bring each service home
-    - wait_until_sound.yml: Wait until the pair is sound with each service at home
-    - measure.yml: Have EC2 take off what a host serves, and put it back
+    - wait_until_healthy.yml: Fail back to the preferred nodes
+    - wait_until_healthy.yml: Wait until the cluster is healthy after failback
+    - measure.yml: Time the EC2 calls of a failover
 nobody serves:
   role: trial
   with: {__trial_status: {stdout: {served: false, hosts: []}}}
-  shows: &sound [wait_until_sound.yml: Wait until the pair is sound]
+  shows: &sound [wait_until_healthy.yml: Wait until the cluster is healthy]
 the host knows nothing of the pair:
   role: trial
   with: {__trial_status: *nothing}
-  shows: [__trial_kept, __trial_is_away, __trial_troubles, wait_until_sound.yml: Wait until the pair is sound]
+  shows: [__trial_kept, __trial_is_away, __trial_troubles, wait_until_healthy.yml: Wait until the cluster is healthy]
 a host is not ready:
   role: trial
   with: {__trial_status: {stdout: {served: true, hosts: [{ready: true}, {ready: false}]}}}
@@ -398,22 +398,22 @@ a trial despite troubles:
     __trial_found: {troubles: [{text: AWS tracks the flows}]}
     __trial_status: {stdout: {served: true, hosts: [], replicated: null, troubles: [{kind: replication, text: It lags, remedy: wait}]}}
   shows:
-    - wait_until_sound.yml: Wait until the pair is sound
+    - wait_until_healthy.yml: Wait until the cluster is healthy
     - fault.yml: Wait until all connections of the client are open
     - __trial_causes
-    - playbooks/trial.yml: Verify the pair before
+    - playbooks/trial.yml: Verify the cluster before starting
 the user names the image:
   role: trial
   with: {__provision_wanted: {image_id: ami-mine}, __trial_new_images: {images: []}}
-  shows: [image.yml: Look for the AMI of new hosts]
+  shows: [image.yml: Find the AMI for new nodes]
 the hosts' image was made of a host:
   role: trial
   with: {__trial_images: {images: [{image_id: ami-of-host, tags: {"evernat:pair": nat}}]}}
-  shows: [image.yml: Find the AMI that new hosts would get]
+  shows: [image.yml: Fall back to the AMI for new nodes]
 the hosts' image is there:
   role: trial
   with: {__trial_images: {images: [{image_id: ami-debian, tags: {}}]}}
-  shows: [image.yml: Find the AMI that new hosts would get]
+  shows: [image.yml: Fall back to the AMI for new nodes]
 EC2 refuses to tell of the hosts' image:
   role: trial
   with: {__trial_images: {msg: denied}}
@@ -421,7 +421,7 @@ EC2 refuses to tell of the hosts' image:
 a trial in check mode, of hosts with private addresses:
   role: trial
   with: {ansible_check_mode: true, ansible_host: 10.0.1.10, __trial_from: nat-a, __trial_found: {hosts: [{private_ip: 10.0.1.10}]}}
-  shows: [main.yml: Make the faults, __trial_address_of]
+  shows: [main.yml: Inject the faults, __trial_address_of]
 a trial ends before its first fault:
   role: trial
   with:
@@ -429,11 +429,11 @@ a trial ends before its first fault:
     __trial_failure: "Start the server: no capacity"
     __trial_made: {unreachable: true, msg: ssh has no route}
     __trial_measured: {stdout: "", stderr: "EC2 refuses.\n"}
-  shows: [try.yml: Show what the client saw, try.yml: Say what ended the trial, __trial_unreached, __trial_ec2]
+  shows: [run.yml: Report the results, run.yml: Fail if the trial ended early, __trial_unreached, __trial_ec2]
 a trial's client has sent nothing, and no ICMP error came:
   role: trial
   with: {__trial_before: {results: [&silent {settled: false, probes: 0, moment: 0}, *silent]}, item: [*silent, *silent], __trial_causes: []}
-  shows: [__trial_icmp, fault.yml: Check that the client's traffic flows, fault.yml: Ask the client what it saw]
+  shows: [__trial_icmp, fault.yml: Check that the client's traffic flows, fault.yml: Fetch the client measurements]
 an ICMP error came to the second client alone:
   role: trial
   with: {__trial_before: {results: [{icmp_errors: false}, {icmp_errors: true}]}}

@@ -45,7 +45,7 @@ FACTS = {
 }
 MAC = "02:00:00:00:00:64"
 KEY = "0123456789abcdef" * 16
-# What roles/cluster/tasks/configure/look.yml finds on a host that has no cluster, and on one of a pair at work.
+# What roles/cluster/tasks/configure/read_state.yml finds on a host that has no cluster, and on one of a pair at work.
 NO_CLUSTER = f"new {KEY}\n"
 # The cluster of one host that Debian's packages start, on a host that the user has set up.
 DEBIANS_OWN = f"new {KEY}\nhas its own policy-rc.d\ninstalled\n"
@@ -262,9 +262,9 @@ def _holder(past: Sequence[Mapping[str, Any]]) -> str:
     holder = "nat-a"
     for note in past:
         is_fault = note["task"] in (
-            "Reset the active host",
-            "Reboot the active host",
-            "Stop the instance of the active host",
+            "Reset the active node",
+            "Reboot the active node",
+            "Stop the active instance",
         )
         if is_fault or any(old in ("", holder) for old in _moved_from(note)):
             holder = next(name for name in HOSTS if name != holder)

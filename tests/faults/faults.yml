@@ -290,7 +290,7 @@ C5-rolling-upgrade:
 C6-pushed-at-planned-move:
   title: "The operator's playbook changes the CIB while the interface moves by plan"
   steps:
-    - pushed: {task: Bring the cluster into service, and_next: true}
+    - pushed: {task: Configure and start the cluster resources, and_next: true}
     - standby_mode: {at: holder, until: moved}
   expect: {moves: 1, holder: peer, outage: move, calls: 300}
 

@@ -27,7 +27,7 @@ from lab.hosts.errors import HostError, HostTimeout
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import SOUND_FOR, Pair
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
-from plugins.module_utils._traffic.waiting import FLOWS_SECONDS, patience
+from plugins.module_utils._traffic.waiting import FLOWS_SECONDS, recovery_timeout
 
 START_SECONDS = 30.0
 TRAFFIC_SECONDS = 3600.0  # the client ends by itself then, if nobody does it; playbooks take their time
@@ -214,7 +214,7 @@ class Stage:
             with contextlib.suppress(TrafficError):  # a connection that never goes on is told by the record
                 now = time.monotonic()
                 flowing = traffic.wait_until_flowing(now + FLOWS_SECONDS, since=began)
-                until = max(now + FLOWS_SECONDS, flowing + patience(flowing - began))
+                until = max(now + FLOWS_SECONDS, flowing + recovery_timeout(flowing - began))
                 traffic.wait_for_flows(until, since=sound)
 
     def _wait_sound(self, seconds: float) -> None:

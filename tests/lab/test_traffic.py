@@ -29,7 +29,7 @@ from plugins.module_utils._traffic import client, server
 from plugins.module_utils._traffic.client import BulkFlow, Log
 from plugins.module_utils._traffic.protocol import BLOCK, content
 from plugins.module_utils._traffic.record import Outage, Probe, Record, from_moment, outages, parse, read, summarise
-from plugins.module_utils._traffic.waiting import is_established, is_over, patience
+from plugins.module_utils._traffic.waiting import is_established, is_over, recovery_timeout
 
 NAME = f"traffictest{os.getpid()}"
 
@@ -211,7 +211,7 @@ def test_a_udp_exchange_dies_with_its_port() -> None:
 
 
 def test_patience_covers_the_doubling_of_tcp() -> None:
-    assert patience(20.0) > 20.0
+    assert recovery_timeout(20.0) > 20.0
 
 
 def test_traffic_is_established_after_three_seconds_without_a_loss_or_a_young_or_dead_flow() -> None:
@@ -425,7 +425,7 @@ def test_long_connections_live_through_a_short_break(fabric: Fabric, tmp_path: P
         traffic.wait_until_flowing(seconds_from_now(0.4), since=traffic.mark("break"))
     fabric.heal()
     healed = traffic.mark("healed")
-    traffic.wait_for_flows(seconds_from_now(patience(0.4)), since=healed)
+    traffic.wait_for_flows(seconds_from_now(recovery_timeout(0.4)), since=healed)
     record = traffic.stop()
     assert record.survived() == (6, 6)
     assert all(0.3 < flow.largest_gap < 3 for flow in record.flows)

@@ -23,9 +23,9 @@ tests:
         exp_alerts:
           - exp_labels: {pair: dead, kind: unserved, severity: critical}
             exp_annotations:
-              summary: "NAT pair dead: unserved"
+              summary: "NAT cluster dead: unserved"
               description: >-
-                The clients of dead have no NAT, or may lose it at any moment. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                The clients of dead have no NAT, or may lose it at any moment. `sudo evernat status` on its instances shows what is wrong and what to do.
       - alertname: EvernatCritical
         eval_time: 4m
         exp_alerts: []
@@ -46,9 +46,9 @@ tests:
         exp_alerts:
           - exp_labels: {pair: away, kind: host-lost, severity: warning}
             exp_annotations:
-              summary: "NAT pair away: host-lost"
+              summary: "NAT cluster away: host-lost"
               description: >-
-                away is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                away is degraded, or its next failover is at risk. `sudo evernat status` on its instances shows what is wrong and what to do.
       - alertname: EvernatWarning
         eval_time: 5m
         exp_alerts: []
@@ -75,9 +75,9 @@ tests:
         exp_alerts:
           - exp_labels: {pair: zones, home: nat-b, kind: unserved, severity: critical}
             exp_annotations:
-              summary: "NAT pair zones, clients of nat-b: unserved"
+              summary: "NAT cluster zones, clients of nat-b: unserved"
               description: >-
-                The clients of nat-b have no NAT, or may lose it at any moment. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                The clients of nat-b have no NAT, or may lose it at any moment. `sudo evernat status` on its instances shows what is wrong and what to do.
       - alertname: EvernatCritical
         eval_time: 4m
         exp_alerts: []
@@ -86,9 +86,9 @@ tests:
         exp_alerts:
           - exp_labels: {pair: zones, kind: host-lost, severity: warning}
             exp_annotations:
-              summary: "NAT pair zones: host-lost"
+              summary: "NAT cluster zones: host-lost"
               description: >-
-                zones is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                zones is degraded, or its next failover is at risk. `sudo evernat status` on its instances shows what is wrong and what to do.
 
   - name: in two zones both hosts serve, and that is no alert
     interval: 15s
@@ -117,8 +117,8 @@ tests:
         exp_alerts:
           - exp_labels: {pair: zones, home: nat-b, severity: info}
             exp_annotations:
-              summary: "NAT pair zones: the clients of nat-b have moved"
-              description: Another host has served nat-b for less than five minutes. `sudo evernat status` there shows why.
+              summary: "NAT cluster zones: the clients of nat-b have moved"
+              description: Another instance has been active for nat-b for less than five minutes. `sudo evernat status` there shows why.
       - alertname: EvernatMoved
         eval_time: 11m
         exp_alerts: []
@@ -134,8 +134,8 @@ tests:
         exp_alerts:
           - exp_labels: {pair: nat, severity: info}
             exp_annotations:
-              summary: "NAT pair nat: the interface has moved"
-              description: Another host has served nat for less than five minutes. `sudo evernat status` there shows why.
+              summary: "NAT cluster nat: the floating ENI has moved"
+              description: Another instance has been active for nat for less than five minutes. `sudo evernat status` there shows why.
       - alertname: EvernatMoved
         eval_time: 6m
         exp_alerts: []
@@ -156,7 +156,7 @@ tests:
         exp_alerts:
           - exp_labels: {pair: nat, instance: b, severity: warning}
             exp_annotations:
-              summary: "NAT pair nat: b no longer updates its metrics"
+              summary: "NAT cluster nat: b no longer updates its metrics"
               description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on b shows why."
 
   - name: what one host sees is one alert whatever the others see, and comes on time
@@ -175,18 +175,18 @@ tests:
         exp_alerts:
           - exp_labels: {pair: zones, home: nat-a, kind: unserved, severity: critical}
             exp_annotations:
-              summary: "NAT pair zones, clients of nat-a: unserved"
+              summary: "NAT cluster zones, clients of nat-a: unserved"
               description: >-
-                The clients of nat-a have no NAT, or may lose it at any moment. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                The clients of nat-a have no NAT, or may lose it at any moment. `sudo evernat status` on its instances shows what is wrong and what to do.
       - {alertname: EvernatWarning, eval_time: 1m45s, exp_alerts: []}
       - alertname: EvernatWarning
         eval_time: 2m
         exp_alerts:
           - exp_labels: {pair: zones, home: nat-b, kind: by-hand, severity: warning}
             exp_annotations:
-              summary: "NAT pair zones, clients of nat-b: by-hand"
+              summary: "NAT cluster zones, clients of nat-b: by-hand"
               description: >-
-                zones is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
+                zones is degraded, or its next failover is at risk. `sudo evernat status` on its instances shows what is wrong and what to do.
 
   - name: the latest move counts, whichever host tells it
     interval: 15s
@@ -200,8 +200,8 @@ tests:
         exp_alerts: &moved
           - exp_labels: {pair: nat, severity: info}
             exp_annotations:
-              summary: "NAT pair nat: the interface has moved"
-              description: Another host has served nat for less than five minutes. `sudo evernat status` there shows why.
+              summary: "NAT cluster nat: the floating ENI has moved"
+              description: Another instance has been active for nat for less than five minutes. `sudo evernat status` there shows why.
       - {alertname: EvernatMoved, eval_time: 14m45s, exp_alerts: *moved}
       - {alertname: EvernatMoved, eval_time: 15m, exp_alerts: []}
 
@@ -217,5 +217,5 @@ tests:
         exp_alerts:
           - exp_labels: {pair: nat, instance: a, severity: warning}
             exp_annotations:
-              summary: "NAT pair nat: a no longer updates its metrics"
+              summary: "NAT cluster nat: a no longer updates its metrics"
               description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on a shows why."

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The part of evernat.aws.site that needs no host.
-- name: Make the AWS objects
+- name: Create the AWS resources
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
   connection: local
   gather_facts: false
@@ -10,7 +10,7 @@
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
     __provision_egress_url: "{{ verify_egress_url }}"
   tasks:
-    - name: Make the AWS objects
+    - name: Create the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
         rolespec_validate: false

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Like evernat.aws.replacement, with stubbed values for the disk state that the hosts would report.
-- name: Have AWS replace lost hosts
+- name: Configure automatic replacement
   hosts: localhost
   connection: local
   gather_facts: false
@@ -17,7 +17,7 @@
       loop: [nat-a, nat-b]
       changed_when: false
 
-    - name: Have AWS replace lost hosts
+    - name: Configure automatic replacement
       ansible.builtin.import_role:
         name: evernat.aws.provision
         tasks_from: replacement

@@ -246,7 +246,7 @@ def test_a_change_of_key_that_fails_ends_the_maintenance_mode_where_that_is_safe
     run = play("configure/new_key", commands)
     assert run.rc != 0
     assert (END in (tmp_path / "calls").read_text()) is ended
-    assert (f"end it with: {END}" in words(run)) is not ended
+    assert (f"leave maintenance mode with: {END}" in words(run)) is not ended
 
 
 MOVE = {"service": None, "from": "nat-a", "to": "nat-b", "holder": "nat-a"}

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The part of evernat.aws.trial that selects an AMI, for instances launched from hosts_image.
-- name: Choose the AMI of client and server
+- name: Choose the AMI of the test instances
   hosts: localhost
   connection: local
   gather_facts: false

@@ -14,13 +14,13 @@
     __trial_image_id: "{{ image }}"
     __trial_places: [{subnet_id: "{{ provision_subnet_id }}", home: ""}]
   tasks:
-    - name: Start client and server
+    - name: Start the test instances
       ansible.builtin.include_role:
         name: evernat.aws.trial
         tasks_from: start
         rolespec_validate: false
 
-    - name: Ask EC2 what its documentation leaves open
+    - name: Probe undocumented EC2 behavior
       evernat.aws.trial_questions:
         subnet_id: "{{ provision_subnet_id }}"
         tags: {"evernat:trial": nat}

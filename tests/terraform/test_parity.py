@@ -97,8 +97,11 @@ def test_security_groups_have_the_rules_of_site(root: Deployment, label: str, mo
     )
     wanted = wanted_by_site(case)
     expected = {
-        hosts: [*security_groups.of_hosts(wanted, ADMINS), *([security_groups.TUNNEL] if len(case.zones) > 1 else [])],
-        nat: security_groups.of_interface(wanted, hosts, [VPC_CIDR, SECONDARY_CIDR], []),
+        hosts: [
+            *security_groups.host_rules(wanted, ADMINS),
+            *([security_groups.TUNNEL] if len(case.zones) > 1 else []),
+        ],
+        nat: security_groups.interface_rules(wanted, hosts, [VPC_CIDR, SECONDARY_CIDR], []),
     }
     for group_id, rules in expected.items():
         found = {
@@ -131,8 +134,8 @@ def permissions(document: dict[str, Any]) -> set[tuple[str, str]]:
 @pytest.mark.parametrize("label", CASES)
 def test_policy_allows_the_actions_of_site(root: Deployment, label: str) -> None:
     case = CASES[label]
-    objects = iam_policy.Objects(["eni-1"], ["eipalloc-1"], ["rtb-1"], ["nat-a"]).named("arn:aws:ec2:eu-west-1:1:")
-    create = iam_policy.to_move_services if len(case.zones) > 1 else iam_policy.to_move_interface
+    objects = iam_policy.Resources(["eni-1"], ["eipalloc-1"], ["rtb-1"], ["nat-a"]).as_arns("arn:aws:ec2:eu-west-1:1:")
+    create = iam_policy.per_zone_policy if len(case.zones) > 1 else iam_policy.shared_eni_policy
     of_site = permissions(create(wanted_by_site(case), objects))
     of_module = permissions(json.loads(root.state(label)["aws_iam_role_policy.hosts"]["policy"]))
     assert of_module - HARMLESS == (of_site - ONLY_SITE - HARMLESS) | ONLY_MODULE

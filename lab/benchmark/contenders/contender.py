@@ -18,7 +18,7 @@ from lab.hosts.wait import wait_until
 from lab.lab import Lab, LabError
 from lab.vpc.traffic import Traffic, TrafficError
 from plugins.module_utils._traffic.record import Record
-from plugins.module_utils._traffic.waiting import patience
+from plugins.module_utils._traffic.waiting import recovery_timeout
 
 START_LIMIT = 30.0  # seconds for traffic to flow
 TAKEOVER_LIMIT = 240.0  # seconds until a contender counts as one that does not come back
@@ -88,14 +88,14 @@ def measure(contender: Contender, fault: str, record: Path) -> dict[str, Any]:
         moment = _make(contender, fault, before)
         flowing = traffic.wait_until_flowing(time.monotonic() + TAKEOVER_LIMIT, since=moment, probes=20)
         with contextlib.suppress(TrafficError):  # a flow that never comes back is told as dead by the record
-            traffic.wait_for_flows(time.monotonic() + patience(flowing - moment), since=flowing)
+            traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - moment), since=flowing)
         after = contender.holder()
         failed = contender.failed_starts(moment)
         return {**seen(traffic.stop(), moment), "moved": after != before, "failed_starts": failed}
 
 
 def _make(contender: Contender, fault: str, holder: str) -> float:
-    """Make the fault, and wait until what follows from it has happened. Returns its moment."""
+    """Inject the fault, and wait until what follows from it has happened. Returns its moment."""
     lab = contender.lab
     if fault == POWER_CUT:
         moment = lab.power_cut(holder)

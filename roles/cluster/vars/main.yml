@@ -173,7 +173,7 @@ __cluster_questions:
   managed_by: "{{ __cluster_wanted.managed_by }}"
   # The health check, and the seconds to wait for transient problems to clear, for example after a boot or a failover.
   status: {argv: ["{{ __cluster_command }}", status, --json]}
-  patience: "{{ cluster_timeout | int / 4 }}"
+  settle_seconds: "{{ cluster_timeout | int / 4 }}"
   commands: >-
     {{ {'clients': __cluster_client_probe, 'data_path': {'argv': [cluster_data_path, 'check']}}
        | combine({'fencing': __cluster_fencing_probe} if __cluster_wanted.fencing == 'aws' else {}) }}

@@ -14,9 +14,9 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "NAT pair {{ $labels.pair }}{{ with $labels.home }}, clients of {{ . }}{{ end }}: {{ $labels.kind }}"
+          summary: "NAT cluster {{ $labels.pair }}{{ with $labels.home }}, clients of {{ . }}{{ end }}: {{ $labels.kind }}"
           description: >-
-            The clients of {{ or $labels.home $labels.pair }} have no NAT, or may lose it at any moment. `sudo evernat status` on its hosts shows what is
+            The clients of {{ or $labels.home $labels.pair }} have no NAT, or may lose it at any moment. `sudo evernat status` on its instances shows what is
             wrong and what to do.
 
       # The delay keeps a reboot during an upgrade from raising an alert.
@@ -26,17 +26,17 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "NAT pair {{ $labels.pair }}{{ with $labels.home }}, clients of {{ . }}{{ end }}: {{ $labels.kind }}"
+          summary: "NAT cluster {{ $labels.pair }}{{ with $labels.home }}, clients of {{ . }}{{ end }}: {{ $labels.kind }}"
           description: >-
-            {{ $labels.pair }} is degraded, or its next failover is at risk. `sudo evernat status` on its hosts shows what is wrong and what to do.
+            {{ $labels.pair }} is degraded, or its next failover is at risk. `sudo evernat status` on its instances shows what is wrong and what to do.
 
       - alert: EvernatMoved
         expr: time() - max by (pair, home) (evernat_last_move_timestamp_seconds) < 300
         labels:
           severity: info
         annotations:
-          summary: "NAT pair {{ $labels.pair }}: {{ with $labels.home }}the clients of {{ . }} have{{ else }}the interface has{{ end }} moved"
-          description: "Another host has served {{ or $labels.home $labels.pair }} for less than five minutes. `sudo evernat status` there shows why."
+          summary: "NAT cluster {{ $labels.pair }}: {{ with $labels.home }}the clients of {{ . }} have{{ else }}the floating ENI has{{ end }} moved"
+          description: "Another instance has been active for {{ or $labels.home $labels.pair }} for less than five minutes. `sudo evernat status` there shows why."
 
       # A node with stale metrics raises none of the alerts above. A node that fails completely is reported by its peer.
       - alert: EvernatSilent
@@ -45,5 +45,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "NAT pair {{ $labels.pair }}: {{ $labels.instance }} no longer updates its metrics"
+          summary: "NAT cluster {{ $labels.pair }}: {{ $labels.instance }} no longer updates its metrics"
           description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on {{ $labels.instance }} shows why."

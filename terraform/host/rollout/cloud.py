@@ -13,7 +13,7 @@ from xml.etree.ElementTree import Element
 
 from _evernat_core.api import ApiError
 from evernat.aws import session
-from evernat.aws.boto_format import described
+from evernat.aws.boto_format import from_xml
 from evernat.aws.imds import Metadata
 from evernat.resources.eip import association
 from rollout.clients import Vpc
@@ -27,9 +27,9 @@ class Cloud:
     def __init__(self, region: str, instance_id: str) -> None:
         metadata = Metadata()
         self._instance_id = instance_id
-        self._ec2 = session.to_ec2(region, metadata=metadata)
-        self._scaling = session.to_service("autoscaling", region, metadata)
-        self._stacks = session.to_service("cloudformation", region, metadata)
+        self._ec2 = session.ec2_client(region, metadata=metadata)
+        self._scaling = session.service_client("autoscaling", region, metadata)
+        self._stacks = session.service_client("cloudformation", region, metadata)
 
     def vpc(self, vpc_id: str) -> Vpc:
         return Vpc(
@@ -115,7 +115,7 @@ class Cloud:
         asked, found = {"Action": action, "Filter.1.Name": name, "Filter.1.Value.1": value}, []
         while True:
             answer = self._ec2.ask(asked, CALL_SECONDS)
-            found += [described(item) for item in answer.iterfind(f"./{{*}}{result}/{{*}}item")]
+            found += [from_xml(item) for item in answer.iterfind(f"./{{*}}{result}/{{*}}item")]
             token = answer.findtext("./{*}nextToken")
             if not token:
                 return found

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from plugin_utils._pair.model import host_vars
+from plugin_utils._router_plan import NODE_IDS
 from rollout.model import Json, Layout
 
 
@@ -32,12 +33,10 @@ def arrange(nodes: Sequence[Json], previous: Layout) -> list[Json]:
 
 def _keep_ids(nodes: Sequence[Json], previous: Layout) -> list[Json]:
     """Add the node IDs. A new node avoids the ID of one that is being removed, which Pacemaker still has cached."""
-    owners = {
-        number: name for name, found in _ids(previous).items() for number in host_vars.NODE_IDS if number == found
-    }
+    owners = {number: name for name, found in _ids(previous).items() for number in NODE_IDS if number == found}
     present = {node["name"] for node in nodes}
     kept = {name: number for number, name in owners.items() if name in present}
-    free = sorted({*host_vars.NODE_IDS} - {*kept.values()}, key=lambda number: (number in owners, number))
+    free = sorted({*NODE_IDS} - {*kept.values()}, key=lambda number: (number in owners, number))
     return [{**node, "node_id": kept.get(node["name"]) or free.pop(0)} for node in nodes]
 
 

@@ -57,7 +57,7 @@ def move(word, mark):
     """`share`: a planned move begins, for the data path; `keep`: it is over."""
     from evernat.resources.eip import mirror
 
-    getattr(mirror, word)(int(mark))
+    {"share": mirror.enable, "keep": mirror.disable}[word](int(mark))
 
 
 def watch(seconds):
@@ -70,7 +70,7 @@ def watch(seconds):
     part = FastPath(lambda: "eni", tell_router, lambda *_unused, **_values: None)
     end = time.monotonic() + float(seconds)
     while time.monotonic() < end:
-        part.work(True)
+        part.tick(True)
         time.sleep(INTERVAL)
 
 

@@ -24,7 +24,7 @@ from evernat.replication.commit import Commit
 from evernat.replication.conntrackd import run_in_background
 from evernat.resources import start as resources_start
 from evernat.resources.eni.agent import AGENT as ENI
-from evernat.resources.eni.mover import Interface
+from evernat.resources.eni.mover import EniMover
 from evernat.util.deadline import Deadline
 from evernat.watcher import daemon, heartbeat
 from evernat.watcher.agent import AGENT as WATCH
@@ -32,7 +32,7 @@ from evernat.watcher.agent import AGENT as WATCH
 SECONDS = 60.0
 
 
-class Plugged(Interface):
+class Plugged(EniMover):
     """The interface's link waits in the VPC's network."""
 
     def is_ours(self):
@@ -41,9 +41,6 @@ class Plugged(Interface):
     def take(self, fenced, until):
         subprocess.run(["ip", "-n", "vpc", "link", "set", "eni", "netns", str(os.getpid())], check=True)
         return SimpleNamespace(previous_instance_id=None, forced=False, phases={})
-
-    def told(self):
-        return {}
 
 
 def log(level, **fields):

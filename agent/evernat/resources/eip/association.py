@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 STRANGER = "it was moved to an address outside this cluster"
 # Results of next_step(): already associated here, take it over, read it again, lost the race.
 # The values appear in the debug log as the field `step`.
-HERE, TAKE, REREAD, LOST = "here", "take", "look again", "lost"
+HERE, TAKE, REREAD, LOST = "here", "take", "read again", "lost"
 
 
 class Association:

@@ -23,7 +23,6 @@ from typing import Any
 Raw = Mapping[str, Any]
 
 FIRST_MARK = 70  # firewall mark for the client packets of the first service; further services count up
-NODE_IDS = range(1, 33)  # valid values of a node's node_id
 # Keys of an entry in `nodes`. The ENI, egress IP and client keys apply only to the per-zone topology.
 NODE_KEYS = ("name", "address", "second_address", "instance_id", "zone", "node_id")
 INTERFACE_KEYS = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
