@@ -100,7 +100,9 @@ def _neighbours(settings: Settings, node_ids: Mapping[str, int]) -> list[dict[st
     ]
 
 
-def _neighbour(link: int, services: Sequence[Settings], settings: Settings, node_ids: Mapping[str, int]) -> dict[str, Any]:
+def _neighbour(
+    link: int, services: Sequence[Settings], settings: Settings, node_ids: Mapping[str, int]
+) -> dict[str, Any]:
     first = services[0] if services else {}
     address = first.get("peer") or settings["sync_peer"]
     own = {cidr for service in services for cidr in service["client_cidrs"]}
