@@ -4,20 +4,53 @@
 
 from __future__ import annotations
 
+import json
 import re
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from fnmatch import fnmatchcase
 from typing import Any
 
 import pytest
 from tofu import Tofu, copy_example, take_readmes_block, tofu
 
+from lab import ROOT
 from lab.aws import Aws, InterfaceRecord
 from lab.aws.access import client
+from lab.aws.calls import Call
 
 pytestmark = pytest.mark.usefixtures("installed")
 LARGEST_USER_DATA = 16384  # bytes, which EC2 takes
+# Calls for the example's VPC, and those with which these tests simulate a failure.
+NOT_OF_THE_MODULE = re.compile(
+    r"ec2:(\w+(Vpc|Subnet|RouteTable|InternetGateway)|AttachNetworkInterface|TerminateInstances)"
+)
+# IAM's names for the S3 calls that the emulator logs with a subresource.
+S3_ACTIONS = {
+    "CreateBucket?lifecycle": "PutLifecycleConfiguration",
+    "CreateBucket?policy": "PutBucketPolicy",
+    "CreateBucket?publicAccessBlock": "PutBucketPublicAccessBlock",
+    "CreateBucket?versioning": "PutBucketVersioning",
+    "DeleteBucket?lifecycle": "PutLifecycleConfiguration",
+    "DeleteBucket?policy": "DeleteBucketPolicy",
+    "DeleteBucket?publicAccessBlock": "PutBucketPublicAccessBlock",
+    "GetObject?tagging": "GetObjectTagging",
+    "ListBucket?accelerate": "GetAccelerateConfiguration",
+    "ListBucket?acl": "GetBucketAcl",
+    "ListBucket?cors": "GetBucketCORS",
+    "ListBucket?encryption": "GetEncryptionConfiguration",
+    "ListBucket?lifecycle": "GetLifecycleConfiguration",
+    "ListBucket?logging": "GetBucketLogging",
+    "ListBucket?object-lock": "GetBucketObjectLockConfiguration",
+    "ListBucket?policy": "GetBucketPolicy",
+    "ListBucket?publicAccessBlock": "GetBucketPublicAccessBlock",
+    "ListBucket?replication": "GetReplicationConfiguration",
+    "ListBucket?requestPayment": "GetBucketRequestPayment",
+    "ListBucket?versioning": "GetBucketVersioning",
+    "ListBucket?versions": "ListBucketVersions",
+    "ListBucket?website": "GetBucketWebsite",
+}
 
 
 @pytest.fixture(scope="module")
@@ -135,3 +168,21 @@ def test_nothing_is_left_at_the_end(aws: Aws, endpoint: str, example: Tofu) -> N
     assert ec2.describe_launch_templates()["LaunchTemplates"] == []
     assert s3.list_buckets()["Buckets"] == []
     assert iam.list_roles()["Roles"] == []
+
+
+def iam_action(call: Call) -> str:
+    """Return the IAM action that a call needs. Raise KeyError for an unknown S3 subresource."""
+    if "?" in call.action:
+        return f"s3:{S3_ACTIONS[call.action]}"
+    is_versioned = call.service == "s3" and "VersionId" in call.params
+    return f"{call.service}:{call.action}{'Version' if is_versioned else ''}"
+
+
+@pytest.mark.usefixtures("example")
+def test_the_documented_policy_has_an_action_for_each_call_of_the_provider(aws: Aws) -> None:
+    [policy] = re.findall(r"^```json\n(.*?)^```$", (ROOT / "docs/terraform-reference.md").read_text(), re.M | re.S)
+    allowed = [action for statement in json.loads(policy)["Statement"] for action in statement["Action"]]
+    called = {iam_action(call) for call in aws.calls.since() if call.host == "operator"}
+    needed = {action for action in called if not NOT_OF_THE_MODULE.fullmatch(action)}
+    assert {"ec2:CreateRoute", "s3:PutBucketPolicy", "cloudformation:CreateStack"} <= needed
+    assert {action for action in needed if not any(fnmatchcase(action, pattern) for pattern in allowed)} == set()
