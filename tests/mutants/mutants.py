@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes each mutant of mutants.yml in a copy of the checkout, and has its test notice it: `tests/run mutants`.
+"""Apply each mutant in mutants.yml to a copy of the checkout and check that its test fails: `tests/run mutants`.
 
-`python tests/mutants/mutants.py WORD...` plays those whose text, file or test has one of these words.
+`python tests/mutants/mutants.py WORD...` runs only the mutants whose entry contains one of the words.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ def load() -> list[dict[str, str]]:
     return yaml.safe_load(Path(__file__).with_suffix(".yml").read_text())
 
 
-def make(mutant: dict[str, str], text: str) -> str:
-    """The file's text with the mutant."""
+def mutate(mutant: dict[str, str], text: str) -> str:
+    """Return `text` with the mutant applied. Raise ValueError unless its `old` snippet occurs exactly once."""
     times = text.count(mutant["old"])
     if times != 1:
         raise ValueError(
-            f"{mutant['file']} has {times} times, not once: {mutant['old']!r}. The mutant: {mutant['mutant']}"
+            f"{mutant['old']!r} occurs {times} times in {mutant['file']}, expected once. Mutant: {mutant['mutant']}"
         )
     return text.replace(mutant["old"], mutant["new"])
 
@@ -41,35 +41,34 @@ def run_tests(copy: Path, *tests: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=copy, env=environment, **options)
 
 
-def notices(copy: Path, mutant: dict[str, str]) -> bool:
+def is_detected(copy: Path, mutant: dict[str, str]) -> bool:
     file = copy / mutant["file"]
-    sound = file.read_text()
-    file.write_text(make(mutant, sound))
+    original = file.read_text()
+    file.write_text(mutate(mutant, original))
     try:
-        return (
-            run_tests(copy, mutant["test"]).returncode == 1
-        )  # others than 1: there is no such test, or it can't be run
+        # Only exit code 1 is a test failure. Higher codes mean that the test is missing or could not run.
+        return run_tests(copy, mutant["test"]).returncode == 1
     except subprocess.TimeoutExpired:
         return False
     finally:
-        file.write_text(sound)
+        file.write_text(original)
 
 
 def main(words: list[str]) -> int:
     mutants = [mutant for mutant in load() if any(word in str(mutant) for word in words or [""])]
     with tempfile.TemporaryDirectory(prefix="evernat-mutants-") as folder:
         copy = Path(folder)
-        copy.chmod(0o755)  # a test's process may be another user's
+        copy.chmod(0o755)  # a test may run a process as another user
         subprocess.run(f"git ls-files -z | xargs -0 cp --parents -t '{copy}'", shell=True, cwd=ROOT, check=True)
-        sound = run_tests(copy, *sorted({mutant["test"] for mutant in mutants}))
-        if sound.returncode:
-            print(f"Without any mutant:\n{sound.stdout}{sound.stderr}")
+        baseline = run_tests(copy, *sorted({mutant["test"] for mutant in mutants}))
+        if baseline.returncode:
+            print(f"The tests fail without any mutant:\n{baseline.stdout}{baseline.stderr}")
             return 1
         missed = 0
         for mutant in mutants:
-            noticed = notices(copy, mutant)
-            missed += not noticed
-            print(f"{'noticed' if noticed else 'MISSED '} {mutant['mutant']}", flush=True)
+            detected = is_detected(copy, mutant)
+            missed += not detected
+            print(f"{'detected' if detected else 'MISSED  '} {mutant['mutant']}", flush=True)
     print(f"{len(mutants)} mutants, {missed} missed")
     return int(missed > 0)
 
