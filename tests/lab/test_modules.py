@@ -448,7 +448,7 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     assert pair["routes"] == [{"route_table_id": table, "destination_cidr_block": "0.0.0.0/0"}]
     assert pair["policies"] == {}  # these hosts have no role
     assert none["failed"] is True
-    assert "there is no pair 'nobody'" in none["msg"]
+    assert "there is no cluster 'nobody'" in none["msg"]
 
     nowhere = dict.fromkeys(("Vpcs", "Subnets", "InstanceTypes", "Images", "KeyPairs", "private_ips"), ())
     mark = aws.aws.calls.mark()

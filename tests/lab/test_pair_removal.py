@@ -154,8 +154,8 @@ def test_it_tells_first_what_goes_and_check_mode_changes_nothing(pair: Pair) -> 
     first, second = pair.hosts
     assert told["changed"]
     assert told["goes"] == [
-        f"default route of {pair.tables[0]}: these clients have no internet then",
-        f"Elastic IP {address['PublicIp']}, for good",
+        f"default route of {pair.tables[0]}: these clients lose internet access",
+        f"Elastic IP {address['PublicIp']}, permanently",
         f"instances nat-a ({first}) and nat-b ({second})",
         f"network interface {pair.interfaces[0]} ({pair.aws.interface(pair.interfaces[0])['PrivateIpAddress']})",
         "security group nat-hosts, security group nat-nat, IAM role nat-eu-west-1 and instance profile nat-eu-west-1",
@@ -173,7 +173,7 @@ def protect(attribute: str) -> Callable[[Pair], str]:
 def forbid(action: str) -> Callable[[Pair], str]:
     def act(pair: Pair) -> str:
         pair.aws.aws.faults.add(Fault("error", action=action, code="UnauthorizedOperation", status=403))
-        return f"you lack the right ec2:{action} for "
+        return f"you lack the IAM permission ec2:{action} for "
 
     return act
 
@@ -187,19 +187,19 @@ def name_address(pair: Pair) -> str:
 
 def borrow_group(pair: Pair) -> str:
     (other,) = pair.aws.launch(SecurityGroupIds=[pair.groups["nat-hosts"]])
-    return f"of {other} has the pair's security group {pair.groups['nat-hosts']} (nat-hosts)"
+    return f"of {other} has the cluster's security group {pair.groups['nat-hosts']} (nat-hosts)"
 
 
 def name_group_in_a_rule(pair: Pair) -> str:
     other = pair.aws.ec2.create_security_group(GroupName="web", Description="x", VpcId=pair.aws.vpc)["GroupId"]
     rule = {"IpProtocol": "-1", "UserIdGroupPairs": [{"GroupId": pair.groups["nat-nat"]}]}
     pair.aws.ec2.authorize_security_group_ingress(GroupId=other, IpPermissions=[rule])
-    return f"a rule of {other} (web) names one of the pair's security groups"
+    return f"a rule of {other} (web) references one of the cluster's security groups"
 
 
 def borrow_profile(pair: Pair) -> str:
     (other,) = pair.aws.launch(IamInstanceProfile={"Name": "nat-eu-west-1"})
-    return f"{other} has the pair's instance profile"
+    return f"{other} has the cluster's instance profile"
 
 
 @pytest.mark.parametrize(
@@ -369,8 +369,8 @@ def test_others_in_its_own_vpc_are_named(own_network: Pair) -> None:
     mark = aws.aws.calls.mark()
     with pytest.raises(Failure) as caught:
         remove(aws)
-    others = f"{aws.primary(client)} of {client}, {subnet} and {endpoint['VpcEndpointId']} of others"
-    assert f"{aws.vpc}, which goes with the pair, has {others}" in str(caught.value)
+    others = f"{aws.primary(client)} of {client}, {subnet} and {endpoint['VpcEndpointId']}"
+    assert f"{aws.vpc}, which is deleted with the cluster, still contains {others}." in str(caught.value)
     assert writes(aws, mark) == []
 
 

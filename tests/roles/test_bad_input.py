@@ -41,7 +41,7 @@ MISREAD = {
 }
 REFUSED_BY_AWS = {
     "provision_elastic_ips": ("eipalloc-1,eipalloc-2", "provision_elastic_ips names 2"),
-    "provision_public_key": ("AAAA", "provision_public_key is no public key"),
+    "provision_public_key": ("AAAA", "provision_public_key is not a public key"),
     "provision_image_owner": (
         1402433619,
         "provision_image_owner is 1402433619: it must be the 12 digits of an account, in quotes",
@@ -56,7 +56,7 @@ REFUSED_BY_AWS = {
     ),
     "provision_tags": (
         {"Note": "team (net), 24/7", "aws:x": "y"},
-        "provision_tags: aws:x, team (net), 24/7: AWS takes letters",
+        "provision_tags: aws:x, team (net), 24/7: AWS allows letters",
     ),
 }
 
@@ -205,14 +205,14 @@ ACCOUNT: tuple[tuple[tuple[Changes, ...], tuple[str, ...]], ...] = (
     (
         (another_pairs_route, fixed(provision_eni_ip="10.0.7.7")),
         (
-            "the interface of the pair old (a pair cannot be renamed). Set",
+            "the ENI of the cluster old (a cluster cannot be renamed). Set",
             "10.0.7.7 is outside the subnet 10.0.1.0/24.",
         ),
     ),
     (
         (public_table, fixed(provision_instance_type="t4g.small", provision_image_id=DEBIAN_13_AMI)),
         (
-            "If its 0.0.0.0/0 led to the interface, the hosts could not reach the internet.",
+            "If its 0.0.0.0/0 pointed to the cluster, the nodes could not reach the internet.",
             "(10.0.2.0/24) gets its default route from rtb-",
             "and is in none of provision_client_cidrs (10.0.22.0/24): its machines would have no internet.",
             "and t4g.small runs arm64.",
@@ -221,7 +221,7 @@ ACCOUNT: tuple[tuple[tuple[Changes, ...], tuple[str, ...]], ...] = (
     (
         (private_subnet, fixed(provision_instance_type="t4g.small", provision_image_name="debian-13-amd64-*")),
         (
-            "is no public subnet: its route table",
+            "is not a public subnet: its route table",
             "has no route for 0.0.0.0/0",
             "a name like debian-13-amd64-* (provision_image_name) and runs on t4g.small in eu-west-1.",
         ),
@@ -233,7 +233,7 @@ ACCOUNT: tuple[tuple[tuple[Changes, ...], tuple[str, ...]], ...] = (
             "an interface of a t3.small (provision_instance_type) has 4 private addresses at most.",
         ),
     ),
-    ((twins,), ("More than one object has the tag evernat:pair=twins",)),
+    ((twins,), ("More than one resource has the tag evernat:pair=twins",)),
 )
 
 

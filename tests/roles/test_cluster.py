@@ -83,9 +83,7 @@ def words(run: PlaybookRun) -> str:
     return " ".join(run.output.split())
 
 
-@pytest.mark.parametrize(
-    ("host", "told"), [("nat-a", "serves the interface."), ("nat-b", "could take the interface from nat-a.")]
-)
+@pytest.mark.parametrize(("host", "told"), [("nat-a", "is active."), ("nat-b", "is the standby for nat-a.")])
 def test_verify_finds_a_sound_pair_sound(play: Play, host: str, told: str) -> None:
     run = play("verify", SOUND, host)
     assert run.rc == 0, run.output
@@ -96,8 +94,8 @@ def test_verify_finds_a_sound_pair_sound(play: Play, host: str, told: str) -> No
 def test_verify_fails_for_each_trouble_in_the_judges_words(play: Play) -> None:
     run = play("verify", {**SOUND, "evernat": said(trouble("maintenance", ""), trouble("host-standby", "nat-b"))})
     assert run.rc != 0
-    assert "nat-a: the pair is maintenance. To end that: mend maintenance." in words(run)
-    assert "nat-a: nat-b is host-standby. To end that: mend host-standby." in words(run)
+    assert "nat-a: the pair is maintenance. Fix: mend maintenance." in words(run)
+    assert "nat-a: nat-b is host-standby. Fix: mend host-standby." in words(run)
 
 
 @pytest.mark.parametrize("entry", ["verify", "check_forwarding"])
@@ -107,7 +105,7 @@ def test_a_host_that_would_not_forward_is_named_before_a_client_asks(play: Play,
     traces = f"if [ $1 = trace ]; then echo '{json.dumps([blocked])}'; exit 2; fi"
     run = play(entry, {**SOUND, "evernat": f"{traces}\n{said()}"})
     assert run.rc != 0
-    assert "nat-a: a chain drops them. To end that: remove it." in words(run)
+    assert "nat-a: a chain drops them. Fix: remove it." in words(run)
 
 
 def test_updates_that_wait_are_no_fault(play: Play) -> None:
@@ -141,15 +139,15 @@ def test_what_passes_by_itself_is_given_the_time_to(play: Play, tmp_path: Path) 
 def test_verify_says_when_the_judge_does_not_answer(play: Play) -> None:
     run = play("verify", {**SOUND, "evernat": "echo no such file >&2; exit 127"}, cluster_timeout=8)
     assert run.rc != 0
-    assert "nat-a: `evernat status` does not know the pair. no such file" in words(run)
+    assert "nat-a: `evernat status` could not read the cluster state. no such file" in words(run)
 
 
 def test_verify_says_when_the_slow_check_may_not_look(play: Play) -> None:
     denied = "echo ocf-exit-reason:not authorized to perform ec2:DescribeRouteTables >&2; exit 1"
     run = play("verify", {**SOUND, "resource.d/evernat/watch": denied})
     assert run.rc != 0
-    assert "may not, or cannot, attach" not in words(run)
-    assert "nat-a: may not, or cannot, check the interface in EC2: ocf-exit-reason:not authorized" in words(run)
+    assert "is not permitted or not able to attach" not in words(run)
+    assert "nat-a: is not permitted or not able to check the ENI in EC2: ocf-exit-reason:not authorized" in words(run)
 
 
 @pytest.mark.parametrize("former", ["input", "check_settings"])
@@ -178,7 +176,7 @@ def test_verify_asks_whether_this_host_may_fence(play: Play, tmp_path: Path) -> 
     agent = {"fence_evernat_gone": f"cat >{tmp_path}/options"}
     run = play("verify", {**SOUND, **agent}, **FENCED, __cluster_fence_agent=str(tmp_path / "fence_evernat_gone"))
     assert run.rc == 0, run.output
-    assert "nat-a: may fence the other host." in run.output
+    assert "nat-a: may fence the other node." in run.output
     told = (tmp_path / "options").read_text().split()
     assert told == ["action=monitor", "region=eu-west-1", "hosts=i-0aaaaaaaaaaaaaaaa,i-0bbbbbbbbbbbbbbbb"]
 
@@ -188,7 +186,7 @@ def test_verify_says_when_this_host_may_not_fence(play: Play, tmp_path: Path) ->
     agent = {"fence_evernat_gone": f"cat >/dev/null; {denied}"}  # whoever leaves its input unread may be killed by it
     run = play("verify", {**SOUND, **agent}, **FENCED, __cluster_fence_agent=str(tmp_path / "fence_evernat_gone"))
     assert run.rc != 0
-    assert "nat-a: may not, or cannot, fence the other host" in words(run)
+    assert "nat-a: is not permitted or not able to fence the other node" in words(run)
     assert "not authorized to perform ec2:StopInstances" in words(run)
 
 
@@ -199,7 +197,7 @@ def test_verify_says_when_this_host_may_not_fence(play: Play, tmp_path: Path) ->
             {"cluster_endpoint": "https://ec2.example"},
             "cluster_endpoint is https://ec2.example, and cluster_fencing is aws",
         ),
-        ({"cluster_wait_for_all": False}, "a host that boots alone would fence the other one, which may serve."),
+        ({"cluster_wait_for_all": False}, "a node that boots alone would fence the other one, which may be active."),
         ({"cluster_fencing_delay": 2}, "cluster_fencing_delay is 2: it must be from 3 to 60 seconds"),
         ({"cluster_fencing_timeout": 30}, "cluster_fencing_timeout is 30: it must be from 60 to 3600 seconds"),
         ({"cluster_fencing": "yes please"}, "cluster_fencing is yes please: it must be none or aws."),

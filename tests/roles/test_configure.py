@@ -22,7 +22,7 @@ REFUSED = {
     ),
     "no MAC address": (
         "existing-zones.yml", 'mac_address: "06:00:00:00:00:02"', "mac_address:",
-        "cluster_nodes: nat-b has no mac_address. Add what EC2 shows.",
+        "cluster_nodes: nat-b has no mac_address. Add the values from EC2.",
     ),
     "a host that the pair lacks": (
         "existing-zones.yml", "    nat-b: {", "    nat-c: {",

@@ -135,11 +135,11 @@ REFUSED: dict[str, tuple[dict[str, Any], str]] = {
     ),
     "half a second link": (
         {"cluster_nodes": nodes({"nat-a": "10.0.3.10"})},
-        "Given are nat-a: 10.0.1.10 and 10.0.3.10; nat-b: 10.0.1.11 and none.",
+        "Found nat-a: 10.0.1.10 and 10.0.3.10; nat-b: 10.0.1.11 and none.",
     ),
     "a second link that is the first": (
         {"cluster_nodes": nodes({"nat-a": "10.0.1.10", "nat-b": "10.0.1.11"})},
-        "for a second link, all hosts need a second_address, and all addresses must be different.",
+        "for a second link, all nodes need a second_address, and all addresses must be different.",
     ),
     "a second link without an interface": (
         {"cluster_nodes": nodes(SECOND), "ansible_facts": {"all_ipv4_addresses": ["10.0.1.10"]}},
@@ -147,7 +147,7 @@ REFUSED: dict[str, tuple[dict[str, Any], str]] = {
     ),
     "a second link nowhere": (
         {"cluster_nodes": nodes({**SECOND, "nat-b": "10.0.3.256"})},
-        "10.0.3.256 is no IPv4 address.",
+        "10.0.3.256 is not an IPv4 address.",
     ),
 }
 

@@ -82,20 +82,20 @@ def test_settings_that_keep_their_schema_are_changed_all_the_same(play: Play, tm
     refuses = f'[ "$1" != --upgrade ] || {{ echo no such schema >&2; exit 1; }}\n{COMMANDS["cibadmin"]}'
     run = play("nat_cluster", wanted(tmp_path), cibadmin=refuses)
     assert run.rc == 0, run.output
-    assert "Pacemaker's settings keep their older schema: no such schema" in words(run)
+    assert "The CIB schema could not be upgraded: no such schema" in words(run)
     assert (tmp_path / "patched").read_text().strip() == PATCH
 
 
 @pytest.mark.parametrize(
     ("commands", "said"),
     [
-        ({"cibadmin": "echo '<cib>'"}, "Pacemaker's hosts did not elect one of them within 1 s: see crm_mon -1"),
-        ({"crm_node": "echo nat-a"}, "This host did not see nat-a and nat-b within 1 s: nat-a"),
+        ({"cibadmin": "echo '<cib>'"}, "Pacemaker did not elect a DC within 1 s: see crm_mon -1"),
+        ({"crm_node": "echo nat-a"}, "This node did not see nat-a and nat-b within 1 s: nat-a"),
         (
             {"evernat": """echo '{"served": false, "troubles": [{"text": "EC2 refuses it"}]}'"""},
-            "The pair's clients were not served within 1 s. `evernat status` says: EC2 refuses it",
+            "The cluster did not provide NAT within 1 s. `evernat status` reports: EC2 refuses it",
         ),
-        ({"evernat": "echo no such file >&2; exit 127"}, "`evernat status` says: no such file"),
+        ({"evernat": "echo no such file >&2; exit 127"}, "`evernat status` reports: no such file"),
     ],
 )
 def test_a_wait_that_ends_says_what_it_waited_for(
@@ -123,6 +123,6 @@ def test_a_host_that_cannot_be_reached_is_named_with_the_usual_causes(play: Play
     more = {"ansible_connection": "ssh", "ansible_ssh_executable": str(ssh), "ansible_host": "203.0.113.9"}
     run = play("nat_host_ready", {"timeout": 1}, "-e", json.dumps(more))
     assert run.rc != 0
-    assert "nat-a could not be reached at 203.0.113.9 within 1 s. Does the host's security group let" in words(run)
-    assert "(ssh-keygen -R 203.0.113.9)? Last seen:" in words(run)
+    assert "nat-a could not be reached at 203.0.113.9 within 1 s. Does the host's security group allow" in words(run)
+    assert "(ssh-keygen -R 203.0.113.9)? Last error:" in words(run)
     assert "no route to host" in run.output

@@ -42,7 +42,7 @@ def test_check_mode_on_an_empty_account_names_what_is_missing_and_writes_nothing
     mark = site.aws.calls.mark()
     run = site.provision("--check", "--diff")
     assert site.writes(mark) == []
-    for what in ("start the instance nat-a", "start the instance nat-b", "make the interface with 10.0.1.100"):
+    for what in ("start the instance nat-a", "start the instance nat-b", "create the floating ENI with 10.0.1.100"):
         assert f"nat: would {what}" in run.output
     assert run.changed > 0
 
@@ -202,7 +202,7 @@ def test_site_puts_no_route_before_a_host_serves(site: Site) -> None:
     site.ec2.delete_route(RouteTableId=site.account.private_route_table_id, DestinationCidrBlock="0.0.0.0/0")
     mark = site.aws.calls.mark()
     run = site.play("evernat.aws.site", "--limit", "localhost", check=False, provision_put_routes=True)
-    assert "No route was put" in " ".join(run.output.split())
+    assert "No route was changed" in " ".join(run.output.split())
     assert {"CreateRoute", "ReplaceRoute"}.isdisjoint(site.writes(mark))
     assert site.provision().changed_tasks() != []
 
@@ -279,7 +279,7 @@ def test_check_mode_tells_what_would_go(site: Site) -> None:
     run = site.play("evernat.aws.teardown", "--check")
     assert run.changed == 1
     assert f"default route of {site.account.private_route_table_id}" in run.output
-    assert re.search(rf"Elastic IPs? .*{address['PublicIp']}.*, for good", run.output)
+    assert re.search(rf"Elastic IPs? .*{address['PublicIp']}.*, permanently", run.output)
     assert site.writes(mark) == []
 
 
@@ -287,7 +287,7 @@ def test_teardown_removes_the_pair_and_nothing_else(site: Site) -> None:
     mark = site.aws.calls.mark()
     run = site.play("evernat.aws.teardown")
     assert run.changed == 1
-    assert run.output.index(", for good") < run.output.index("Pausing for 10 seconds")
+    assert run.output.index(", permanently") < run.output.index("Pausing for 10 seconds")
     assert site.writes(mark)[-1] == "ReleaseAddress"
     assert site.left_of_pair() == []
     assert "0.0.0.0/0" not in routes_of(site)

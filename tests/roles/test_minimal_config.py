@@ -32,15 +32,15 @@ def ssh_from(site: Site) -> set[Any]:
         ),
         (
             {"ansible_ssh_private_key_file": "/nowhere/key"},
-            "no key that EC2 takes in /nowhere/key.pub.",
+            "no key that EC2 accepts in /nowhere/key.pub.",
         ),
         (
             {"ansible_ssh_common_args": "-J ops@192.0.2.1"},
-            "ssh reaches the hosts as your settings of ssh say. Set it to",
+            "your SSH settings may reach the hosts through a proxy. Set it to",
         ),
         (
             {"verify_egress_url": "http://127.0.0.1:1"},
-            "(verify_egress_url) did not tell the address of",
+            "(verify_egress_url) did not return the control node's public IP",
         ),
     ],
 )
@@ -53,21 +53,21 @@ def test_without_clients_nobody_needs_a_nat(site: Site) -> None:
     unused = site.ec2.create_route_table(VpcId=site.account.vpc_id)["RouteTable"]["RouteTableId"]
     mark = site.aws.calls.mark()
     run = site.provision(check=False, **THREE_VALUES, provision_route_table_ids=[unused])
-    assert_refused(site, run, mark, f"No subnet uses {unused}, so nobody would use the NAT.")
+    assert_refused(site, run, mark, f"No subnet uses {unused}, so the NAT would have no clients.")
 
 
 def test_check_mode_shows_the_plan(site: Site) -> None:
     mark = site.aws.calls.mark()
     run = site.provision("--check", **THREE_VALUES)
     assert site.writes(mark) == []
-    for step in ("make the interface with an address that EC2 chooses", "start the instance nat-a"):
+    for step in ("create the floating ENI with an address that EC2 chooses", "start the instance nat-a"):
         assert f"nat: would {step}" in run.output
 
 
 def test_site_gets_to_its_end_in_check_mode(site: Site) -> None:
     """`site` judges the description a second time, when it puts the clients' routes."""
     run = site.play("evernat.aws.site", "--check", **THREE_VALUES)
-    assert "nobody could configure the hosts" not in run.output
+    assert "Ansible could not reach the hosts" not in run.output
 
 
 def test_three_values_make_a_pair(site: Site) -> None:

@@ -41,7 +41,7 @@ def test_five_mistakes_are_told_at_once(site: Site, tmp_path: Path) -> None:
         "There is no variable provision_route_table_id. Did you mean provision_route_table_ids?",
         "There is no route table rtb-0123456789abcdef0 (provision_route_table_ids)",
         "There is no instance type t3.smal (provision_instance_type) in eu-west-1.",
-        "provision_admin_cidrs: 10.0.0.1/33 is no CIDR",
+        "provision_admin_cidrs: 10.0.0.1/33 is not a CIDR",
     )
     assert_refused(site, run, mark, *said)
     (error,) = [line for line in run.output.splitlines() if "fatal: " in line]
@@ -62,4 +62,4 @@ router_host: 10.0.0.1
     run = site_with(site, tmp_path, pair, "--check")
     assert run.rc == 0
     warned = [line for line in run.output.splitlines() if "[WARNING]" in line]
-    assert warned == ["[WARNING]: router_host is no variable of evernat.aws, and has no effect on the pair."]
+    assert warned == ["[WARNING]: router_host is not a variable of evernat.aws, and has no effect on the cluster."]

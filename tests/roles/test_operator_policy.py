@@ -131,7 +131,7 @@ def test_the_policy_is_enough_to_put_all_right(site: Site, pair: dict[str, Any],
         verified = site.play(
             "evernat.aws.verify", "--limit", "localhost", check=False, **pair, provision_elastic_ips=[brought]
         )
-    assert "Action failed: nobody serves the interface" in verified.output  # there are no hosts
+    assert "Action failed: no node serves the interface" in verified.output  # there are no hosts
 
 
 def replace_hosts(site: Site, revision: str, **more: Any) -> None:
@@ -168,7 +168,7 @@ def test_a_missing_right_of_auto_scaling_is_a_warning(site: Site, pair: dict[str
     policy = {**OPERATOR_POLICY, "Statement": [each for each in others if each["Action"]]}
     with site.user_with(policy):
         run = site.play(str(REPLACEMENT), revision="4e5f", **pair)
-    assert "because you lack the right ec2:CreateImage" in " ".join(run.output.split())
+    assert "because you lack the IAM permission ec2:CreateImage" in " ".join(run.output.split())
 
 
 def test_a_rule_is_not_described_without_the_right(site: Site, pair: dict[str, Any], brought: str) -> None:
@@ -195,7 +195,7 @@ def test_the_policy_is_enough_to_remove_the_pair(site: Site, pair: dict[str, Any
     stranger = attach_to_stranger(site)
     with site.user_with(OPERATOR_POLICY):
         refused = site.play("evernat.aws.teardown", check=False, **pair)
-        assert f"of {stranger} of others" in " ".join(refused.output.split())
+        assert f"of {stranger}." in " ".join(refused.output.split())
         assert len(site.hosts()) == 2
         site.ec2.terminate_instances(InstanceIds=[stranger])
         site.play("evernat.aws.teardown", **pair)

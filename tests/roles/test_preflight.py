@@ -104,8 +104,8 @@ REFUSED: dict[str, tuple[Any, ...]] = {
     ),
     "more clients than a group takes": (
         many_clients,
-        "The clients are 91 networks, after neighbours were merged (provision_client_cidrs), and the security group",
-        "of the interface takes 55 beside its own rules. A group takes 60 rules, by AWS's quota",
+        "There are 91 client networks after merging adjacent ones (provision_client_cidrs), and the security group",
+        "of the ENI has room for 55 besides its own rules. A group holds 60 rules, by AWS's quota",
     ),
     "Allowed AMIs": (hidden_images, "the account's settings for Allowed AMIs hide it"),
     "encryption in transit": (encryption, "enforces encryption in transit, which t3.small"),
@@ -194,7 +194,7 @@ def test_a_controller_that_may_not_log_in_is_told(
     monkeypatch.setattr(emulated.egress, "seen", "198.51.100.9")
     mark = emulated.aws.calls.mark()
     run = emulated.play("evernat.aws.site", check=False)
-    assert_refused(emulated, run, mark, "sees this controller as 198.51.100.9", "Add 198.51.100.9/32 to it.")
+    assert_refused(emulated, run, mark, "control node's public IP is 198.51.100.9", "Add 198.51.100.9/32 to it.")
     # Where a bastion is described, it is only told.
     (tmp_path / "hosts.yml").write_text(
         json.dumps({"evernat_hosts": {"vars": {"ansible_ssh_common_args": "-o ProxyJump=ops@192.0.2.1"}}})
@@ -207,7 +207,7 @@ def test_a_vpc_of_another_account_gets_all_but_its_routes(emulated: Site, monkey
     monkeypatch.setattr(emulated.aws.settings, "vpc_owner", OWNER)
     run = emulated.provision()
     eni = attach(emulated)
-    asked = f"Ask its owner to lead 0.0.0.0/0 of {emulated.account.private_route_table_id} to {eni}."
+    asked = f"Ask its owner to route 0.0.0.0/0 of {emulated.account.private_route_table_id} to {eni}."
     assert f"belongs to account {OWNER}" in run.output
     assert asked in " ".join(run.output.split())
     told = emulated.play("evernat.aws.verify", "--limit", "localhost", check=False)
@@ -232,5 +232,5 @@ def test_an_elastic_ip_that_stays_behind_is_told(emulated: Site) -> None:
     printed = " ".join(run.output.split())
     assert run.rc != 0
     assert "iam:CreateRole" in printed
-    assert f"This run got the Elastic IP {address['PublicIp']}" in printed
+    assert f"This run allocated the Elastic IP {address['PublicIp']}" in printed
     assert "which AWS charges for." in printed

@@ -52,13 +52,17 @@ def test_check_mode_says_what_it_would_do(site: Site) -> None:
     mark = site.aws.calls.mark()
     run = replace_hosts(site, "--check")
     assert site.writes(mark) == []
-    for what in ("make an image of nat-a", "make the launch template nat-b", "take nat-b into its Auto Scaling group"):
+    for what in (
+        "make an image of nat-a",
+        "create the launch template nat-b",
+        "attach nat-b to its Auto Scaling group",
+    ):
         assert f"nat: would {what}" in run.output
 
 
 def test_the_running_hosts_get_a_group_each(site: Site) -> None:
     run = replace_hosts(site)
-    assert "which takes some minutes" in run.output
+    assert "which takes a few minutes" in run.output
     members = {name: group["Instances"][0]["InstanceId"] for name, group in groups(site).items()}
     assert members == {name: host["InstanceId"] for name, host in hosts(site).items()}
     assert images(site) == ["nat-a 0a1b", "nat-b 0a1b"]

@@ -75,15 +75,15 @@ def test_hosts_that_are_not_described_in_full_are_named(zones: Site, change: Any
 
 def test_what_describes_one_interface_is_refused(zones: Site) -> None:
     run = zones.provision(check=False, **pair(zones, provision_eni_ip="10.0.1.100"))
-    assert "provision_eni_ip is for a pair with a shared interface" in " ".join(run.output.split())
+    assert "provision_eni_ip is for a cluster with a floating ENI" in " ".join(run.output.split())
 
 
 def test_check_mode_writes_nothing(zones: Site) -> None:
     mark = zones.aws.calls.mark()
     run = zones.provision("--check", "--diff", **pair(zones))
     assert zones.writes(mark) == []
-    assert "would make the interface of nat-b for its clients" in run.output
-    assert "would put an Elastic IP on the first interface of nat-b" in run.output
+    assert "would create the forwarding ENI of nat-b" in run.output
+    assert "would associate an Elastic IP with the primary ENI of nat-b" in run.output
 
 
 def test_a_quota_that_is_too_small_is_named_before_anything_is_made(zones: Site) -> None:
@@ -101,7 +101,7 @@ def test_a_quota_that_is_used_up_is_named(zones: Site) -> None:
     run = zones.provision(check=False, **pair(zones))
     zones.aws.faults.remove(fault)
     told = " ".join(run.output.split())
-    assert "EC2 gives this account no more Elastic IPs in eu-west-1, and the pair lacks 4 of 4" in told
+    assert "This account has reached its Elastic IP quota in eu-west-1, and the cluster lacks 4 of 4" in told
     assert zones.left_of_pair() == []
 
 

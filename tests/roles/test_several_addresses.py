@@ -53,7 +53,7 @@ def test_addresses_come_and_go_and_the_first_stays(site: Site) -> None:
     assert private_ips(site) == ["10.0.1.100", "10.0.1.101"]
     assert elastic_ips(site) == {"10.0.1.100": known["PublicIp"], "10.0.1.101": three["10.0.1.101"]}
     refused = site.provision("--check", check=False, provision_eni_ip_count=2)
-    assert f"has the Elastic IP {known['PublicIp']}, which was not made for the pair" in " ".join(
+    assert f"has the Elastic IP {known['PublicIp']}, which was not allocated for the cluster" in " ".join(
         refused.output.split()
     )
 

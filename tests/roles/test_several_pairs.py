@@ -80,7 +80,9 @@ def test_a_name_or_a_route_table_that_two_pairs_share_is_refused(site: Site, inv
 def test_tags_that_name_no_subnet_or_two_are_refused(site: Site, inventory: Path) -> None:
     mark = site.aws.calls.mark()
     run = play(site, inventory, str(PROVISION), "-e", '{"provision_subnet_tags": {"for": "nobody"}}', check=False)
-    wanted = f"provision_subnet_tags: for=nobody must be on exactly one in {site.account.vpc_id}, and is on none."
+    wanted = (
+        f"provision_subnet_tags: for=nobody must match exactly one resource in {site.account.vpc_id}, but matches none."
+    )
     assert wanted in " ".join(run.output.split())
     assert site.writes(mark) == []
 

@@ -60,8 +60,8 @@ def test_every_trouble_of_a_host_has_its_line(pair: Site, tmp_path: Path) -> Non
     run = verify(pair, tmp_path, **{"evernat": found, "evernat-router": "echo 'rule 1 is missing'; exit 1"})
     assert run.rc != 0
     for line in (
-        "nat-a: the pair is maintenance. To end that: mend maintenance.",
-        "nat-b: nat-b is ec2. To end that: mend ec2.",
+        "nat-a: the pair is maintenance. Fix: mend maintenance.",
+        "nat-b: nat-b is ec2. Fix: mend ec2.",
         "nat-b: the data path: rule 1 is missing",
     ):
         assert line in run.output
