@@ -37,7 +37,7 @@ CUTS_OFF = re.compile(r"the source/dest check is on|the interface has no Elastic
 # Findings that the `site` playbook does not fix, because the resource does not belong to the cluster.
 NEEDS_MANUAL_FIX = re.compile(
     r"the network ACL acl-|the route table of |are outside of vpc-|VPC Block Public Access"
-    r"|whose clients used the pair|the clients fell silent"
+    r"|whose clients used the (cluster|pair)|the clients fell silent"
 )
 
 

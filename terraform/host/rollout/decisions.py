@@ -40,7 +40,7 @@ class Decision(NamedTuple):
 
 @dataclass(frozen=True)
 class View:
-    """What an instance knows. `reports` has the instances that are alive, this one among them."""
+    """One instance's view of the cluster. `reports` has the live instances, including this one."""
 
     host: str
     reports: dict[str, Report]
