@@ -131,13 +131,13 @@ def chain(hook: str, rule: str = "", policy: str = "accept", priority: int = 10)
 @pytest.mark.parametrize(
     ("cut", "mend", "told"),
     [
-        (*chain("forward", policy="drop"), "do not leave this host: the chain 'inet other forward' drops them"),
+        (*chain("forward", policy="drop"), "do not leave this node: the chain 'inet other forward' drops them"),
         (*chain("prerouting", "tcp flags syn drop", priority=-400), "the chain 'inet other prerouting' drops them"),
         (*chain("postrouting", "tcp dport 80 drop", priority=400), "the chain 'inet other postrouting' drops them"),
-        (*chain("forward", "tcp sport 80 reject"), "clients get no answers: the chain 'inet other forward' drops them"),
+        (*chain("forward", "tcp sport 80 reject"), "clients get no replies: the chain 'inet other forward' drops them"),
         (
             "ip rule add priority 7 from 10.0.2.0/24 blackhole", "ip rule delete priority 7",
-            "the routing rule '7: from 10.0.2.0/24 blackhole' leads them elsewhere",
+            "the routing rule '7: from 10.0.2.0/24 blackhole' diverts them",
         ),
         (f"{FORWARDING}=0", f"{FORWARDING}=1", "net.ipv4.conf/eni/forwarding is 0"),
     ],
@@ -153,7 +153,7 @@ def test_it_names_who_is_in_the_way(host: Host, cut: str, mend: str, told: str) 
 
 def test_a_cut_of_half_of_the_ports_is_told(host: Host) -> None:
     """As by a network ACL. Ports are chosen at random, so nearly all connections of one look in thirty pass."""
-    seen = "of 8 connections that were begun as by a client got no answer", "no answer comes back"
+    seen = "of 8 simulated client connections got no reply", "but get no replies"
     cut, mend = chain("input", "tcp sport & 1 == 1 drop")
     host.shell(cut, host.vpc)
     try:
@@ -166,6 +166,6 @@ def test_no_answer_is_told_from_a_packet_that_stayed(host: Host) -> None:
     cut, mend = chain("input", policy="drop")
     host.shell(cut, host.vpc)
     try:
-        assert "no answer comes back" in host.trace()
+        assert "but get no replies" in host.trace()
     finally:
         host.shell(mend, host.vpc)

@@ -25,7 +25,7 @@ STATE_LIMIT = 180.0  # seconds until EC2 has stopped or started a host
 NETPLAN = "/etc/netplan/50-cloud-init.yaml"
 # With a host per zone, one shutdown in eight has Pacemaker ask a host to start what the other one serves by now.
 # The agent refuses.
-REFUSED = "that host has told EC2 that it serves"
+REFUSED = "that node has claimed it, so it is active"
 
 
 # By their zones. CI plays the reboot alone, where each host has an interface from the start.

@@ -49,7 +49,7 @@ ON_HOSTS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[Any]]
     "barred=0 on a standby": (
         on_standby(f"iptables --append {DEAF}", f"iptables --delete {DEAF}"),
         "unguarded",
-        "is 0: if the hosts lost contact, it would take the interface from",
+        "is 0: in a network partition, it would take the interface from",
     ),
     "a fail-count": (
         on_standby(

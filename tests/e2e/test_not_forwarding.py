@@ -71,7 +71,7 @@ WAYS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[None]], s
         ),
         f"'7: from {PRIVATE_CIDR} lookup 77'",
     ),
-    "a network ACL": (network_acl, "no answer comes back"),
+    "a network ACL": (network_acl, "but get no replies"),
 }  # fmt: skip
 
 

@@ -71,7 +71,7 @@ def test_a_new_key_and_token_and_fencing_disturb_nobody(pair: PairUnderTest) -> 
         pair.wait_sound()
         record = traffic.stop()
     assert KEY not in pushed.output
-    assert "may fence the other host." in pushed.output
+    assert "may fence the other node." in pushed.output
     assert pair.run(pair.holder, "sha256sum", "/etc/corosync/authkey") != before
     for instance_id in pair.lab.pair():
         assert "= 1500" in pair.run(instance_id, "corosync-cmapctl", "runtime.config.totem.token")
@@ -185,7 +185,7 @@ def test_a_host_that_ec2_knows_no_more_counts_as_fenced(pair: PairUnderTest) -> 
         return "fenced" if told.returncode == 0 else told.stderr.strip()
 
     standby, terminated = pair.standby, "i-0123456789abcdef0"
-    assert fence("fence_evernat_gone", standby) == f"not fenced: EC2 says that {standby} is running"
+    assert fence("fence_evernat_gone", standby) == f"not fenced: EC2 reports that {standby} is running"
     assert fence("fence_aws", terminated) != "fenced"
     assert fence("fence_evernat_gone", terminated) == "fenced"
 

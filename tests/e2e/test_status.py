@@ -160,5 +160,5 @@ def test_who_looks_during_a_takeover_is_told_to_wait(pair: PairUnderTest) -> Non
 
     wait_for("it is taken over", is_taken, PATIENCE, lambda: str(told[-1]))
     texts = {each["text"] for seen in told for each in seen["troubles"] if each["kind"] == "unserved"}
-    assert f"nobody serves the interface yet: {pair.name(standby)} is taking it" in texts
-    assert not any("no host may" in text for text in texts), texts
+    assert f"no node serves the interface yet: {pair.name(standby)} is taking it" in texts
+    assert not any("no node may" in text for text in texts), texts

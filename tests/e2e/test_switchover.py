@@ -22,7 +22,7 @@ def test_check_mode_says_what_would_move_and_moves_nothing(pair: PairUnderTest) 
     there, back = pair.name(pair.holder), pair.name(pair.standby)
     with pair.moves() as moves:
         run = pair.playbook("switchover", "--check", "--diff")
-    assert f"The interface would go from {there} to {back}" in run.output
+    assert f"The interface would move from {there} to {back}" in run.output
     assert moves == []
     assert pair.lab.aws.calls.mutating(mark) == []
     assert constraints(pair) == before
@@ -38,7 +38,7 @@ def test_it_moves_once_and_costs_no_connection(pair: PairUnderTest) -> None:
         record = traffic.stop()
     assert moves == [to]
     assert f"The interface went from {pair.name(pair.standby)} to {pair.name(to)}" in run.output
-    assert re.search(r"The clients were without NAT for \d+\.\d s \(.*link \d", " ".join(run.output.split()))
+    assert re.search(r"Downtime was \d+\.\d s \(.*link \d", " ".join(run.output.split()))
     assert record.survived(since=flowing) == ALL, record.died()
     assert constraints(pair) == before
 

@@ -62,5 +62,5 @@ def test_they_move_nothing_and_the_standby_takes_them(upgradable: PairUnderTest)
     assert record.lost == 0, f"{record.lost} of {record.sent} packets were lost"
     assert pair.run(standby, *VERSION).endswith("+newer")
     assert not pair.run(holder, *VERSION).endswith("+newer")
-    assert "upgrades wait for a planned move: corosync" in pair.run(holder, "evernat", "status", check=False)
+    assert "upgrades wait for a switchover: corosync" in pair.run(holder, "evernat", "status", check=False)
     pair.playbook("verify")  # the playbook `upgrade` brings them, and begins with it

@@ -122,10 +122,10 @@ DEAF = "INPUT --source 10.0.1.100 --protocol icmp --jump DROP"
 CUT_OFF = f"route {{}} blackhole {API_ADDRESS}/32"
 ANSWERS = f"iptables --table raw {{}} PREROUTING --source {CHECK_IP_ADDRESS} --jump DROP"
 TROUBLES: dict[str, tuple[Trouble, str]] = {
-    "a host is stopped": (stopped_host, "nobody could take over"),
+    "a host is stopped": (stopped_host, "no standby could take over"),
     "nobody holds the interface": (
         on_holder(target_role("--parameter-value Stopped --set-parameter"), target_role("--delete-parameter")),
-        "is attached to no host",
+        "is not attached",
     ),
     "the clients' route is gone": (missing_route, "is missing, and should lead to the interface"),
     "the interface's source/dest check is on": (
@@ -138,10 +138,10 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
     ),
     "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on 10.0.1.100"),
     "AWS tracks the flows": (tracked_flows, "AWS leaves udp untracked, and should leave tcp and udp"),
-    "a host may not attach": (no_right_to_attach, "may not do ec2:AttachNetworkInterface on arn:aws:ec2:"),
+    "a host may not attach": (no_right_to_attach, "role is denied ec2:AttachNetworkInterface on arn:aws:ec2:"),
     "a host has no way to EC2": (
         on_standby(f"ip {CUT_OFF.format('add')}", f"ip {CUT_OFF.format('del')}"),
-        "may not, or cannot, attach and detach the interface",
+        "is not permitted or not able to attach and detach the ENI",
     ),
     "the cluster is in maintenance mode": (
         on_holder(option("--update true"), option("--delete")),
