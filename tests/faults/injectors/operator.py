@@ -101,7 +101,7 @@ def commands_in(remedies: Iterable[str]) -> list[str]:
     found = [
         match
         for remedy in remedies
-        for match in re.findall(rf"\brun ((?:{'|'.join(TOOLS)}) .*?)(?= on that host|[;,:]|$)", remedy)
+        for match in re.findall(rf"\brun ((?:{'|'.join(TOOLS)}) .*?)(?= on that node|[;,:]|$)", remedy)
     ]
     return [command for command in dict.fromkeys(found) if not re.search(r"\b[A-Z]{3,}\b", command)]
 
