@@ -26,12 +26,14 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         arguments = self._task.args
-        state = self._execute_module(MODULE, arguments, task_vars=task_vars)
-        missing = state.get("missing")
-        if missing:
-            installed = self._execute_module("ansible.builtin.apt", {**APT, "name": missing}, task_vars=task_vars)
-            if installed.get("failed"):
-                return {**result, **installed}
-            state = self._execute_module(MODULE, {**arguments, "packages": []}, task_vars=task_vars)
-            state.update(changed=True, missing=missing)
-        return {**result, **state}
+        module_result = self._execute_module(MODULE, arguments, task_vars=task_vars)
+        missing_packages = module_result.get("missing")
+        if missing_packages:
+            apt_result = self._execute_module(
+                "ansible.builtin.apt", {**APT, "name": missing_packages}, task_vars=task_vars
+            )
+            if apt_result.get("failed"):
+                return {**result, **apt_result}
+            module_result = self._execute_module(MODULE, {**arguments, "packages": []}, task_vars=task_vars)
+            module_result.update(changed=True, missing=missing_packages)
+        return {**result, **module_result}

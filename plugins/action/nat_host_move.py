@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_host_move`: run a switchover with `evernat move`.
 
-The role cluster uses it. The command's report is displayed even without -v.
+The `cluster` role uses it. The command's report is displayed even without -v.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        refusal = self._task.args.get("refusal")
+        refusal = self._task.args.get("refusal")  # an error message if the role's own checks rule out a switchover
         if refusal:
             return {**result, "failed": True, "msg": refusal}
         command = [str(word) for word in self._task.args["command"]]

@@ -37,13 +37,13 @@ class ActionModule(ActionBase):
         name = variables["inventory_hostname"]
         address = variables.get("ansible_host", name)
         began = time.monotonic()
-        code, last = self._wait_for_cloud_init(began + timeout)
-        if code is None:
+        exit_code, last_error = self._wait_for_cloud_init(began + timeout)
+        if exit_code is None:
             causes = UNREACHABLE_HINT.format(address=address)
-            text = f"{name} could not be reached at {address} within {timeout} s. {causes} Last error: {last}"
+            text = f"{name} could not be reached at {address} within {timeout} s. {causes} Last error: {last_error}"
             return {**result, "failed": True, "msg": text}
-        if code not in SUCCESS_CODES:
-            outcome = "has not finished ten minutes after boot" if code == TIMEOUT_CODE else "ended with an error"
+        if exit_code not in SUCCESS_CODES:
+            outcome = "has not finished ten minutes after boot" if exit_code == TIMEOUT_CODE else "ended with an error"
             hint = "If the run fails on this host, check /var/log/cloud-init-output.log."
             result["warnings"] = [f"{name}: cloud-init {outcome}. {hint}"]
         return {**result, "changed": False, "elapsed": round(time.monotonic() - began)}

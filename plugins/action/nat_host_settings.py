@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Action plugin of `evernat.aws.nat_host_settings`: get the role variables of a node that `site` did not create.
+"""Action plugin of `evernat.aws.nat_host_settings`: get the role variables of an externally created NAT instance.
 
-For a Terraform cluster, they are read from the instance. Otherwise they come from the user's inventory.
+The playbooks use it for nodes that the `site` playbook did not create. For a Terraform cluster, the variables are read
+from the instance. Otherwise they come from the user's inventory.
 """
 
 from __future__ import annotations
@@ -37,15 +38,15 @@ class ActionModule(PairParts):
         variables = task_vars or {}
         is_terraform = "evernat_owner" in variables
         try:
-            own = self._applied(variables) if is_terraform else {}
+            node_vars = self._applied(variables) if is_terraform else {}
         except InvalidInventory as error:
             return {**result, **failure([f"{variables['inventory_hostname']}: {PATH} {error}"])}
         if is_terraform or not variables.get("cluster_managed_by"):
-            own["cluster_managed_by"] = "terraform" if is_terraform else "configure"
-        derived, problems, result["warnings"] = self.derive_variables({**variables, **own})
+            node_vars["cluster_managed_by"] = "terraform" if is_terraform else "configure"
+        derived, problems, result["warnings"] = self.derive_variables({**variables, **node_vars})
         if problems:
             return {**result, **failure([*problems, *([SOURCE_HINT] if is_terraform else [])])}
-        return {**result, "changed": False, "variables": {**own, **derived}}
+        return {**result, "changed": False, "variables": {**node_vars, **derived}}
 
     def _applied(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Read the variables that the instance last applied.

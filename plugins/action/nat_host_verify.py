@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_host_verify`: run health checks on a node and evaluate the results.
 
-The role cluster defines the checks (`questions`). The module runs them on the node and returns their output
+The `cluster` role defines the checks (`questions`). The module runs them on the node and returns their output
 (`answers`), which _host_health.py evaluates on the control node.
 """
 
@@ -26,20 +26,21 @@ class ActionModule(RoleSettings):
         settings = self.settings(variables, "cluster", (), is_inside=True)
         if settings.get("failed"):
             return {**result, **settings}
-        known = {**variables, "__cluster_wanted": settings}
-        templar = self._templar.copy_with_new_env(available_variables=known)
-        questions = templar.template(known[self._task.args["questions"]])
-        agents = {
+        # The templates of the checks read the role's validated settings from __cluster_wanted.
+        all_vars = {**variables, "__cluster_wanted": settings}
+        templar = self._templar.copy_with_new_env(available_variables=all_vars)
+        questions = templar.template(all_vars[self._task.args["questions"]])
+        dry_runs = {
             each["instance"]: _host_health.dry_run_command(each, questions["ocf"])
             for each in questions.get("agents", ())
         }
-        checks = {**questions, "agents": None, "commands": {**questions["commands"], **agents}}
+        checks = {**questions, "agents": None, "commands": {**questions["commands"], **dry_runs}}
         response = self._execute_module(module_args={"questions": checks}, task_vars=task_vars)
         if "answers" not in response:
             return {**result, **response}
         node_name = variables["inventory_hostname"]
-        others = [host for host in variables["ansible_play_hosts"] if host != node_name]
-        verdict = _host_health.evaluate(questions, response["answers"], others)
+        other_nodes = [host for host in variables["ansible_play_hosts"] if host != node_name]
+        verdict = _host_health.evaluate(questions, response["answers"], other_nodes)
         if verdict.findings:
             closing = questions.get("closing", "")
             findings = "\n".join(f"{node_name}: {finding} {closing}".rstrip() for finding in verdict.findings)
@@ -47,10 +48,10 @@ class ActionModule(RoleSettings):
         result["warnings"] = [f"{node_name}: {text}" for text in verdict.unverified]
         status_json = response["answers"].get("status", {}).get("stdout", "")
         passed = [f"{node_name}: {text}" for text in verdict.passed]
-        names, known = [node["name"] for node in settings.get("nodes", ())], variables["hostvars"]
-        can_summarize = status_json and names and all(name in known for name in names)
+        names, all_vars = [node["name"] for node in settings.get("nodes", ())], variables["hostvars"]
+        can_summarize = status_json and names and all(name in all_vars for name in names)
         summary = (
-            {"summary": _host_health.summary(json.loads(status_json), [known[name] for name in names])}
+            {"summary": _host_health.summary(json.loads(status_json), [all_vars[name] for name in names])}
             if can_summarize
             else {}
         )

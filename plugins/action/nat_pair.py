@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Action plugin of `evernat.aws.nat_pair`: create or update a cluster's AWS resources, for the role provision.
+"""Action plugin of `evernat.aws.nat_pair`: create or update a cluster's AWS resources, for the `provision` role.
 
 It validates the variables, reads the current state from AWS, builds a plan and executes it, all on the control node.
 The model, the checks and the plans are in plugin_utils/_pair. In identifiers, a cluster is called a pair.
@@ -45,10 +45,10 @@ LIMIT_HINT = "--limit {0} leaves them out: add them, as in --limit '{1},{2}-*'."
 DISCOVERY_ATTEMPTS = 5  # EC2 is eventually consistent, so a new resource may not be visible yet
 DISCOVERY_RETRY_SECONDS = 2.0
 OPTIONS = {
-    "routes": {"choices": ["with", "without", "only"]},
-    "is_served": {"type": "bool", "default": True},
+    "routes": {"choices": ["with", "without", "only"]},  # whether to change the client routes too, or only those
+    "is_served": {"type": "bool", "default": True},  # whether a node is ready for client traffic
     "egress_url": {"default": ""},
-    "has_own_way": {"type": "bool", "default": False},
+    "has_own_way": {"type": "bool", "default": False},  # whether SSH uses a bastion or a similar indirect route
     "public_key": {"default": ""},
     "key_files": {"type": "list", "elements": "str", "default": []},
 }

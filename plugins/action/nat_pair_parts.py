@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_pair_parts`: derive a node's role variables from the inventory.
 
-The playbook configure uses it for clusters whose AWS resources already exist. It runs only on the control node.
+The `configure` playbook uses it for clusters whose AWS resources already exist. It runs only on the control node.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ class ActionModule(RoleSettings):
 
     def derive_variables(self, variables: Mapping[str, Any]) -> Validated:
         """Validate the inventory, and return the derived variables with all problems and warnings."""
-        host, inventory = variables["inventory_hostname"], variables["groups"].get("evernat_hosts", [])
+        host, node_names = variables["inventory_hostname"], variables["groups"].get("evernat_hosts", [])
         validated = self.validate_role(variables, "cluster", ("router", "monitoring"), is_inside=False)
         settings = existing.normalize(validated.settings)
-        region = _regions.problem(
+        region_problem = _regions.problem(
             "cluster_region", settings.get("region", ""), _regions.known_regions(), _regions.has_endpoint
         )
-        more_problems = [region, *existing.problems(settings, host, inventory)]
+        more_problems = [region_problem, *existing.problems(settings, host, node_names)]
         problems = [*validated.problems, *_typos.additional_problems(validated.problems, more_problems)]
         if problems:
             return Validated({}, problems, validated.warnings)

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Action plugin of `evernat.aws.nat_pair_removal`: delete a cluster's AWS resources, or only those of a trial.
+"""Action plugin of `evernat.aws.nat_pair_removal`: delete a cluster's AWS resources.
 
 It calls AWS from the control node. The implementation is in plugin_utils/_pair/plan/teardown.py.
 """
@@ -16,8 +16,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown im
 
 OPTIONS = {
     "name": {"required": True},
-    "elastic_ips": {"type": "list", "elements": "str", "default": []},
-    "only_trial": {"type": "bool", "default": False},
+    "elastic_ips": {"type": "list", "elements": "str", "default": []},  # Elastic IPs to keep
+    "only_trial": {"type": "bool", "default": False},  # delete only the test resources of the `trial` playbook
     "wait_timeout": {"type": "float", "default": 600.0},
 }
 
@@ -25,8 +25,8 @@ OPTIONS = {
 class ActionModule(AwsAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        options, is_check = self.options(OPTIONS), self._task.check_mode
+        options, check_mode = self.options(OPTIONS), self._task.check_mode
         try:
-            return {**result, **self.request("", lambda apis: run(options, apis, is_check), options["wait_timeout"])}
+            return {**result, **self.request("", lambda apis: run(options, apis, check_mode), options["wait_timeout"])}
         except Refused as refused:
             return {**result, "failed": True, "msg": str(refused)}

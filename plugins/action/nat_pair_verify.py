@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_pair_verify`: compare a cluster's AWS resources with its variables.
 
-The role provision uses it. It calls AWS from the control node and changes nothing.
+The `provision` role uses it. It calls AWS from the control node and changes nothing.
 """
 
 from __future__ import annotations
@@ -21,8 +21,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import va
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 
 OPTIONS = {
+    # Route tables to skip: in a shared VPC, the owning account was asked to change them and has not yet.
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
-    "must_be_sound": {"type": "bool", "default": True},
+    "must_be_sound": {"type": "bool", "default": True},  # whether a problem fails the task
 }
 
 
@@ -31,23 +32,28 @@ class ActionModule(RoleSettings, AwsAction):
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables, options = task_vars or {}, self.options(OPTIONS)
         validated = self.pair_settings(variables)
-        wanted, problems = validated.settings, validated.problems
+        settings, problems = validated.settings, validated.problems
         result["warnings"] = validated.warnings
-        problems += _typos.additional_problems(problems, variable_checks.contradictions(wanted) if wanted else [])
+        problems += _typos.additional_problems(problems, variable_checks.contradictions(settings) if settings else [])
         if problems:
             return {**result, **failure(problems)}
         try:
-            found = self.request(wanted["region"], lambda apis: describe_pair(wanted["name"], apis))
+            resources = self.request(settings["region"], lambda apis: describe_pair(settings["name"], apis))
         except Refused as refused:
             return {**result, **failure([str(refused)])}
         except NoPair as not_found:
             outcome = failure([f"{not_found}."]) if options["must_be_sound"] else {"changed": False}
             return {**result, **outcome, "troubles": [str(not_found)], "hosts": []}
-        pair = build_pair(wanted, found, options["asked_route_table_ids"])
-        troubles, warned = pair.troubles()
+        pair = build_pair(settings, resources, options["asked_route_table_ids"])
+        troubles, warnings = pair.troubles()
         if troubles and options["must_be_sound"]:
             return {**result, **failure([*(f"{each}." for each in troubles), *filter(None, [pair.next_steps()])])}
-        result["warnings"] += warned
+        result["warnings"] += warnings
         # The tasks that add the nodes to the inventory need each node's cluster.
-        more = {"pair": variables.get("inventory_hostname"), "ssh_user": wanted["ssh_user"]}
-        return {**result, "changed": False, "troubles": troubles, "hosts": [{**host, **more} for host in pair.hosts()]}
+        host_fields = {"pair": variables.get("inventory_hostname"), "ssh_user": settings["ssh_user"]}
+        return {
+            **result,
+            "changed": False,
+            "troubles": troubles,
+            "hosts": [{**host, **host_fields} for host in pair.hosts()],
+        }

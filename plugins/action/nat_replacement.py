@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_replacement`: set up Auto Scaling to replace failed NAT instances.
 
-The variables of the role provision describe the cluster. The plan is in plugin_utils/_pair/plan/replacement.py.
+The variables of the `provision` role describe the cluster. The plan is in plugin_utils/_pair/plan/replacement.py.
 """
 
 from __future__ import annotations
@@ -32,20 +32,23 @@ class ActionModule(RoleSettings, AwsAction):
         validated = self.pair_settings(variables)
         if validated.problems:
             return {**result, **failure(validated.problems)}
-        wanted, is_check = validated.settings, self._task.check_mode
-        hosts = variables.get("hostvars", {})
-        names = [name for name in (f"{wanted['name']}-{each['name']}" for each in wanted["hosts"]) if name in hosts]
-        revisions = {name: hosts[name].get("evernat_revision", {}).get("revision", "") for name in names}
-        announce = functools.partial(self._announce, wanted["name"])
+        settings, check_mode = validated.settings, self._task.check_mode
+        hostvars = variables.get("hostvars", {})
+        names = [
+            name for name in (f"{settings['name']}-{each['name']}" for each in settings["hosts"]) if name in hostvars
+        ]
+        # A revision is the hash of a node's configuration. If it has changed, the node needs a new AMI.
+        revisions = {name: hostvars[name].get("evernat_revision", {}).get("revision", "") for name in names}
+        announce = functools.partial(self._announce, settings["name"])
         try:
-            done = self.request(
-                wanted["region"],
-                lambda apis: replacement.run(wanted, revisions, apis, is_check, announce),
+            outcome = self.request(
+                settings["region"],
+                lambda apis: replacement.run(settings, revisions, apis, check_mode, announce),
                 TIMEOUT_SECONDS,
             )
         except Refused as refused:
             return {**result, **failure([str(refused)])}
-        return {**result, **done}
+        return {**result, **outcome}
 
     def _announce(self, pair: str, steps: Sequence[str]) -> None:
         """Display the steps before they run, because EC2 takes several minutes to create an image."""

@@ -140,7 +140,7 @@ class ActionModule(ActionBase):
         return Validated(found[role], list(dict.fromkeys(problems)), warnings)
 
     def pair_settings(self, variables: Mapping[str, Any]) -> Validated:
-        """Validate the variables of the role provision, and those of the node roles in the same inventory."""
+        """Validate the variables of the `provision` role, and those of the node roles in the same inventory."""
         return self.validate_role(variables, "provision", tuple(HOST_CHECKS), is_inside=True)
 
     def host_problems(self, variables: Mapping[str, Any]) -> list[str]:
@@ -212,7 +212,7 @@ def _role_problems(
 
 
 def _normalize_provision(pair: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
-    """Normalize the variables of the role provision. Report a misspelled region and substitute the closest match."""
+    """Normalize the variables of the `provision` role. Report a misspelled region and substitute the closest match."""
     cleaned = variable_checks.normalize(pair)
     region, problem = _regions.validate(cleaned.get("region", ""))
     return ({**cleaned, "region": region}, [problem]) if problem else (cleaned, [])

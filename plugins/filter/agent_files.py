@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter `evernat.aws.agent_files`."""
+"""Filter `evernat.aws.agent_files`: collect the source files of the program that runs on the NAT instances."""
 
 from __future__ import annotations
 

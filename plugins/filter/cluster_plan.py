@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter `evernat.aws.cluster_plan`."""
+"""Filter `evernat.aws.cluster_plan`: compute a cluster's Pacemaker resources."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: The data for the role's templates.
+  description: The data for the role's templates. C(kept) lists the Pacemaker resources.
   type: dict
 """
 

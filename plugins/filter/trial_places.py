@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter `evernat.aws.trial_places`."""
+"""Filter `evernat.aws.trial_places`: choose the subnets for the test clients of a failover trial."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
+  - A trial injects faults into a NAT cluster while test clients measure the downtime.
   - The role C(evernat.aws.trial) starts one test client for a single-AZ cluster, or one per node for a multi-AZ
     cluster.
   - PRIVATE to the collection. It may change in any release.

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter `evernat.aws.trial_program`."""
+"""Filter `evernat.aws.trial_program`: package the test client or server of a failover trial."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
+  - The playbook C(evernat.aws.trial) runs these programs to measure downtime while it injects faults.
   - Returns a base64-encoded zip file that Python can run the program from. It fits into an instance's user data.
 options:
   _input:

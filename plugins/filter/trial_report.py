@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter `evernat.aws.trial_report`."""
+"""Filter `evernat.aws.trial_report`: summarize the results of a failover trial."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The filter `evernat.aws.trial_runs`."""
+"""Filter `evernat.aws.trial_runs`: combine the test clients' measurements for one injected fault."""
 
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns one record per test client. The role C(evernat.aws.trial) calls it after each fault.
+  - A trial injects faults into a NAT cluster while test clients measure the downtime.
+  - Returns one record (a run) per test client. The role C(evernat.aws.trial) calls it after each fault.
   - PRIVATE to the collection. It may change in any release.
 options:
   _input:

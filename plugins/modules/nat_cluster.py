@@ -23,7 +23,7 @@ attributes:
 options:
   reread:
     description:
-      - The path of a marker file. If set, Corosync reloads its configuration on all nodes.
+      - Set this to make Corosync reread its configuration on all nodes. The value is the path of a marker file.
       - The module then touches the file, so that the next run can detect the reload.
     type: path
   members:

@@ -47,11 +47,11 @@ def main() -> None:
     packages = module.run_command(PACKAGES, check_rc=True)[1].splitlines()
     cib = module.run_command(["cibadmin", "--query", "--local"], check_rc=True)[1]
     try:
-        found = revision((line for line in packages if line.startswith("installed ")), files(), cib)
+        config_hash = revision((line for line in packages if line.startswith("installed ")), files(), cib)
     except (OSError, ValueError, ParseError) as error:
         module.fail_json(msg=f"Could not compute this node's revision: {type(error).__name__}: {error}")
     os.sync()
-    module.exit_json(changed=False, revision=found)
+    module.exit_json(changed=False, revision=config_hash)
 
 
 if __name__ == "__main__":

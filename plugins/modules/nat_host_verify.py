@@ -17,7 +17,7 @@ author:
   - evernat.aws contributors (!UNKNOWN)
 options:
   questions:
-    description: The name of the role variable that defines the checks.
+    description: The name of the role variable that defines the health checks, such as the commands to run.
     type: raw
     required: true
 extends_documentation_fragment: evernat.aws._attributes.host

@@ -44,7 +44,7 @@ options:
     type: str
     default: ""
   has_own_way:
-    description: Whether SSH is configured with its own path to the nodes, for example through a bastion.
+    description: Whether SSH reaches the nodes through a bastion or a similar indirect route that you configured.
     type: bool
     default: false
   public_key:

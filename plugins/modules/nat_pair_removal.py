@@ -44,7 +44,7 @@ options:
     elements: str
     default: []
   only_trial:
-    description: Whether to remove only the resources left by a trial.
+    description: Whether to remove only the resources left by the failover test, C(evernat.aws.trial).
     type: bool
     default: false
   wait_timeout:

@@ -11,7 +11,7 @@ version_added: 0.2.0
 short_description: Verify the AWS resources of a NAT cluster against its variables
 description:
   - Reads the cluster's AWS resources and compares them with the variables of the role C(evernat.aws.provision).
-  - If there are problems, the task fails and lists them. Possible problems are reported as warnings.
+  - If there are problems, the task fails and lists them. Suspected problems are reported as warnings.
   - The playbooks run it in that role. It changes nothing.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -26,11 +26,13 @@ attributes:
     support: none
 options:
   must_be_sound:
-    description: Whether to fail if the cluster has a problem.
+    description: Whether the cluster must be healthy. If V(false), problems are returned but do not fail the task.
     type: bool
     default: true
   asked_route_table_ids:
-    description: Route tables to skip, because the account that owns them has not changed them yet.
+    description:
+      - The IDs of client route tables to skip, because a change to them is pending.
+      - In a shared VPC, only the owning account can change routes. It was asked to point these tables to the cluster.
     type: list
     elements: str
     default: []

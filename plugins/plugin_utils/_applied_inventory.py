@@ -3,6 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Parse the inventory that an instance of a Terraform cluster last applied. No I/O. PRIVATE to the collection.
 
+Such an instance configures itself with Ansible and saves its inventory, which the nat_host_settings action reads.
 The file is untrusted: a compromised instance must not run code on the control node or change how Ansible connects.
 """
 
@@ -13,6 +14,7 @@ from collections.abc import Collection, Mapping
 from typing import Any
 
 PATH = "/etc/evernat/inventory.json"
+# These variables must match the control node's inventory, or the file describes another cluster.
 IDENTITY = ("cluster_name", "cluster_region")
 TEMPLATE_MARKERS = ("{{", "{%", "{#", "#jinja2:")  # ansible-core 2.18 renders any string that is not marked unsafe
 
@@ -27,24 +29,24 @@ def variables(content: bytes, host: str, accepted: Collection[str], expected: Ma
     expected: the values of IDENTITY in the control node's inventory.
     """
     try:
-        group = json.loads(content)["evernat_hosts"]
-        given = {**group["vars"], **(group.get("hosts", {}).get(host) or {})}
+        inventory_group = json.loads(content)["evernat_hosts"]
+        all_vars = {**inventory_group["vars"], **(inventory_group.get("hosts", {}).get(host) or {})}
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
         raise InvalidInventory("is not a JSON inventory with the group evernat_hosts.") from error
-    found = {name: value for name, value in given.items() if name in accepted}
-    templates = [name for name, value in found.items() if _has_template(value)]
+    kept = {name: value for name, value in all_vars.items() if name in accepted}
+    templates = [name for name, value in kept.items() if _has_template(value)]
     if templates:
         raise InvalidInventory(
             f"has a Jinja template in {', '.join(templates)}. Templates from an instance are never rendered on the"
             " control node: use a plain value in the module's settings."
         )
     for name in IDENTITY:
-        if found.get(name) != expected.get(name):
+        if kept.get(name) != expected.get(name):
             raise InvalidInventory(
-                f"has {name} {found.get(name)!r}, but your inventory has {expected.get(name)!r}. Create your inventory"
+                f"has {name} {kept.get(name)!r}, but your inventory has {expected.get(name)!r}. Create your inventory"
                 " again with `terraform output -raw inventory`."
             )
-    return found
+    return kept
 
 
 def _has_template(value: Any) -> bool:

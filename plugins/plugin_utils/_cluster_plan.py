@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Derive the Pacemaker resources from the settings of the role cluster. No I/O. PRIVATE to the collection.
+"""Derive the Pacemaker resources from the settings of the `cluster` role. No I/O. PRIVATE to the collection.
 
 This implements the filters cluster_plan and cluster_order. The `settings.py` files in agent/evernat document the
 resource parameters. A service is an egress IP and its routes in a multi-AZ cluster.
@@ -21,13 +21,14 @@ COMMON_PARAMETERS = ("region", "endpoint")
 DATA_PATH_PARAMETERS = ("data_path", "repair", "replication")
 ENI_PARAMETERS = ("device_index", "detach_grace", "holddown")
 ROUTING_PARAMETERS = ("route_table", "rule_priority")
-WATCHER_LEAD_MS = 300  # the watcher decides this long before Corosync declares a node lost
+# The watcher, the daemon that probes the active node, decides this long before Corosync declares a node lost.
+WATCHER_LEAD_MS = 300
 
 
 def plan(settings: Settings, host: str) -> dict[str, Any]:
     """Return the data for the role's templates and checks.
 
-    `kept`: a resource and its watcher daemon for the floating ENI, or for each service. The keys include:
+    `kept`: the Pacemaker resources, each with its watcher: one for the floating ENI, or one per service. Keys include:
         `suffix`     the suffix of the watcher's node attributes
         `home`       the preferred node
         `strangers`  the nodes that cannot run the resource
@@ -52,13 +53,13 @@ def order(hosts: Sequence[str]) -> dict[str, dict[str, Any]]:
     If all nodes are active, a node and its standby are never in the same batch. An odd number of nodes needs three
     batches.
     """
-    found = {}
+    by_node = {}
     for index, host in enumerate(hosts):
         is_late = (len(hosts) - 1 - index) % 2 == 1
         is_last = index == 0 and len(hosts) % 2 == 1
-        turn = "remaining" if is_last else "holders" if is_late else "standbys"
-        found[host] = {"next": [*hosts[index + 1 :], *hosts[:index]], "turn": turn}
-    return found
+        batch = "remaining" if is_last else "holders" if is_late else "standbys"
+        by_node[host] = {"next": [*hosts[index + 1 :], *hosts[:index]], "turn": batch}
+    return by_node
 
 
 def _node_ids(nodes: Sequence[Settings]) -> list[int]:

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Evaluate a node's health checks for the action nat_host_verify. No I/O. PRIVATE to the collection.
+"""Evaluate a node's health checks for the `nat_host_verify` action. No I/O. PRIVATE to the collection.
 
-`questions` are the checks that the role cluster defines, and `answers` are their exit codes and output. `pair` is the
+`questions` are the checks that the `cluster` role defines, and `answers` are their exit codes and output. `pair` is the
 parsed output of `evernat status --json`, which calls a problem a trouble.
 """
 
@@ -17,10 +17,11 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import Answer, faults, parse_status, serves
 
 HOST_LOST = "host-lost"  # a trouble kind that the affected node may be unable to report itself
-TRACE_SKIPPED = 3  # exit code if `evernat trace` could not test, or an earlier release lacks the subcommand
-# Problems of Terraform's rollout. They are warnings here: the run that fixes them includes a verification.
+TRACE_SKIPPED = 3  # `evernat trace` could not test, or an earlier release lacks the subcommand
+# Problems of a Terraform cluster's nodes in applying a new configuration. They are only warnings, because the run that
+# fixes them includes a verification.
 ROLLOUT_TROUBLES = ("change-failed", "not-syncing")
-# How to restore a missing file, by cluster_managed_by.
+# How to restore a missing file, by the tool that manages the cluster (cluster_managed_by).
 RESTORE = {
     "site": "Run the playbook site to restore it.",
     "configure": "Run the playbook configure to restore it.",
@@ -39,15 +40,15 @@ class Verdict:
 
 def dry_run_command(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
     """Return the command for a resource agent's dry run, with Pacemaker's environment. `ocf` is the OCF root."""
-    given = {f"OCF_RESKEY_{name}": str(value) for name, value in agent["parameters"].items() if value != ""}
-    call = {
+    parameter_env = {f"OCF_RESKEY_{name}": str(value) for name, value in agent["parameters"].items() if value != ""}
+    pacemaker_env = {
         "OCF_ROOT": ocf,
         "OCF_CHECK_LEVEL": "10",
         "OCF_RESOURCE_INSTANCE": agent["instance"],
         "OCF_RESKEY_CRM_meta_timeout": "60000",
     }
     argv = [f"{ocf}/resource.d/evernat/{agent['agent']}", "validate-all"]
-    return {"argv": argv, "environment": {**given, **call}}
+    return {"argv": argv, "environment": {**parameter_env, **pacemaker_env}}
 
 
 def evaluate(questions: Mapping[str, Any], answers: Mapping[str, Answer], others: Collection[str]) -> Verdict:

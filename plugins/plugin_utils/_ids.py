@@ -30,14 +30,14 @@ INVISIBLE = re.compile(r"[\s\u200b-\u200f\u2060\ufeff]+")
 def normalize(text: str) -> str:
     """Extract the ID in its canonical form. Return the trimmed text if it contains no ID."""
     visible = re.sub(INVISIBLE, " ", text).strip()
-    found = COPIED.fullmatch(visible) or COPIED.fullmatch(visible.replace(" ", ""))
-    return found[1].lower() if found else visible
+    match = COPIED.fullmatch(visible) or COPIED.fullmatch(visible.replace(" ", ""))
+    return match[1].lower() if match else visible
 
 
 def problem(name: str, text: str, kind: str) -> str:
     """Return an error message if the variable `name` does not hold an ID of this kind, or an empty string."""
     if text.startswith(f"{kind}-"):
         return ""
-    other = KINDS[text.partition("-")[0]] if re.fullmatch(ID, text) else ""
-    reason = f": that is {other}, not {KINDS[kind]}" if other else f", which is not the ID of {KINDS[kind]}"
+    actual_type = KINDS[text.partition("-")[0]] if re.fullmatch(ID, text) else ""
+    reason = f": that is {actual_type}, not {KINDS[kind]}" if actual_type else f", which is not the ID of {KINDS[kind]}"
     return f"{name} is {text}{reason}. Expected an ID like {kind}-0123456789abcdef0."

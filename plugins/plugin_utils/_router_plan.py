@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Derive a node's routing configuration from the settings of the role router. No I/O. PRIVATE to the collection.
+"""Derive a node's routing configuration from the settings of the `router` role. No I/O. PRIVATE to the collection.
 
 This implements the filter router_plan. A service is an egress IP with the clients that use it.
 """
@@ -44,7 +44,7 @@ def plan(settings: Settings) -> dict[str, Any]:
     node_id = node_ids[settings["sync_address"]]
     tunnel = {"mac": TUNNEL_MAC % node_id, "mac_format": TUNNEL_MAC, "net": TUNNEL_NET, "detour_net": DETOUR_NET}
     services = settings["services"] or [{"client_cidrs": settings["client_cidrs"], "address": settings["eni_ip"]}]
-    found = {
+    routing = {
         # Only nftables can rewrite addresses statelessly, outside connection tracking.
         "firewall": "nftables" if has_tunnel else settings["firewall"],
         "services": services,
@@ -59,7 +59,7 @@ def plan(settings: Settings) -> dict[str, Any]:
         "tunnel": tunnel if has_tunnel else {},
         "detours": _detours(_detour_table(settings), node_id, [*node_ids.values()]),
     }
-    return {**found, "routing_rules": _routing_rules(settings, found)}
+    return {**routing, "routing_rules": _routing_rules(settings, routing)}
 
 
 def _sync_ports(first: int, hosts: int) -> str:
@@ -71,19 +71,19 @@ def _detour_table(settings: Settings) -> int:
     return int(settings["table"]) + 3
 
 
-def _routing_rules(settings: Settings, found: Settings) -> list[tuple[int, str, int]]:
+def _routing_rules(settings: Settings, routing: Settings) -> list[tuple[int, str, int]]:
     """Return the policy routing rules.
 
     A client packet reaches the last rules, which lead into the tunnel, only if this node is not active for it. On the
     active node, the resource agent inserts a rule before them.
     """
     first, table = settings["rule_priority"], settings["table"]
-    rules = [(first, f"from {address}", table) for address in found["addresses"]]
+    rules = [(first, f"from {address}", table) for address in routing["addresses"]]
     rules.append((first + 1, f"fwmark {_fwmark(settings)}", table))
-    for neighbour in found["neighbours"]:
+    for neighbour in routing["neighbours"]:
         rules += [(first + 2, f"fwmark {_fwmark(service)}", neighbour["table"]) for service in neighbour["services"]]
-    if found["detours"]:
-        rules.append((first, f"from {DETOUR_NET}{found['node_id']}", _detour_table(settings)))
+    if routing["detours"]:
+        rules.append((first, f"from {DETOUR_NET}{routing['node_id']}", _detour_table(settings)))
     return rules
 
 

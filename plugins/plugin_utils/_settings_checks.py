@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Validate the settings of the roles router, cluster and monitoring. No I/O. PRIVATE to the collection.
 
-The action role_settings calls these checks, which return one message per problem. `settings` are a role's converted
+The `role_settings` action calls these checks, which return one message per problem. `settings` are a role's converted
 variables without the role prefix, `host` is the node's inventory name, and `facts` are its Ansible facts, if gathered.
 Start each message with its variable's name: _typos.py uses that to suppress follow-up errors.
 """
@@ -19,19 +19,19 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 Settings = Mapping[str, Any]
 
-AUTHKEY_LENGTH = 256
+AUTHKEY_LENGTH = 256  # characters in Corosync's shared key
 # Corosync's token timeout must allow for four retransmits, and its consensus timeout for several replies to a join (50
 # ms each).
 MIN_TOKEN_MS = MIN_CONSENSUS_MS = 200
 SAFE_TOKEN_MS = 1000  # from this token timeout up, Corosync derives a stable link heartbeat
 LINK_CHECK_MS = 200  # the interval at which Corosync checks a link
 DAY = 86400
-# Inclusive limits for the role cluster. The resource agents enforce the same limits, but only on the nodes.
+# Inclusive limits for the `cluster` role. The resource agents enforce the same limits, but only on the nodes.
 RANGES = {
     "device_index": (1, 31),
     "detach_grace": (0, 600),
     "holddown": (0, 3600),
-    "home_after": (0, DAY),
+    "home_after": (0, DAY),  # delay before a failback
     "path_holddown": (0, DAY),
     "route_table": (1, 2**31 - 1),
     "rule_priority": (1, 32765),
@@ -44,6 +44,7 @@ URL = re.compile(r"https?://[^\s/]+.*\Z", re.IGNORECASE)
 CLEAR_TEXT = re.compile(r"http://(?!(localhost|127(\.[0-9]+){3}|\[::1\])([:/]|\Z))", re.IGNORECASE)
 # Free text, except for characters that are unsafe in corosync.conf or on a command line.
 CLUSTER_NAME = re.compile(r"[^\s\x00-\x1f'\"$`{}\\#][^\x00-\x1f'\"$`{}\\]*\Z")
+# Linux routing table numbers.
 DEFAULT_TABLE = 100
 RESERVED_TABLES = (253, 254, 255)
 NAMESPACE = re.compile(r"(?!AWS/)[A-Za-z0-9_./#-][A-Za-z0-9_./#:-]{0,254}\Z")
@@ -151,7 +152,7 @@ def check_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) ->
 
 
 def check_cluster(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
-    """Check the role cluster. The nodes are checked only if they are defined, which is after provisioning."""
+    """Check the `cluster` role. The nodes are checked only if they are defined, which is after provisioning."""
     problems = [*_authkey(settings["authkey"]), *_timers(settings), *_resource_settings(settings)]
     if not CLUSTER_NAME.match(settings.get("name", "nat")):
         problems.append(

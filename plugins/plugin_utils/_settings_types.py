@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Convert role variables to the types in the role's argument_specs.yml. No I/O. PRIVATE to the collection.
 
-The action role_settings needs this because `-e name=value` yields strings, an INI inventory guesses types, and YAML
+The `role_settings` action needs this because `-e name=value` yields strings, an INI inventory guesses types, and YAML
 reads an unquoted `no` as a boolean.
 """
 

@@ -27,16 +27,16 @@ RESERVED_AT_START = 4
 def address_problem(address: Any, subnet: str = "") -> str:
     """Return an error message if `address` cannot be assigned in `subnet` (a CIDR), or ''."""
     try:
-        wanted = ipaddress.IPv4Address(str(address))
+        ip = ipaddress.IPv4Address(str(address))
     except ValueError:
         return f"{address} is not an IPv4 address."
     if not subnet:
         return ""
     network = ipaddress.IPv4Network(subnet)
-    if wanted not in network:
-        return f"{wanted} is outside the subnet {network}."
-    if int(wanted) - int(network.network_address) < RESERVED_AT_START or wanted == network.broadcast_address:
-        return f"{wanted} is reserved by AWS: the first four addresses and the last one of {network} cannot be used."
+    if ip not in network:
+        return f"{ip} is outside the subnet {network}."
+    if int(ip) - int(network.network_address) < RESERVED_AT_START or ip == network.broadcast_address:
+        return f"{ip} is reserved by AWS: the first four addresses and the last one of {network} cannot be used."
     return ""
 
 

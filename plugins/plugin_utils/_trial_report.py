@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Format the results of a failover trial, for the filter trial_report. No I/O. PRIVATE to the collection.
 
-The role trial injects faults into a cluster. A run is one test client's measurement of one fault.
+The `trial` role injects faults into a cluster. A run is one test client's measurement of one fault.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
     multi-AZ cluster, it also has the client's preferred node and Elastic IP, and whether the fault hit another node.
     pair: the cluster's name, Elastic IPs and known problems, and EC2's timings, probe results and read lag.
     """
-    faults = {row_of(run): [each for each in runs if row_of(each) == row_of(run)] for run in runs}
-    figures = {fault: summary(group) for fault, group in faults.items()}
-    harm = [line for run in runs for line in harm_of(run, pair["elastic_ips"])]
-    lines = table([FAULTS_HEADER, *(row(fault, each) for fault, each in figures.items())])
-    if harm:
-        lines += ["", "What went wrong:", *(f"  {line}" for line in harm)]
+    runs_by_fault = {row_of(run): [each for each in runs if row_of(each) == row_of(run)] for run in runs}
+    summaries = {fault: summary(group) for fault, group in runs_by_fault.items()}
+    failures = [line for run in runs for line in harm_of(run, pair["elastic_ips"])]
+    lines = table([FAULTS_HEADER, *(row(fault, each) for fault, each in summaries.items())])
+    if failures:
+        lines += ["", "What went wrong:", *(f"  {line}" for line in failures)]
         lines += ["What to do:", *(f"  {cause}" for cause in pair["causes"] or [UNEXPLAINED])]
     lines += ["", DEVELOPERS, *ec2_lines(pair["ec2"])]
     if pair.get("ages"):
@@ -46,9 +46,9 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
     lines += ["", "What EC2 does:", *(f"  {each['question']} {each['seen']}" for each in pair["answers"])]
     return {
         "lines": lines,
-        "record": {**pair, "faults": figures, "harm": harm, "runs": list(runs)},
+        "record": {**pair, "faults": summaries, "harm": failures, "runs": list(runs)},
         "picture": picture(runs, pair),
-        "harm": harm,
+        "harm": failures,
     }
 
 

@@ -5,6 +5,7 @@
 
 This implements the filters trial_places and trial_runs. `home` is a client's preferred node in a multi-AZ cluster, and
 an empty string in a single-AZ cluster.
+A trial injects faults into a cluster. A run is one test client's measurement of one fault.
 """
 
 from __future__ import annotations
@@ -24,19 +25,19 @@ def places(
     associated = {each.get("subnet_id") for table in route_tables for each in table["associations"]}
     # Subnets without an association use the VPC's main route table.
     unassociated = sorted(each["subnet_id"] for each in subnets if each["subnet_id"] not in associated)
-    found = []
+    placements = []
     for home, tables in clients.items():
         associations = [each for table in route_tables if table["id"] in tables for each in table["associations"]]
         candidates = sorted(each["subnet_id"] for each in associations if each.get("subnet_id"))
         candidates += unassociated if any(each.get("main") for each in associations) else []
-        named = subnet_id if not home or subnet_id in candidates else ""
-        found.append({"home": home, "subnet_id": named or next(iter(candidates), "")})
-    return found
+        user_choice = subnet_id if not home or subnet_id in candidates else ""
+        placements.append({"home": home, "subnet_id": user_choice or next(iter(candidates), "")})
+    return placements
 
 
 def runs(places: Sequence[Raw], answers: Sequence[Raw], services: Sequence[Raw], fault: Raw) -> list[dict[str, Any]]:
     """Return one record per client. Clients of the failed node come first, and only they have the failover phases."""
-    hit, others = [], []
+    affected, unaffected = [], []
     for place, answer in zip(places, answers):
         home, is_other = place["home"], place["home"] != fault["home"]
         run = {
@@ -45,7 +46,7 @@ def runs(places: Sequence[Raw], answers: Sequence[Raw], services: Sequence[Raw],
             "traffic": {key: value for key, value in answer.items() if key not in ANSIBLE_KEYS},
         }
         if home:
-            own = [service["public_ip"] for service in services if service["name"] == home]
-            run |= {"home": home, "is_other": is_other, "elastic_ips": own}
-        (others if is_other else hit).append(run)
-    return [*hit, *others]
+            egress_ips = [service["public_ip"] for service in services if service["name"] == home]
+            run |= {"home": home, "is_other": is_other, "elastic_ips": egress_ips}
+        (unaffected if is_other else affected).append(run)
+    return [*affected, *unaffected]

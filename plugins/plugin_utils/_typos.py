@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Detect misspelled variable and group names, and suppress follow-up errors. No I/O. PRIVATE to the collection.
 
-The action role_settings uses this to distinguish typos from the user's own, unrelated variables.
+The `role_settings` action uses this to distinguish typos from the user's own, unrelated variables.
 """
 
 from __future__ import annotations
@@ -35,8 +35,9 @@ GROUPS = (
 DERIVED_VARIABLES = frozenset(host_vars.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))
 # The difflib similarity from which a name counts as a typo, such as cluster_fencng or provision_instance_typ. The
 # strict limit applies to prefixes that other projects use too, such as `cluster_` and `router_`.
-SIMILARITY, STRICT_SIMILARITY = 0.75, 0.85
-OWN_PREFIXES = ("provision", "evernat")
+SIMILARITY = 0.75
+STRICT_SIMILARITY = 0.85
+OWN_PREFIXES = ("provision", "evernat")  # variable prefixes that are assumed to be this collection's
 VARIABLE = re.compile(r"\b(?:provision|router|cluster|monitoring|trial)_\w+(?:\.\w+)?")
 
 

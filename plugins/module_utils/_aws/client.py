@@ -40,8 +40,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
-CALL_TIMEOUT = 10.0  # seconds
-SLOW_CALL_TIMEOUTS = {"describe_images": 45.0}  # EC2 searches all public images
+CALL_TIMEOUT = 10.0
+SLOW_CALL_TIMEOUTS = {"describe_images": 45.0}  # seconds; EC2 searches all public images
 # A boto3 client's timeouts are fixed at creation, so one client is created on demand for each of these values
 # (seconds).
 TIMEOUTS = (*SLOW_CALL_TIMEOUTS.values(), CALL_TIMEOUT, 5.0, 2.0, 1.0, 0.5)

@@ -4,7 +4,7 @@
 """Read NAT clusters ("pairs") and their VPCs from AWS, for nat_pair_info and the action plugins.
 
 Discovery takes two rounds of concurrent calls: first the tagged resources, then the VPCs that contain them. The result
-(`Found`) maps each resource type to boto3's descriptions. Resources of Terraform clusters are kept apart, under the key
+maps each resource type to boto3's descriptions. Resources of Terraform clusters are kept apart, under the key
 `terraform`.
 
 PRIVATE to the collection.
@@ -21,6 +21,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import U
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
 Found = dict[str, Any]
+# AWS calls to run concurrently, by the key of their result.
 Queries = dict[str, Callable[[], Any]]
 
 
@@ -51,7 +52,7 @@ def describe_pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[s
 
 
 def _clusters(found: Found, owner: Optional[str], expected: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the clusters of one owner, or of all if it is None. Those of the role provision have an empty owner."""
+    """Return the clusters of one owner, or of all if it is None. Those of the `provision` role have an empty owner."""
     terraform = found["terraform"]
     owners = ownership.owners_by_interface([*terraform["interfaces"], *terraform.get("host_interfaces", ())])
     clusters = []

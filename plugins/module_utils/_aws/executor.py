@@ -23,7 +23,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED, ApiError
 
 Answer = Mapping[str, Any]  # a boto3 response
-INTERVAL = 2.0  # seconds between attempts
+INTERVAL = 2.0
 UNAUTHORIZED = (DENIED, "AccessDenied", "AccessDeniedException")
 ANY = "*"  # the pattern that matches every error
 # Eventual-consistency errors about a resource that was just created. A new instance profile takes longest to reach EC2.

@@ -34,25 +34,25 @@ def start(params: Mapping[str, Any], check_mode: bool) -> Plan:
         if instances_in(existing):
             return {"changed": False, "instance_ids": [each["InstanceId"] for each in instances_in(existing)]}
     step = dry_run_step(params)
-    answer = yield from launch_with_fallback(
+    response = yield from launch_with_fallback(
         step if check_mode else step._replace(parameters=launch_parameters(params))
     )
-    problem = launch_error(params, answer)
+    problem = launch_error(params, response)
     if problem:
         raise Refused(problem)
-    return {"changed": True, "instance_ids": [each["InstanceId"] for each in answer.get("Instances", [])]}
+    return {"changed": True, "instance_ids": [each["InstanceId"] for each in response.get("Instances", [])]}
 
 
 def launch_with_fallback(step: Step) -> Plan:
     """Launch an instance and return the response. Fall back to On-Demand if there is no Spot capacity."""
     market = "InstanceMarketOptions"
-    answer = yield step._replace(
+    response = yield step._replace(
         tolerates=[*step.tolerates, *([INSUFFICIENT_CAPACITY] if market in step.parameters else [])]
     )
-    if answer.get("code") == INSUFFICIENT_CAPACITY and market in step.parameters:
+    if response.get("code") == INSUFFICIENT_CAPACITY and market in step.parameters:
         on_demand = {key: value for key, value in step.parameters.items() if key != market}
-        answer = yield step._replace(parameters=on_demand)
-    return answer
+        response = yield step._replace(parameters=on_demand)
+    return response
 
 
 def dry_run_step(params: Mapping[str, Any]) -> Step:
@@ -60,9 +60,9 @@ def dry_run_step(params: Mapping[str, Any]) -> Step:
     return Step("", "ec2", "run_instances", {**launch_parameters(params), "DryRun": True}, tolerates=[ANY])
 
 
-def launch_error(params: Mapping[str, Any], answer: Answer) -> str:
+def launch_error(params: Mapping[str, Any], response: Answer) -> str:
     """Return the error message for a failed launch or dry run, or an empty string on success."""
-    code, message = answer.get("code", PERMITTED), answer.get("refused", "")
+    code, message = response.get("code", PERMITTED), response.get("refused", "")
     # Until the cluster's security group exists, EC2 checks the VPC's default group instead. Ignore errors about it.
     is_about_default_group = not params["security_group_ids"] and re.search("security[- ]group", message, re.IGNORECASE)
     if code == PERMITTED or is_about_default_group:

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Separate the resources of Terraform clusters from those of the role provision. No I/O. PRIVATE to the collection.
+"""Separate the resources of Terraform clusters from those of the `provision` role. No I/O. PRIVATE to the collection.
 
 Both tools tag their resources with the cluster's name, so a lookup by that tag returns both. Each such lookup passes
 its result through `split`. The Terraform module also sets the tag evernat:owner, but its first version did not: those
@@ -37,8 +37,8 @@ def owner_of(resource: Raw) -> str:
         return tags[OWNER_TAG] or UNTAGGED
     name = re.escape(tags.get(TAG) or tags.get(HOST_TAG, ""))
     profile = (resource.get("IamInstanceProfile") or {}).get("Arn", "").rpartition("/")[2]
-    own_name = resource.get("AutoScalingGroupName") or resource.get("LaunchTemplateName") or profile
-    is_generated = re.fullmatch(f"{name}(-[a-h])?-{GENERATED}", own_name)
+    resource_name = resource.get("AutoScalingGroupName") or resource.get("LaunchTemplateName") or profile
+    is_generated = re.fullmatch(f"{name}(-[a-h])?-{GENERATED}", resource_name)
     descriptions = f"Hosts of {name}|Clients of {name}(-[a-h])?|Host {name}-[a-h]"
     is_described = re.fullmatch(descriptions, resource.get("Description") or "")
     return UNTAGGED if name and (is_generated or is_described) else ""

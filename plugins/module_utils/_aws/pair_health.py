@@ -22,7 +22,10 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift, firewalls
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import led_to
 
-CUT_OFF, DRIFT, HOST_LOST, UNSERVED = drift.CUT_OFF, "drift", "host-lost", "unserved"
+CUT_OFF = drift.CUT_OFF
+DRIFT = "drift"
+HOST_LOST = "host-lost"
+UNSERVED = "unserved"
 
 
 def find(
@@ -35,19 +38,19 @@ def find(
     expected: the configured values. A check is skipped if its value is absent.
     """
     if "services" in pair:
-        found = [*_states(pair, expected), *_services(pair, seen, expected)]
+        problems = [*_states(pair, expected), *_services(pair, seen, expected)]
     else:
-        found = [*_hosts(pair, expected), *_drift(pair, seen, expected), *_addresses(pair, expected)]
-    found += [*_vpc_routes(pair, seen, expected), *_groups(seen["groups"], expected)]
-    return [{"kind": kind, "text": text} for kind, text in found]
+        problems = [*_hosts(pair, expected), *_drift(pair, seen, expected), *_addresses(pair, expected)]
+    problems += [*_vpc_routes(pair, seen, expected), *_groups(seen["groups"], expected)]
+    return [{"kind": kind, "text": text} for kind, text in problems]
 
 
 def _states(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     states = {host["name"]: host["state"] for host in pair["hosts"]}
-    what = "the clients for which it is active or standby" if "services" in pair else "the interface"
+    workload = "the clients for which it is active or standby" if "services" in pair else "the interface"
     for name in expected.get("hosts") or states:
         if states.get(name) != "running":
-            yield HOST_LOST, f"{name} is {states.get(name, 'missing')}: no standby could take over {what}"
+            yield HOST_LOST, f"{name} is {states.get(name, 'missing')}: no standby could take over {workload}"
 
 
 def _services(

@@ -28,10 +28,10 @@ REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
 
 def by_pair(interfaces: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
     """Group ENIs by cluster name. A cluster has either one floating ENI or one ENI per node."""
-    found: dict[str, list[dict[str, Any]]] = {}
-    for raw in interfaces:
-        found.setdefault(pair_of(raw), []).append(raw)
-    return found
+    by_name: dict[str, list[dict[str, Any]]] = {}
+    for interface in interfaces:
+        by_name.setdefault(pair_of(interface), []).append(interface)
+    return by_name
 
 
 def describe_with_troubles(
@@ -47,13 +47,13 @@ def describe_with_troubles(
     pair = describe(interface, instances, tables)
     if len(interfaces) > 1:
         pair.update(_per_zone_fields(interfaces, instances, tables))
-    own = {each["GroupId"] for each in interface.get("Groups", [])}
-    seen = {
+    security_group_ids = {each["GroupId"] for each in interface.get("Groups", [])}
+    resources = {
         "interfaces": [each for instance in instances for each in instance.get("NetworkInterfaces", [])],
         "tables": [table for table in tables if table["VpcId"] == interface["VpcId"]],
-        "groups": [group for group in groups if group["GroupId"] in own],
+        "groups": [group for group in groups if group["GroupId"] in security_group_ids],
     }
-    return {**pair, "troubles": pair_health.find(pair, seen, expected)}
+    return {**pair, "troubles": pair_health.find(pair, resources, expected)}
 
 
 def describe(

@@ -19,9 +19,9 @@ def ensure_count(eni_id: str, count: int, check_mode: bool) -> Plan:
     before = _addresses_in((yield describe._replace(until=None)))
     if not before:
         raise Refused(f"there is no network interface {eni_id} in this account and region")
-    is_short = len(before) < count
-    if not is_short or check_mode:
-        return {"changed": is_short, "private_ips": before}
+    needs_more = len(before) < count
+    if not needs_more or check_mode:
+        return {"changed": needs_more, "private_ips": before}
     yield assign("", eni_id, count, len(before))
     after = _addresses_in((yield describe))
     if len(after) < count:
@@ -29,18 +29,18 @@ def ensure_count(eni_id: str, count: int, check_mode: bool) -> Plan:
     return {"changed": True, "private_ips": after}
 
 
-def assign(text: str, eni_id: str, count: int, current: int) -> Step:
+def assign(label: str, eni_id: str, count: int, current: int) -> Step:
     """Return a step that raises the ENI's number of private IPs from `current` to `count`. EC2 chooses them."""
     parameters = {"NetworkInterfaceId": eni_id, "SecondaryPrivateIpAddressCount": count - current}
-    return Step(text, "ec2", "assign_private_ip_addresses", parameters, unless=_wait_for_count(eni_id, count))
+    return Step(label, "ec2", "assign_private_ip_addresses", parameters, unless=_wait_for_count(eni_id, count))
 
 
 def _wait_for_count(eni_id: str, count: int) -> Step:
     filters = {"network-interface-id": eni_id}
-    return query("describe_network_interfaces", filters, until=lambda answer: len(_addresses_in(answer)) >= count)
+    return query("describe_network_interfaces", filters, until=lambda response: len(_addresses_in(response)) >= count)
 
 
-def _addresses_in(answer: Answer) -> list[str]:
+def _addresses_in(response: Answer) -> list[str]:
     """Return the private IPs in a DescribeNetworkInterfaces response, the primary one first."""
-    found = [each for interface in answer["NetworkInterfaces"] for each in interface["PrivateIpAddresses"]]
-    return [str(each["PrivateIpAddress"]) for each in sorted(found, key=lambda each: not each["Primary"])]
+    entries = [each for interface in response["NetworkInterfaces"] for each in interface["PrivateIpAddresses"]]
+    return [str(each["PrivateIpAddress"]) for each in sorted(entries, key=lambda each: not each["Primary"])]

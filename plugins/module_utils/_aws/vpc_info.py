@@ -18,15 +18,15 @@ from ansible.module_utils.common.dict_transformations import camel_dict_to_snake
 Found = list[dict[str, Any]]
 
 
-def describe(found: Mapping[str, Any]) -> dict[str, Any]:
+def describe(resources: Mapping[str, Any]) -> dict[str, Any]:
     """Convert the VPC resources that discovery.py found, by resource type."""
     return {
-        "vpcs": _with_ids(found["vpcs"], "vpc_id"),
-        "subnets": _with_ids(found["subnets"], "subnet_id"),
-        "route_tables": _with_ids(found["tables"], "route_table_id"),
-        "network_acls": _snake_case(found["network_acls"]),
-        "block_public_access_exclusions": _snake_case(found["exclusions"]),
-        "encryption_controls": _snake_case(found.get("encryption_controls")),
+        "vpcs": _with_ids(resources["vpcs"], "vpc_id"),
+        "subnets": _with_ids(resources["subnets"], "subnet_id"),
+        "route_tables": _with_ids(resources["tables"], "route_table_id"),
+        "network_acls": _snake_case(resources["network_acls"]),
+        "block_public_access_exclusions": _snake_case(resources["exclusions"]),
+        "encryption_controls": _snake_case(resources.get("encryption_controls")),
     }
 
 
@@ -36,10 +36,12 @@ def is_blocked(subnets: Iterable[Mapping[str, Any]]) -> bool:
     return any(state.get("InternetGatewayBlockMode") not in (None, "off") for state in states)
 
 
-def _with_ids(found: Found, key: str) -> Found:
-    converted = _snake_case([{name: value for name, value in each.items() if name != "Tags"} for each in found]) or []
+def _with_ids(resources: Found, key: str) -> Found:
+    converted = (
+        _snake_case([{name: value for name, value in each.items() if name != "Tags"} for each in resources]) or []
+    )
     return [{**each, "id": each[key]} for each in converted]
 
 
-def _snake_case(found: Optional[Found]) -> Optional[Found]:
-    return None if found is None else [camel_dict_to_snake_dict(each) for each in found]
+def _snake_case(resources: Optional[Found]) -> Optional[Found]:
+    return None if resources is None else [camel_dict_to_snake_dict(each) for each in resources]

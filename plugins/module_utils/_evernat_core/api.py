@@ -19,7 +19,7 @@ Result = TypeVar("Result")
 # Bounds of the delay before a retry, in seconds.
 BACKOFF_MIN = 0.3
 BACKOFF_MAX = 2.0
-CALL_TIMEOUT_MAX = 10.0  # seconds; the limit to which a call's timeout grows while EC2 is slow
+CALL_TIMEOUT_MAX = 10.0  # the limit to which a call's timeout grows while EC2 is slow
 DENIED = "UnauthorizedOperation"
 
 # Error codes for a lost response: the call may or may not have taken effect.

@@ -22,10 +22,15 @@ from . import routes as _routes
 from .routes import Gone, Raw, leads_nowhere
 
 # Kinds of findings.
-SOURCE_DEST_CHECK, DELETE_ON_TERMINATION = "source_dest_check", "delete_on_termination"
-ELASTIC_IP, ROUTE = "elastic_ip", "route"
+SOURCE_DEST_CHECK = "source_dest_check"
+DELETE_ON_TERMINATION = "delete_on_termination"
+ELASTIC_IP = "elastic_ip"
+ROUTE = "route"
 REPAIRABLE = (SOURCE_DEST_CHECK, DELETE_ON_TERMINATION, ELASTIC_IP, ROUTE)
-ATTACHMENT, SECURITY_GROUPS, NETWORK_ACL, EGRESS_ROUTE = "attachment", "security_groups", "network_acl", "way_out"
+ATTACHMENT = "attachment"
+SECURITY_GROUPS = "security_groups"
+NETWORK_ACL = "network_acl"
+EGRESS_ROUTE = "way_out"  # the NAT subnet's route to the internet
 DEFAULT_ROUTE = _routes.EVERYWHERE
 CHECK_IS_ON = "the source/dest check is on: EC2 drops packets that are forwarded"
 NO_ELASTIC_IP = "the interface has no Elastic IP"
@@ -56,8 +61,8 @@ class Expected:
         self.interface_id = interface_id
         self.private_ip = private_ip
         self.elastic_ip = elastic_ip  # allocation ID
-        self.groups = frozenset(groups)
-        self.tables = tuple(tables)
+        self.groups = frozenset(groups)  # security group IDs
+        self.tables = tuple(tables)  # client route table IDs
         self.may_create_routes = may_create_routes  # False: a missing route is reported, but not repaired
 
 

@@ -21,6 +21,7 @@ from typing import NamedTuple, Optional
 from .routes import Raw, field
 
 Cidr = ipaddress.IPv4Network
+# Address ranges that are not part of the internet.
 PRIVATE = [
     Cidr(cidr)
     for cidr in ("10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16")
@@ -60,8 +61,8 @@ class Passing(NamedTuple):
     """The size of an address range, and the outbound and inbound ports that an ACL allows for it."""
 
     addresses: int
-    out: int
-    into: int
+    out: int  # outbound port set
+    into: int  # inbound port set
 
 
 class _Entry(NamedTuple):

@@ -42,8 +42,8 @@ def default_route(routes: Iterable[Raw]) -> Raw:
 
     A static route overrides a propagated route to the same destination. EC2 lists both, in any order.
     """
-    found = (each for each in routes if field(each, "DestinationCidrBlock") == EVERYWHERE)
-    return min(found, key=lambda each: field(each, "Origin") == PROPAGATED, default={})
+    candidates = (each for each in routes if field(each, "DestinationCidrBlock") == EVERYWHERE)
+    return min(candidates, key=lambda each: field(each, "Origin") == PROPAGATED, default={})
 
 
 def target(route: Raw) -> str:
@@ -54,7 +54,7 @@ def target(route: Raw) -> str:
 
 
 def led_to(routes: Iterable[Raw]) -> str:
-    """Return the default route's target: empty if there is no such route, and a `Gone` if it is a blackhole."""
+    """Return the default route's target: empty if there is no such route, a `DeletedTarget` for a blackhole."""
     route = default_route(routes)
     if not route:
         return ""

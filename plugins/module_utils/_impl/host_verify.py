@@ -22,9 +22,11 @@ from urllib.parse import urlsplit
 
 Answer = dict[str, Any]  # a command's result: rc, stdout and stderr
 
-TIMEOUT = 10.0  # seconds, for each step of a connection to the internet
-# `evernat trace` exits with BLOCKED until AWS has applied a failover, so it gets TRIES attempts, PAUSE seconds apart.
-BLOCKED, TRIES, PAUSE = 2, 4, 2.0
+TIMEOUT = 10.0  # for each step of a connection to the internet
+# `evernat trace` simulates a client connection. It is blocked until AWS has applied a failover, so it is retried.
+BLOCKED = 2
+TRIES = 4
+PAUSE = 2.0
 NOT_RUN = 127  # the exit code reported for a command that cannot be started
 # Problem kinds that do not fail a verification. A switchover, which itself starts with a verification, fixes some of
 # them, and "rights" means missing IAM permissions that the cluster can work without.

@@ -15,51 +15,51 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
-READ_BACK_INTERVAL = 0.5  # seconds
+READ_BACK_INTERVAL = 0.5
 
 
 def run(params: dict[str, Any], check_mode: bool, ec2: Ec2) -> dict[str, Any]:
     """Run the module and return its result, or raise Failure."""
     wanted: bool = params["source_dest_check"]
     try:
-        found = find(ec2, params["eni_ids"], params["instance_ids"], params["interfaces"])
+        enis = find(ec2, params["eni_ids"], params["instance_ids"], params["interfaces"])
     except ApiError as error:
         raise Failure(f"the network interfaces could not be read: {error}", code=error.code) from error
-    to_set = [eni_id for eni_id, raw in found.items() if raw["SourceDestCheck"] != wanted]
-    done: list[str] = []
+    to_set = [eni_id for eni_id, eni in enis.items() if eni["SourceDestCheck"] != wanted]
+    changed_ids: list[str] = []
     if not check_mode:
         for eni_id in to_set:
             try:
                 ec2.set_source_dest_check(eni_id, wanted)
             except ApiError as error:
                 message = f"the source/dest check of {eni_id} could not be set to {wanted}: {error}"
-                raise Failure(message, code=error.code, **result(found, done, wanted)) from error
-            done.append(eni_id)
-        if done:
-            read_back(ec2, found, done, wanted)
-    return result(found, to_set, wanted)
+                raise Failure(message, code=error.code, **result(enis, changed_ids, wanted)) from error
+            changed_ids.append(eni_id)
+        if changed_ids:
+            read_back(ec2, enis, changed_ids, wanted)
+    return result(enis, to_set, wanted)
 
 
 def find(ec2: Ec2, eni_ids: list[str], instance_ids: list[str], interfaces: str) -> dict[str, dict[str, Any]]:
     """Return the selected ENIs by ID. Raise Failure if an ENI ID or instance ID matches none."""
-    found: dict[str, dict[str, Any]] = {}
+    enis: dict[str, dict[str, Any]] = {}
     if eni_ids:
-        found.update(_by_id(ec2.interfaces({"network-interface-id": eni_ids})))
-        unknown = sorted(set(eni_ids) - set(found))
+        enis.update(_by_id(ec2.interfaces({"network-interface-id": eni_ids})))
+        unknown = sorted(set(eni_ids) - set(enis))
         if unknown:
             raise Failure(f"there is no network interface {', '.join(unknown)} in this account and region")
     if instance_ids:
         filters: dict[str, Any] = {"attachment.instance-id": instance_ids}
         if interfaces == "primary":
             filters["attachment.device-index"] = "0"
-        held = ec2.interfaces(filters)
-        empty = sorted(set(instance_ids) - {raw["Attachment"]["InstanceId"] for raw in held})
+        attached = ec2.interfaces(filters)
+        empty = sorted(set(instance_ids) - {raw["Attachment"]["InstanceId"] for raw in attached})
         if empty:
             raise Failure(
                 f"{', '.join(empty)} has no network interface: there is no such instance, or it is terminated"
             )
-        found.update(_by_id(held))
-    return dict(sorted(found.items()))
+        enis.update(_by_id(attached))
+    return dict(sorted(enis.items()))
 
 
 def read_back(ec2: Ec2, found: dict[str, dict[str, Any]], done: list[str], wanted: bool) -> None:

@@ -22,6 +22,7 @@ DRY_RUN = "DryRunOperation"
 TAG = "evernat:trial-change"  # set to a sequence number, to time how soon a tag becomes visible
 UNUSED_CIDR = "192.0.2.0/24"  # reserved for documentation, so a route to it carries no traffic
 
+# The behavior under test ("question") and the observed outcome ("seen").
 Answer = dict[str, str]
 
 
@@ -33,24 +34,24 @@ def run(ec2: Ec2, clock: Clock, deadline: float, subnet_id: str, tags: dict[str,
             lambda: ec2.request("describe_network_interfaces"),
         )
     ]
-    ages: list[dict[str, Any]] = []
+    read_lags: list[dict[str, Any]] = []
     try:
         scratch = _create_resources(ec2, subnet_id, tags)
         answers += _probe_associations(ec2, clock, scratch)
-        for what, change, read in _changes(ec2, clock, scratch):
-            ages.append(measure(clock, deadline, what, change, read))
+        for label, change, read in _changes(ec2, clock, scratch):
+            read_lags.append(measure(clock, deadline, label, change, read))
     except ApiError as error:
         answers.append(
             {"question": "How does EC2 handle the calls of a failover?", "seen": f"the probes did not finish: {error}"}
         )
-    return {"answers": answers, "ages": ages}
+    return {"answers": answers, "ages": read_lags}
 
 
 @dataclass(frozen=True)
 class ScratchResources:
     """The temporary Elastic IP, ENIs and route table used by the API probes."""
 
-    address: str
+    address: str  # allocation ID
     interfaces: tuple[str, str]
     table: str
 

@@ -31,18 +31,18 @@ def measure(
     """
     visible_after: list[float] = []
     stale_ages: list[float] = []
-    times = 0
-    while times < CHANGES and clock.now() + STALE_WATCH_SECONDS < deadline:
-        times += 1
-        wanted, changed = change(times), clock.now()
-        first = _wait_until_visible(clock, min(deadline, changed + VISIBLE_TIMEOUT), wanted, read)
-        if first is not None:
-            visible_after.append(first - changed)
-            stale_ages.append(_last_stale_age(clock, first, wanted, read, changed))
+    change_count = 0
+    while change_count < CHANGES and clock.now() + STALE_WATCH_SECONDS < deadline:
+        change_count += 1
+        new_value, changed_at = change(change_count), clock.now()
+        visible_at = _wait_until_visible(clock, min(deadline, changed_at + VISIBLE_TIMEOUT), new_value, read)
+        if visible_at is not None:
+            visible_after.append(visible_at - changed_at)
+            stale_ages.append(_last_stale_age(clock, visible_at, new_value, read, changed_at))
     return {
         "what": what,
-        "n": times,
-        "not_shown": times - len(visible_after),
+        "n": change_count,
+        "not_shown": change_count - len(visible_after),
         "longest_until_shown_s": _longest(visible_after),
         "longest_old_after_new_s": _longest(stale_ages),
     }

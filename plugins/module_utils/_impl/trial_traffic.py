@@ -41,10 +41,10 @@ def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: 
 def figures(record: Record, since: float) -> dict[str, Any]:
     """Return downtime and connection statistics. `outage_ms` is None while an outage is still in progress."""
     alive, connections = record.survived()
-    open_end = any(outage.end is None for outage in record.outages)
+    is_still_down = any(outage.end is None for outage in record.outages)
     packets = [(probe.sent - since, probe.answered is not None) for probe in record.probes]
     return {
-        "outage_ms": None if open_end else round(sum(outage.milliseconds or 0.0 for outage in record.outages)),
+        "outage_ms": None if is_still_down else round(sum(outage.milliseconds or 0.0 for outage in record.outages)),
         "probes": record.sent,
         "probes_lost": record.lost,
         "connections": connections,

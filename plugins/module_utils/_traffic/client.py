@@ -33,14 +33,14 @@ from .protocol import (
     wait_for_end_of_input,
 )
 
-LOST_AFTER = 2.0  # seconds without a reply
+LOST_AFTER = 2.0
 CONNECT_SECONDS = 1.0
 ECHO_SECONDS = 0.1  # between messages of an echo flow
 FLOW_GAP = 0.25  # seconds without data that are logged as a gap
 LOG_SECONDS, LOG_BULK_SECONDS = 1.0, 0.1  # between "alive" lines of a flow
 STALL = 0.05  # seconds of client delay that are logged
-DRAIN_SECONDS = 0.5
-FAILED = (OSError, asyncio.TimeoutError)  # not an OSError in Python 3.9
+DRAIN_SECONDS = 0.5  # wait for late replies at exit
+FAILED = (OSError, asyncio.TimeoutError)  # distinct in Python 3.9
 
 
 class Log:

@@ -10,7 +10,7 @@ import struct
 
 ECHO_PORT, DOWNLOAD_PORT, BULK_PORT, HTTP_PORT = 7, 19, 20, 80
 CLOSED_PORT = 9  # no server listens here, so the host returns an ICMP error
-BLOCK = 1024  # bytes; each block repeats its own number
+BLOCK = 1024  # each bulk download block repeats its own number
 
 
 def content(offset: int, length: int) -> bytes:

@@ -27,9 +27,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-MINIMUM_GAP = 0.03  # seconds; a shorter gap counts as packet loss, not as an outage
+MINIMUM_GAP = 0.03  # a shorter gap counts as packet loss, not as an outage
 FLOW_SILENCE = 1.5  # seconds without data after which a long flow counts as dead
-MINIMUM_FLOW_OUTAGE = 0.25  # seconds: a shorter outage fits between two messages of a long flow
+MINIMUM_FLOW_OUTAGE = 0.25  # a shorter outage fits between two messages of a long flow
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class Probe:
     number: int
     sent: float
     answered: float | None
-    seen: str | None = None
+    seen: str | None = None  # the source address and port at the server
 
 
 @dataclass(frozen=True)

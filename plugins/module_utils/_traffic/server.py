@@ -26,7 +26,7 @@ PUSH_INTERVAL = 0.1
 BULK_INTERVAL = 0.02
 BULK_RATE = 20.0  # Mbit/s; leaves CPU time for the nodes on a small machine
 MAXIMUM_SECONDS = 4 * 3600.0
-UNREAD_LIMIT = 65536  # bytes buffered for an unresponsive peer
+UNREAD_LIMIT = 65536  # for an unresponsive peer
 
 
 class UdpEcho(asyncio.DatagramProtocol):

@@ -11,7 +11,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from xml.sax.saxutils import escape
 
-GREEN, RED, BLUE, GREY, MUTED, INK = "#2a9d5c", "#d1495b", "#3d6fb4", "#c9ced6", "#52606d", "#1f2933"
+GREEN = "#2a9d5c"
+RED = "#d1495b"
+BLUE = "#3d6fb4"
+GREY = "#c9ced6"
+MUTED = "#52606d"
+INK = "#1f2933"
 GRID = "#e4e7eb"
 
 

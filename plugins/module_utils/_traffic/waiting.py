@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Decide from the test client's record whether traffic is ready for a fault, or has recovered from one.
+"""Decide from the test client's event log whether traffic is ready for a fault, or has recovered from one.
 
 Used by the trial_traffic module and the lab. No I/O.
 

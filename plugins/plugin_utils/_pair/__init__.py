@@ -20,5 +20,4 @@ pair    a cluster: two NAT instances that share a floating ENI, or two to eight 
 host    a NAT instance
 wanted  the variables of the provision role, without the `provision_` prefix
 found   the resources that discovery returned from AWS
-Raw     an untyped mapping, usually one resource in boto3's format
 """

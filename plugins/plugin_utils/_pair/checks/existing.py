@@ -4,7 +4,7 @@
 """Validate the variables of the `configure` playbook, which sets up a cluster on existing AWS resources.
 
 The nat_pair_parts action calls this module. `settings` holds the type-converted variables of the cluster role, without
-the `cluster_` prefix. In the per-zone topology, the entries of `nodes` describe all resources. In the shared ENI
+the `cluster_` prefix. In the per-zone topology, the entries of `nodes` describe all resources. In the floating ENI
 topology, separate variables describe the floating ENI. No I/O. PRIVATE to the collection.
 """
 
@@ -169,6 +169,6 @@ def variables(settings: Raw, host: str) -> dict[str, Any]:
     derived = host_vars.variables(settings, host)
     if not host_vars.has_zones(settings):
         del derived["router_hosts"]  # an order other than the default's would restart conntrackd on running clusters
-    # Required by the role router, and empty while no egress IP has clients.
+    # Required by the `router` role, and empty while no egress IP has clients.
     kept = {"router_client_cidrs"} if host_vars.has_zones(settings) else set()
     return {name: value for name, value in derived.items() if name in kept or value not in ("", [], False)}

@@ -16,15 +16,15 @@ SECURITY_GROUP_ID = re.compile("sg-[0-9a-f]{8,17}")
 
 def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
     """Yield an error for each invalid port or source. `wanted` holds the provision role's variables."""
-    named = {"provision_ssh_port": [wanted["ssh_port"]]}
-    named["provision_open_ports"] = [opened["port"] for opened in wanted["open_ports"]]
-    for name, ports in named.items():
+    ports_by_variable = {"provision_ssh_port": [wanted["ssh_port"]]}
+    ports_by_variable["provision_open_ports"] = [entry["port"] for entry in wanted["open_ports"]]
+    for name, ports in ports_by_variable.items():
         yield from (
             f"{name}: {port} is not a valid port. Ports are from 1 to 65535." for port in ports if not 0 < port < 65536
         )
-    for opened in wanted["open_ports"]:
-        if not opened["sources"]:
-            yield f"provision_open_ports: port {opened['port']} has no sources. Name networks or security groups."
-        for source in opened["sources"]:
+    for entry in wanted["open_ports"]:
+        if not entry["sources"]:
+            yield f"provision_open_ports: port {entry['port']} has no sources. Name networks or security groups."
+        for source in entry["sources"]:
             if not SECURITY_GROUP_ID.fullmatch(source) and (problem := cidr_problem(source)):
-                yield f"provision_open_ports, port {opened['port']}: {problem}"
+                yield f"provision_open_ports, port {entry['port']}: {problem}"

@@ -38,28 +38,28 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     conflicts = terraform.conflicts(account.pair)
     if conflicts:
         return conflicts, []
-    refused, warned = (
+    errors, warnings = (
         [*_check_names(account), *(_check_topology(account) or account.pair.immutable_setting_problems())],
         account.pair.ignored_setting_warnings(),
     )
     unresolved = [*_check_zone(account)] if account.pair.wanted["network"] else [*_check_placement(account)]
-    refused += [*unresolved, *_check_leaving(account)]
+    errors += [*unresolved, *_check_leaving(account)]
     is_placed = account.pair.subnet_id and account.pair.route_table_ids
     if is_placed and not account.pair.wanted["network"] and not unresolved:
-        network_problems, warnings = _check_network(account)
-        refused += [*routes.problems(account), *network_problems, *_check_free_addresses(account)]
-        warned += warnings
+        network_problems, new_warnings = _check_network(account)
+        errors += [*routes.problems(account), *network_problems, *_check_free_addresses(account)]
+        warnings += new_warnings
     if account.missing or not account.pair.wanted["admin_cidrs"]:
-        login, warnings = _check_ssh_access(account)
-        refused += login
-        warned += warnings
+        ssh_errors, new_warnings = _check_ssh_access(account)
+        errors += ssh_errors
+        warnings += new_warnings
     admins, clients = account.admin_cidrs, account.pair.client_cidrs
-    refused += security_groups.problems(account.pair.wanted, admins, clients, account.served)
-    refused += [*elastic_ips.problems(account), *instances.problems(account)]
-    warned += instances.warnings(account)
+    errors += security_groups.problems(account.pair.wanted, admins, clients, account.served)
+    errors += [*elastic_ips.problems(account), *instances.problems(account)]
+    warnings += instances.warnings(account)
     if account.missing:
-        refused += key_pair.problems(account)
-    return refused, warned
+        errors += key_pair.problems(account)
+    return errors, warnings
 
 
 def _check_leaving(account: Account) -> Iterator[str]:

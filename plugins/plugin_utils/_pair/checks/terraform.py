@@ -24,15 +24,15 @@ UPGRADE_HINT = f"Run `terraform apply` with the current module, which adds the t
 
 
 def conflicts(pair: Pair) -> list[str]:
-    """Return the reasons why `site` must not run. Other checks would give misleading advice in these cases."""
+    """Return the reasons why the `site` playbook must not run. Other checks would give misleading advice."""
     terraform = pair.found.get("terraform", {})
     owners = ownership.cluster_owners(terraform, pair.name)
-    exists = ownership.describe_clusters(pair.name, owners)
+    intro = ownership.describe_clusters(pair.name, owners)
     if owners and not (pair.interfaces or any(map(is_live, pair.found["instances"]))):
-        return [f"{exists}. Change it with Terraform, or choose another provision_name for a second cluster."]
-    unused = [each["PublicIp"] for each in pair.tagged_elastic_ips if not each.get("NetworkInterfaceId")]
-    if UNTAGGED in owners and unused:
-        return [f"{exists}, and the Elastic IP {join_words(unused)} could belong to either cluster. {UPGRADE_HINT}"]
+        return [f"{intro}. Change it with Terraform, or choose another provision_name for a second cluster."]
+    unused_ips = [each["PublicIp"] for each in pair.tagged_elastic_ips if not each.get("NetworkInterfaceId")]
+    if UNTAGGED in owners and unused_ips:
+        return [f"{intro}, and the Elastic IP {join_words(unused_ips)} could belong to either cluster. {UPGRADE_HINT}"]
     return [*_routes(pair, terraform), *_elastic_ips(pair, terraform)]
 
 

@@ -236,7 +236,7 @@ def _check_required(wanted: Raw) -> Iterator[str]:
 
 
 def _check_placement(wanted: Raw) -> Iterator[str]:
-    """Yield errors if the location of a shared ENI cluster is specified twice."""
+    """Yield errors if the location of a floating ENI cluster is specified twice."""
     pairs = {key: [f"provision_{each}" for each in (key, tags) if wanted[each]] for key, tags in TAG_VARIABLES.items()}
     named = [name for names in pairs.values() for name in names]
     if not wanted["network"]:

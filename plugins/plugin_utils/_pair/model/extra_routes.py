@@ -35,7 +35,7 @@ def old_nat_warnings(
         for table in tables
         if table["RouteTableId"] in client_table_ids and (route := routes.default_route(table["Routes"]))
     }
-    found = []
+    warnings = []
     for gateway in sorted(
         {target for _table, target in replaced if target.startswith(routes.OTHER_NATS)} - {*interface_ids}
     ):
@@ -45,11 +45,11 @@ def old_nat_warnings(
             if target == gateway and ((table, target) not in replaced or destination != routes.EVERYWHERE)
         ]
         if others:
-            found.append(
+            warnings.append(
                 f"Keep {gateway}, or change these routes before you delete it: the cluster takes over only the"
                 f" clients' 0.0.0.0/0, and the old NAT is also the target of {_format(others)}.{_hint(others)}"
             )
-    return found
+    return warnings
 
 
 def blackhole_warnings(tables: Collection[Raw], client_table_ids: Collection[str]) -> list[str]:

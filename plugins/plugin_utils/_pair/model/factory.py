@@ -14,14 +14,16 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
 
+# Two nodes that share a floating ENI, or one node per Availability Zone.
 KINDS = (SharedEniPair, PerZonePair)
 
 
 def build_pair(wanted: Raw, found: Raw, asked: Collection[str] = ()) -> Pair:
-    """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise shared ENI.
+    """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise floating ENI.
 
-    wanted: the provision role's variables. found: the resources discovered in AWS. asked: route tables that the owner
-    of a shared VPC was just asked to change.
+    wanted: the provision role's variables.
+    found: the resources discovered in AWS.
+    asked: the IDs of route tables with a pending change, which only the account that owns the shared VPC can make.
     """
-    has_services = any(host.get("route_table_ids") for host in wanted["hosts"])
-    return KINDS[has_services](wanted, found, asked)
+    is_per_zone = any(host.get("route_table_ids") for host in wanted["hosts"])
+    return KINDS[is_per_zone](wanted, found, asked)

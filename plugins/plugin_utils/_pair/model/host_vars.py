@@ -9,7 +9,7 @@ from the resources found in AWS (pair.py). Its keys:
 
 nodes                the instances; see roles/cluster/meta/argument_specs.yml. In the per-zone topology, each has
                      its own ENI and clients. Other nodes serve the clients of a node with `state: absent`
-eni_id, eni_ip, ...  the floating ENI and its Elastic IP, in the shared ENI topology
+eni_id, eni_ip, ...  the floating ENI and its Elastic IP, in the floating ENI topology
 name, region, ...    values passed to every instance unchanged
 
 A "service" is an egress IP with its client routes. Its "home" is the node on which it normally runs.
@@ -44,21 +44,21 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
     present = [node for node in pair["nodes"] if not _is_absent(node)]
     nodes = [{key: node[key] for key in NODE_KEYS if key in node} for node in present]
     addresses = {node["name"]: node.get("address", "") for node in nodes}
-    others = {name: address for name, address in addresses.items() if name != host}
+    peers = {name: address for name, address in addresses.items() if name != host}
     services = _services(pair["nodes"]) if has_zones(pair) else []
-    own = _primary_service(host, services) if services else _shared_interface(pair)
+    egress = _primary_service(host, services) if services else _shared_interface(pair)
     return {
         "evernat_instance_id": next(node.get("instance_id", "") for node in nodes if node["name"] == host),
-        "evernat_public_ip": own["public_ip"],
+        "evernat_public_ip": egress["public_ip"],
         "router_client_cidrs": pair.get("client_cidrs") or _unique_values(services, "client_cidrs"),
-        "router_eni_ip": own["private_ip"],
-        "router_eni_last_ip": own["last_ip"],
-        "router_eni_mac": own["mac_address"],
-        "router_services": [_for_router(each, host, others) for each in services if host in each["hosts"]],
+        "router_eni_ip": egress["private_ip"],
+        "router_eni_last_ip": egress["last_ip"],
+        "router_eni_mac": egress["mac_address"],
+        "router_services": [_for_router(each, host, peers) for each in services if host in each["hosts"]],
         "router_hosts": [*addresses.values()],
         "router_node_ids": [node["node_id"] for node in nodes if services and node.get("node_id")],
         "router_sync_address": addresses[host],
-        "router_sync_peer": next(iter(others.values())),
+        "router_sync_peer": next(iter(peers.values())),
         "cluster_name": pair.get("name", ""),
         "cluster_region": pair.get("region", ""),
         "cluster_nodes": nodes,
@@ -66,12 +66,12 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
         "cluster_hosts_replaced": pair.get("hosts_replaced", False),
         "cluster_security_group_ids": pair.get("security_group_ids", []),
         "cluster_route_table_ids": pair.get("route_table_ids", []),
-        "cluster_eni_id": own["interface_id"],
-        "cluster_eni_mac": own["mac_address"],
-        "cluster_eni_ip": own["private_ip"],
-        "cluster_subnet_cidr": own["subnet"],
-        "cluster_egress_ip": own["public_ip"],
-        "cluster_eip_allocation_id": own["allocation_id"],
+        "cluster_eni_id": egress["interface_id"],
+        "cluster_eni_mac": egress["mac_address"],
+        "cluster_eni_ip": egress["private_ip"],
+        "cluster_subnet_cidr": egress["subnet"],
+        "cluster_egress_ip": egress["public_ip"],
+        "cluster_eip_allocation_id": egress["allocation_id"],
     }
 
 

@@ -28,6 +28,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachabili
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidrs_behind
 
+# Role variables, or an AWS resource in boto3's format.
 Raw = Mapping[str, Any]
 
 

@@ -22,7 +22,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 class PerZonePair(Pair):
     """A cluster whose Elastic IPs and routes fail over between instances, usually one per Availability Zone."""
 
-    # Parts of the preflight error for variables that describe another topology than the existing cluster has.
+    # Parts of the preflight error for variables that describe another topology than the existing cluster has:
+    # "The cluster NAME exists, and {description} (...). {advice} provision_hosts, or run the teardown first."
     description = "has a host per zone"
     advice = "Give its hosts their route_table_ids in"
     hosts_need_addresses = True  # EC2 assigns no public IP to an instance that starts with two ENIs

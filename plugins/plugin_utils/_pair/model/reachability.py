@@ -24,11 +24,12 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 Network = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network
+# A placeholder for a route table that this account cannot see.
 UNKNOWN_TABLE: Raw = {
     "id": "",
     "associations": [],
     "routes": [],
-}  # placeholder for a table that this account cannot see
+}
 
 
 def problems(
@@ -44,31 +45,33 @@ def problems(
 
     subnet_ids: the subnets of the forwarding ENIs. served_cidrs: the clients that the cluster already serves.
     """
-    refused, warned = [], []
-    own = list(dict.fromkeys([*subnet_ids, *host_subnet_ids]))
-    for subnet_id in (each for each in own if each in subnet_ids or is_public(network, each)):
+    errors, warnings = [], []
+    cluster_subnets = list(dict.fromkeys([*subnet_ids, *host_subnet_ids]))
+    for subnet_id in (each for each in cluster_subnets if each in subnet_ids or is_public(network, each)):
         blocked, is_certain = block_public_access(network, subnet_id)
-        (refused if is_certain else warned).append(blocked)
+        (errors if is_certain else warnings).append(blocked)
         forwards = subnet_id in subnet_ids  # otherwise the subnet carries only the hosts' own traffic
-        closed = network_acl(network, subnet_id, client_cidrs) if forwards else _client_acl_problem(network, subnet_id)
+        acl_problem = (
+            network_acl(network, subnet_id, client_cidrs) if forwards else _client_acl_problem(network, subnet_id)
+        )
         # Do not block updates of a cluster that is in service. `verify` reports the problem at the end.
-        (warned if served_cidrs else refused).append(closed)
+        (warnings if served_cidrs else errors).append(acl_problem)
     for subnet_id in dict.fromkeys(subnet_ids):
         for cidr in client_cidrs:
-            (warned if cidr in served_cidrs else refused).append(return_route_problem(network, subnet_id, cidr))
-    clients, others = subnets_behind(network, own, client_table_ids, client_cidrs)
-    warned += [_client_acl_problem(network, subnet_id) for subnet_id in clients]
+            (warnings if cidr in served_cidrs else errors).append(return_route_problem(network, subnet_id, cidr))
+    clients, others = subnets_behind(network, cluster_subnets, client_table_ids, client_cidrs)
+    warnings += [_client_acl_problem(network, subnet_id) for subnet_id in clients]
     for subnet in (each for each in network["subnets"] if each["subnet_id"] in (*clients, *others)):
         problem = client_subnet_problem(subnet, network["route_tables"], client_table_ids, client_cidrs)
         if subnet["subnet_id"] in clients:  # part of the subnet may be excluded on purpose
-            warned.append(problem)
+            warnings.append(problem)
             continue
         route = default_route(_table(network, subnet["subnet_id"])["routes"])
         uses_cluster = route.get("network_interface_id") in interface_ids
         has_internet = bool(route) and route.get("state") != "blackhole"
         # If no subnet that uses the tables is a client, provision_client_cidrs is wrong.
-        (refused if not uses_cluster and (has_internet or not clients) else warned).append(problem)
-    return {"refused": [each for each in refused if each], "warned": [each for each in warned if each]}
+        (errors if not uses_cluster and (has_internet or not clients) else warnings).append(problem)
+    return {"refused": [each for each in errors if each], "warned": [each for each in warnings if each]}
 
 
 def is_public(network: Network, subnet_id: str) -> bool:

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Model the shared ENI topology: two NAT instances in one Availability Zone with one floating ENI.
+"""Model the floating ENI topology: two NAT instances in one Availability Zone share one network interface (ENI).
 
 The client routes and Elastic IPs point to the ENI, which moves to the standby on failover. factory.py selects this
 model. PRIVATE to the collection.
@@ -27,17 +27,18 @@ class SharedEniPair(Pair):
     """A cluster of two instances that share a floating ENI."""
 
     interfaces_wanted = 1
-    # Parts of the preflight error for variables that describe another topology than the existing cluster has.
+    # Parts of the preflight error for variables that describe another topology than the existing cluster has:
+    # "The cluster NAME exists, and {description} (...). {advice} provision_hosts, or run the teardown first."
     description = "has a floating ENI"
     advice = "Remove route_table_ids from"
 
     @cached_property
     def subnet_id(self) -> str:
         wanted = self.wanted
-        found = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.TAG: self.name})
+        subnets = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.TAG: self.name})
         if wanted["network"]:
-            found = [each for each in found if each["CidrBlock"] == wanted["network"]["public_cidr"]]
-        return wanted["subnet_id"] or (str(found[0]["SubnetId"]) if len(found) == 1 else "")
+            subnets = [each for each in subnets if each["CidrBlock"] == wanted["network"]["public_cidr"]]
+        return wanted["subnet_id"] or (str(subnets[0]["SubnetId"]) if len(subnets) == 1 else "")
 
     @property
     def forwarding_subnet_ids(self) -> list[str]:
@@ -47,8 +48,8 @@ class SharedEniPair(Pair):
     def route_table_ids(self) -> list[str]:
         """The client route tables: given by ID, found by tags, or created with the cluster's VPC."""
         tags = self.wanted["route_table_tags"] or {pair_info.TAG: self.name, "Name": f"{self.name}-private"}
-        found = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
-        return list(self.wanted["route_table_ids"]) or found
+        tagged_ids = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
+        return list(self.wanted["route_table_ids"]) or tagged_ids
 
     @cached_property
     def client_cidrs(self) -> list[str]:

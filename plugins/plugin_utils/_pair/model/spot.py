@@ -23,8 +23,8 @@ def hosts(wanted: Mapping[str, Any]) -> list[str]:
 def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
     """Yield an error if Spot is enabled without automatic replacement."""
     if wanted["spot"] and not replaces_hosts(wanted):
-        off = "cluster_fencing is aws" if wanted["replace_hosts"] else "provision_replace_hosts is false"
+        why = "cluster_fencing is aws" if wanted["replace_hosts"] else "provision_replace_hosts is false"
         yield (
-            f"provision_spot is true, and {off}: an interrupted Spot Instance would not be replaced. Remove one of the"
+            f"provision_spot is true, and {why}: an interrupted Spot Instance would not be replaced. Remove one of the"
             " two settings."
         )

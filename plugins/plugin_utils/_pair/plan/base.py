@@ -73,7 +73,7 @@ class PairPlan(ABC):
         yield from self._connect()
 
     @abstractmethod
-    def _ensure_interfaces(self, group: str) -> Plan:
+    def _ensure_interfaces(self, security_group_id: str) -> Plan:
         """Create or update the forwarding ENIs. `group` is the ID of their security group."""
 
     @abstractmethod

@@ -81,7 +81,7 @@ class PerZonePlan(PairPlan):
     def _disable_replacement(self, hosts: list[str]) -> Plan:
         yield from concurrently(map(disable_replacement, (yield from find(self.pair.name, dict.fromkeys(hosts, "")))))
 
-    def _ensure_interfaces(self, group: str) -> Plan:
+    def _ensure_interfaces(self, security_group_id: str) -> Plan:
         """Create the missing forwarding ENIs: one per host, which never moves."""
         missing = {name: subnet for name, subnet in self.pair.subnets_of_hosts.items() if name not in self.interfaces}
         created = yield [
@@ -89,7 +89,7 @@ class PerZonePlan(PairPlan):
                 f"create the forwarding ENI of {name}",
                 subnet,
                 f"Clients' interface of the NAT host {name}",
-                group,
+                security_group_id,
                 {**self.tags, "Name": name},
             )
             for name, subnet in missing.items()

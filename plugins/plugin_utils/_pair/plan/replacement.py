@@ -52,11 +52,11 @@ def run(
     announce: called with the descriptions of all steps before the first one runs.
     """
     names = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
-    is_wanted = replaces_hosts(wanted)
-    by_host = {name: revisions.get(name, "") for name in names} if is_wanted else {}
+    is_enabled = replaces_hosts(wanted)
+    by_host = {name: revisions.get(name, "") for name in names} if is_enabled else {}
     try:
         _steps, hosts = execute(find(wanted["name"], by_host), apis)
-        if is_wanted:
+        if is_enabled:
             plans, warnings = _plans(wanted, hosts, apis["ec2"], check_mode)
         else:
             plans, warnings = {host.name: partial(disable_replacement, host) for host in hosts}, []

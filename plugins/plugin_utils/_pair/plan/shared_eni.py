@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plan the provisioning steps specific to the shared ENI topology; base.py has the common steps.
+"""Plan the provisioning steps specific to the floating ENI topology; base.py has the common steps.
 
-They create the floating ENI and point the Elastic IPs and client routes to it. No I/O. PRIVATE to the collection.
+The steps create the floating ENI, which the two NAT instances share, and point the Elastic IPs and client routes to it.
+Each method yields AWS calls and receives their responses. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -19,40 +20,40 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes
 class SharedEniPlan(PairPlan):
     """The provisioning plan for two instances that share a floating ENI."""
 
-    def _ensure_interfaces(self, group: str) -> Plan:
+    def _ensure_interfaces(self, security_group_id: str) -> Plan:
         """Create or update the floating ENI. Attaching it to an instance is left to Pacemaker."""
         name, ips = self.pair.name, self.pair.private_ips
-        found: Raw = next(iter(self.pair.interfaces), {})
+        eni: Raw = next(iter(self.pair.interfaces), {})
         description, tags = f"Floating interface of the NAT pair {name}", {**self.tags, "Name": name}
         address = next(iter(ips), "an address that EC2 chooses")
-        text = f"{'change' if found else 'create'} the floating ENI with {address}"
-        if found:
-            yield from self._change(text, found, description, group, tags)
+        label = f"{'change' if eni else 'create'} the floating ENI with {address}"
+        if eni:
+            yield from self._change(label, eni, description, security_group_id, tags)
         else:
-            created = yield enis.create(text, self.placement.subnet_id, description, group, tags, ips)
-            found = created.get("NetworkInterface", {})
-        self.interfaces = {name: found.get("NetworkInterfaceId", "")}
-        self.private_ips = ips or [found.get("PrivateIpAddress", "")]
+            created = yield enis.create(label, self.placement.subnet_id, description, security_group_id, tags, ips)
+            eni = created.get("NetworkInterface", {})
+        self.interfaces = {name: eni.get("NetworkInterfaceId", "")}
+        self.private_ips = ips or [eni.get("PrivateIpAddress", "")]
 
-    def _change(self, text: str, found: Raw, description: str, group: str, tags: dict[str, str]) -> Plan:
-        """Update the existing ENI `found` where it differs. `text` labels the steps in the output."""
-        own = {"NetworkInterfaceId": found["NetworkInterfaceId"]}
-        ips = [each["PrivateIpAddress"] for each in found["PrivateIpAddresses"]]
+    def _change(self, label: str, eni: Raw, description: str, security_group_id: str, tags: dict[str, str]) -> Plan:
+        """Update the existing ENI where it differs. `label` describes the steps in the output."""
+        target = {"NetworkInterfaceId": eni["NetworkInterfaceId"]}
+        ips = [each["PrivateIpAddress"] for each in eni["PrivateIpAddresses"]]
         missing = [each for each in self.pair.private_ips if each not in ips]
         surplus = [each for each in ips if each not in self.pair.private_ips]
-        if found["Description"] != description:
+        if eni["Description"] != description:
             yield Step(
-                text, "ec2", "modify_network_interface_attribute", {**own, "Description": {"Value": description}}
+                label, "ec2", "modify_network_interface_attribute", {**target, "Description": {"Value": description}}
             )
-        if [each["GroupId"] for each in found["Groups"]] != [group]:
-            yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Groups": [group]})
+        if [each["GroupId"] for each in eni["Groups"]] != [security_group_id]:
+            yield Step(label, "ec2", "modify_network_interface_attribute", {**target, "Groups": [security_group_id]})
         if surplus:
-            yield Step(text, "ec2", "unassign_private_ip_addresses", {**own, "PrivateIpAddresses": surplus})
+            yield Step(label, "ec2", "unassign_private_ip_addresses", {**target, "PrivateIpAddresses": surplus})
         if missing:
-            yield Step(text, "ec2", "assign_private_ip_addresses", {**own, "PrivateIpAddresses": missing})
-        if missing_tags(found, tags):
-            wanted = {"Resources": [found["NetworkInterfaceId"]], "Tags": tag_list(missing_tags(found, tags))}
-            yield Step(text, "ec2", "create_tags", wanted)
+            yield Step(label, "ec2", "assign_private_ip_addresses", {**target, "PrivateIpAddresses": missing})
+        if missing_tags(eni, tags):
+            tagging = {"Resources": [eni["NetworkInterfaceId"]], "Tags": tag_list(missing_tags(eni, tags))}
+            yield Step(label, "ec2", "create_tags", tagging)
 
     def _connect(self) -> Plan:
         yield from concurrently([*self.release(self.replaced), self.host_addresses()])

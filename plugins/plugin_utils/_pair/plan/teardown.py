@@ -46,6 +46,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 
 TRIAL_TAG = "evernat:trial"  # marks the resources that the trial role creates
 RETRY_HINT = "Fix this and run teardown again. It removes the remaining resources, Elastic IPs last."
+# The resource modules, in the order in which their resources are removed after the instances.
 KINDS = (
     routes,
     autoscaling,
@@ -55,8 +56,8 @@ KINDS = (
     key_pair,
     vpc,
     elastic_ips,
-)  # removed in this order, after the instances
-HOST_INTERFACES = "HostInterfaces"
+)
+HOST_INTERFACES = "HostInterfaces"  # key of the nodes' retained primary ENIs among the discovered resources
 KINDS_WITH_BLOCKERS = (instances, elastic_ips, enis, security_groups, iam_role, vpc)
 
 

@@ -29,6 +29,7 @@ class Controller(NamedTuple):
     key_files: Sequence[str] = ()  # the files that were searched for the public key
 
     def may_log_in(self, cidrs: Iterable[str]) -> bool:
+        """Return whether one of the CIDRs contains the control node's public IP."""
         return any(not cidr_problem(f"{self.address}/32", cidr) for cidr in cidrs)
 
 
@@ -45,7 +46,7 @@ class Account:
         by_name = {group["GroupName"]: group for group in pair.vpc["groups"]}
         self.hosts_group: Raw = by_name.get(f"{pair.name}-hosts", {})
         self.interface_group: Raw = by_name.get(f"{pair.name}-nat", {})
-        self.served = security_groups.served_cidrs(self.interface_group)
+        self.served = security_groups.served_cidrs(self.interface_group)  # client CIDRs that are already allowed
         self.key_name: str = pair.wanted["key_name"] or pair.name
         self.public_key: str = pair.wanted["public_key"]
         if not (pair.found["keys"] or pair.wanted["key_name"] or self.public_key):

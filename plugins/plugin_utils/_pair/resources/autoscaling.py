@@ -52,7 +52,7 @@ EXISTS = "AlreadyExists"  # error from a retried group creation whose first resp
 class Wanted:
     """The replacement settings common to all hosts of a cluster."""
 
-    pair: str
+    pair: str  # the cluster's name
     instance_type: str
     other_types: Sequence[str]  # fallbacks if instance_type has insufficient capacity
     tags: Mapping[str, str]
@@ -70,7 +70,7 @@ class Host:
     snapshots: Sequence[Raw] = ()
     template: Raw = field(default_factory=dict)
     template_data: Raw = field(default_factory=dict)
-    group: Raw = field(default_factory=dict)
+    group: Raw = field(default_factory=dict)  # the Auto Scaling group
     interfaces: Sequence[Raw] = ()  # retained primary ENIs of this instance and its predecessors
 
     @property

@@ -26,33 +26,38 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.accoun
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
 Raw = Mapping[str, Any]
-TAGGED = {"Addresses": "describe_addresses"}  # response key and API call with which teardown finds them by tag
+# The response key and API call with which teardown finds these resources by tag.
+TAGGED = {"Addresses": "describe_addresses"}
 QUOTA_ERROR = "AddressLimitExceeded"
 
 
 def allocate(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
     """Allocate an Elastic IP and return it, or {"refused": ...} at the quota. Set `border_group` for a Local Zone."""
     filters = {f"tag:{TAG}": escape_filter(tags[TAG]), "tag:Name": escape_filter(name)}
-    wanted = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
-    answer = yield Step(
+    parameters = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
+    response = yield Step(
         f"allocate an Elastic IP for {name}",
         "ec2",
         "allocate_address",
-        {**wanted, **({"NetworkBorderGroup": border_group} if border_group else {})},
+        {**parameters, **({"NetworkBorderGroup": border_group} if border_group else {})},
         tolerates=[QUOTA_ERROR],
-        unless=query("describe_addresses", filters, until=lambda answer: bool(_unassociated(answer))),
+        unless=query("describe_addresses", filters, until=lambda response: bool(_unassociated(response))),
     )
-    return _unassociated(answer) or answer
+    return _unassociated(response) or response
 
 
-def _unassociated(answer: Answer) -> Raw:
-    return next((each for each in answer.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {})
+def _unassociated(response: Answer) -> Raw:
+    return next(
+        (each for each in response.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {}
+    )
 
 
-def associate(text: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
+def associate(label: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
     """Return the step that associates an Elastic IP. `takes` allows reassociation from another ENI."""
-    place = {"AllocationId": address["AllocationId"], "NetworkInterfaceId": interface, "AllowReassociation": takes}
-    return Step(text, "ec2", "associate_address", {**place, **({"PrivateIpAddress": private_ip} if private_ip else {})})
+    target = {"AllocationId": address["AllocationId"], "NetworkInterfaceId": interface, "AllowReassociation": takes}
+    return Step(
+        label, "ec2", "associate_address", {**target, **({"PrivateIpAddress": private_ip} if private_ip else {})}
+    )
 
 
 def release(address: Raw, is_in_use: bool) -> Plan:

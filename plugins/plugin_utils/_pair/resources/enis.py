@@ -24,14 +24,19 @@ TAGGED = {"NetworkInterfaces": "describe_network_interfaces"}
 
 
 def create(
-    text: str, subnet: str, description: str, group: str, tags: Mapping[str, str], private_ips: Sequence[str] = ()
+    label: str,
+    subnet_id: str,
+    description: str,
+    security_group_id: str,
+    tags: Mapping[str, str],
+    private_ips: Sequence[str] = (),
 ) -> Step:
-    """Return the step, labeled `text`, that creates an ENI. The first private IP is primary; EC2 picks one if none."""
-    parameters: dict[str, Any] = {"SubnetId": subnet, "Description": description, "Groups": [group]}
-    chosen = [{"PrivateIpAddress": each, "Primary": each == private_ips[0]} for each in private_ips]
+    """Return the step that creates an ENI. The first private IP is primary; EC2 picks one if none."""
+    parameters: dict[str, Any] = {"SubnetId": subnet_id, "Description": description, "Groups": [security_group_id]}
+    addresses = [{"PrivateIpAddress": each, "Primary": each == private_ips[0]} for each in private_ips]
     tagging = {"TagSpecifications": tag_specifications(tags, "network-interface")}
-    wanted = {**parameters, **tagging, **({"PrivateIpAddresses": chosen} if chosen else {})}
-    return Step(text, "ec2", "create_network_interface", wanted)
+    request = {**parameters, **tagging, **({"PrivateIpAddresses": addresses} if addresses else {})}
+    return Step(label, "ec2", "create_network_interface", request)
 
 
 # --- teardown
@@ -50,6 +55,7 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 
 
 def blockers(found: TeardownScope) -> Iterator[str]:
+    """Yield an error for each ENI that teardown cannot delete."""
     hosts = {each["InstanceId"] for each in found.of("Instances")}
     for interface in found.of("NetworkInterfaces"):
         attachment = interface.get("Attachment") or {}

@@ -29,13 +29,13 @@ EXISTS = "EntityAlreadyExists"  # error from a retried call whose first response
 
 def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
     """Create the IAM role, or update the properties that differ."""
-    pair, wanted, found = account.pair, account.pair.wanted, account.pair.found["role"]
-    role, name, description = found["role"], pair.iam_name, f"The hosts of the NAT pair {pair.name}"
+    pair, settings, existing = account.pair, account.pair.wanted, account.pair.found["role"]
+    role, name, description = existing["role"], pair.iam_name, f"The hosts of the NAT pair {pair.name}"
     managed, trust = (
-        managed_policies.plan(wanted["managed_policies"], found),
+        managed_policies.plan(settings["managed_policies"], existing),
         iam_policy.trust_policy(account.partition),
     )
-    boundary, tags = wanted["permissions_boundary"], {**tags, **managed.tags}
+    boundary, tags = settings["permissions_boundary"], {**tags, **managed.tags}
 
     def step(operation: str, **parameters: Any) -> Step:
         text = f"{'change' if role else 'create'} the IAM role {name}"
@@ -43,8 +43,8 @@ def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
         return Step(text, "iam", operation, {"RoleName": name, **given}, tolerates=[EXISTS])
 
     if not role:
-        more = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": tag_list(tags)}
-        yield step("create_role", Description=description, AssumeRolePolicyDocument=json.dumps(trust), **more)
+        options = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": tag_list(tags)}
+        yield step("create_role", Description=description, AssumeRolePolicyDocument=json.dumps(trust), **options)
     else:
         if role.get("Description") != description:
             yield step("update_role", Description=description)
@@ -54,9 +54,9 @@ def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
             yield step("put_role_permissions_boundary", PermissionsBoundary=boundary)
         if missing_tags(role, tags):
             yield step("tag_role", Tags=tag_list(missing_tags(role, tags)))
-    before = found.get("managed", [])
-    yield [step("attach_role_policy", PolicyArn=arn) for arn in managed.attached if arn not in before]
-    yield [step("detach_role_policy", PolicyArn=arn) for arn in before if arn not in managed.attached]
+    attached_arns = existing.get("managed", [])
+    yield [step("attach_role_policy", PolicyArn=arn) for arn in managed.attached if arn not in attached_arns]
+    yield [step("detach_role_policy", PolicyArn=arn) for arn in attached_arns if arn not in managed.attached]
 
 
 def ensure_profile(account: Account, tags: Mapping[str, str]) -> Plan:

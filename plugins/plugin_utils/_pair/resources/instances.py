@@ -44,11 +44,12 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 Raw = Mapping[str, Any]
-TAGGED = {"Instances": "describe_instances"}  # response key and API call with which teardown finds them by tag
+# The response key and API call with which teardown finds these resources by tag.
+TAGGED = {"Instances": "describe_instances"}
 INTERFACES_NEEDED = 2  # the primary ENI and the forwarding ENI
 # Require IMDSv2, with a hop limit that keeps responses on the instance.
 METADATA = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
-PROFILE_SECONDS = 120.0  # launch timeout; a new instance profile is the slowest resource to propagate to EC2
+PROFILE_SECONDS = 120.0  # a new instance profile is the slowest resource to propagate to EC2
 # The attributes that protect an instance, and the AWS CLI option that clears each.
 PROTECTION = {"disableApiTermination": "--no-disable-api-termination", "disableApiStop": "--no-disable-api-stop"}
 STARTED_STATES = ("Pending", "InService")  # Auto Scaling lifecycle states

@@ -15,7 +15,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
-TAGGED = {"KeyPairs": "describe_key_pairs"}  # response key and API call with which teardown finds it by tag
+# The response key and API call with which teardown finds these resources by tag.
+TAGGED = {"KeyPairs": "describe_key_pairs"}
 
 
 def create(account: Account, tags: Mapping[str, str]) -> Plan:

@@ -20,19 +20,29 @@ TAG = "evernat:policies"
 
 
 class Policies(NamedTuple):
+    """The desired managed policies and tags of the IAM role."""
+
     attached: Sequence[str]  # the ARNs of all policies that the role should have
     ends: bool  # whether any policy must be detached
     tags: Mapping[str, str]
 
 
-def plan(wanted: Sequence[str], found: Mapping[str, Any]) -> Policies:
-    """Return the desired policies and tag. `wanted` lists the configured ARNs; `found` is the result of Iam.role()."""
-    recorded = tags_of(found["role"]).get(TAG)
-    before = found.get("managed", [])
-    detached = [arn for arn in before if arn not in wanted and _short_hash(arn) in (recorded or "").split()]
-    kept = [arn for arn in before if arn not in detached]
-    tags = {TAG: " ".join(sorted(map(_short_hash, wanted)))} if wanted or recorded is not None else {}
-    return Policies([*kept, *(arn for arn in wanted if arn not in kept)], bool(detached), tags)
+def plan(configured_arns: Sequence[str], role_info: Mapping[str, Any]) -> Policies:
+    """Return the desired policies and tag. `role_info` is the result of Iam.role()."""
+    recorded_hashes = tags_of(role_info["role"]).get(TAG)
+    current_arns = role_info.get("managed", [])
+    detached = [
+        arn
+        for arn in current_arns
+        if arn not in configured_arns and _short_hash(arn) in (recorded_hashes or "").split()
+    ]
+    kept = [arn for arn in current_arns if arn not in detached]
+    tags = (
+        {TAG: " ".join(sorted(map(_short_hash, configured_arns)))}
+        if configured_arns or recorded_hashes is not None
+        else {}
+    )
+    return Policies([*kept, *(arn for arn in configured_arns if arn not in kept)], bool(detached), tags)
 
 
 def _short_hash(arn: str) -> str:

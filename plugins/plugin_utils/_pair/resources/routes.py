@@ -27,12 +27,12 @@ TARGETS = (
 )  # fmt: skip
 
 
-def set_default_route(text: str, table: str, **target: str) -> Plan:
-    """Create or replace a table's default route. `text` labels the steps in the output."""
-    route = {"RouteTableId": table, "DestinationCidrBlock": EVERYWHERE, **target}
-    answer = yield Step(text, "ec2", "create_route", route, tolerates=["RouteAlreadyExists"])
-    if answer.get("code"):
-        yield Step(text, "ec2", "replace_route", route)
+def set_default_route(label: str, table_id: str, **target: str) -> Plan:
+    """Create or replace a table's default route. `label` describes the steps in the output."""
+    route = {"RouteTableId": table_id, "DestinationCidrBlock": EVERYWHERE, **target}
+    response = yield Step(label, "ec2", "create_route", route, tolerates=["RouteAlreadyExists"])
+    if response.get("code"):
+        yield Step(label, "ec2", "replace_route", route)
 
 
 def problems(account: Account) -> Iterator[str]:
@@ -56,9 +56,11 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 
     The last host to shut down may have taken back routes that the user had already pointed elsewhere.
     """
-    own = before.interface_ids()
-    elsewhere = {table: route for table, route in _default_routes(before) if route.get("NetworkInterfaceId") not in own}
-    for table in tables_routed_to(found, own):
+    cluster_enis = before.interface_ids()
+    elsewhere = {
+        table: route for table, route in _default_routes(before) if route.get("NetworkInterfaceId") not in cluster_enis
+    }
+    for table in tables_routed_to(found, cluster_enis):
         wanted = {"RouteTableId": table, "DestinationCidrBlock": EVERYWHERE}
         target = next((key for key in TARGETS if elsewhere.get(table, {}).get(key)), None)
         if target:

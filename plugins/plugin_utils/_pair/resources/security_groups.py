@@ -26,6 +26,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     ec2,
 )
 
+# Role variables, or an AWS resource in boto3's format.
 Raw = Mapping[str, Any]
 # The response key and API call with which teardown finds these resources by tag.
 TAGGED = {"SecurityGroups": "describe_security_groups"}
@@ -52,7 +53,7 @@ class Rule(NamedTuple):
 
 class Group(NamedTuple):
     name: str
-    about: str
+    description: str
     vpc_id: str
     rules: Sequence[Rule]  # the complete inbound rules
     out: Sequence[Rule] = ()  # the outbound rules; left unchanged if empty
@@ -72,7 +73,9 @@ UNTRACKED = (
 SYNC_PORT = 3780  # conntrackd port of the first two hosts; each further link in the ring uses the next port
 TUNNEL = Rule("packets of clients that the other host serves", "udp", 4789, 4789, OWN_GROUP)
 MONITORED_PORTS = (9100, 9664)
-SSH, OPEN_PORTS = "ssh", "provision_open_ports"  # descriptions of rules
+# Descriptions of rules.
+SSH = "ssh"
+OPEN_PORTS = "provision_open_ports"
 EGRESS_RULES = [Rule("", "-1", None, None, EVERYWHERE)]
 
 
@@ -197,7 +200,7 @@ def plan(found: Raw, wanted: Group, tags: Mapping[str, str]) -> Plan:
         missing = {"Resources": [found["GroupId"]], "Tags": tag_list(missing_tags(found, tags))}
         yield [Step(text, "ec2", "create_tags", missing)] if missing["Tags"] else []
     else:
-        group = {"GroupName": wanted.name, "Description": wanted.about, "VpcId": wanted.vpc_id}
+        group = {"GroupName": wanted.name, "Description": wanted.description, "VpcId": wanted.vpc_id}
         more = {"TagSpecifications": tag_specifications(tags, "security-group")}
         # A retry finds the group already there if the first response was lost.
         yield Step(text, "ec2", "create_security_group", {**group, **more}, tolerates=["InvalidGroup.Duplicate"])

@@ -19,7 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 Raw = Mapping[str, Any]
 
 TERMINATED_STATES = ("shutting-down", "terminated")  # instance states
-# Patterns of AWS errors that teardown ignores (ALREADY_GONE) or retries (IN_USE). Some include the message, because
+# Patterns of AWS errors that teardown ignores (not found) or retries (in use). Some include the message, because
 # Auto Scaling uses one error code for every rejection.
 ALREADY_GONE = (
     "*.NotFound", "*.NotFoundException", "*.NotAttached", "*.Unavailable", "NoSuchEntity",
