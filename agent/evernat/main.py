@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Dispatch `python3 -I -S LIBRARY COMMAND [ARGUMENT...]` to the module that implements the command.
 
-Only that module is imported, because every monitor action is a new process, every few seconds.
+LIBRARY is the directory in which this program is installed. Only the command's module is imported, because Pacemaker
+runs each monitor action in a new process, every few seconds.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ if TYPE_CHECKING:
 
 
 def _agent(module: ModuleType) -> int:
+    """Run the module's OCF resource agent."""
     return int(module.AGENT.main(sys.argv[2:]))
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A small client for EC2 and the other AWS Query APIs. `aws.session` creates the instances.
+"""A small client for EC2 and the other AWS Query APIs. `aws.session` creates the clients.
 
 Credentials are kept only in process memory. The client does not retry writes, because the caller must read the current
 state first. It resends a request only if AWS rejected it unprocessed (expired credentials or clock skew).

@@ -15,6 +15,7 @@ DNS_SUFFIXES = (
     ("us-isof-", "csp.hci.ic.gov"),
     ("eu-isoe-", "cloud.adc-e.uk"),
 )
+# The first and last address of each private (RFC 1918) and shared (RFC 6598) range.
 PRIVATE_RANGES = tuple((socket.inet_aton(first), socket.inet_aton(last)) for first, last in (
     ("10.0.0.0", "10.255.255.255"), ("100.64.0.0", "100.127.255.255"),
     ("172.16.0.0", "172.31.255.255"), ("192.168.0.0", "192.168.255.255"),
@@ -23,7 +24,7 @@ PRIVATE_RANGES = tuple((socket.inet_aton(first), socket.inet_aton(last)) for fir
 
 def aws_endpoint(service: str, region: str) -> str:
     """Return the URL of a service's regional endpoint."""
-    suffix = next((suffix for begin, suffix in DNS_SUFFIXES if region.startswith(begin)), "amazonaws.com")
+    suffix = next((suffix for prefix, suffix in DNS_SUFFIXES if region.startswith(prefix)), "amazonaws.com")
     return f"https://{service}.{region}.{suffix}"
 
 

@@ -45,23 +45,23 @@ def within(seconds: float, what: str, call: Callable[[], Result]) -> Result:
     Raises ApiError "Timeout" after that time; no socket option limits both DNS and a server that trickles data. The
     thread is abandoned: its socket has a timeout too, and the process exits soon.
     """
-    done: list[Result] = []
-    failed: list[BaseException] = []
+    results: list[Result] = []
+    errors: list[BaseException] = []
 
     def run() -> None:
         try:
-            done.append(call())
+            results.append(call())
         except BaseException as error:  # raised again in the caller's thread
-            failed.append(error)
+            errors.append(error)
 
     thread = threading.Thread(target=run, daemon=True)
     thread.start()
     thread.join(max(0.0, seconds))
-    if failed:
-        raise failed[0]
-    if not done:
+    if errors:
+        raise errors[0]
+    if not results:
         raise ApiError("Timeout", f"no answer from {what} within {seconds:.1f} s")
-    return done[0]
+    return results[0]
 
 
 class HttpClient:

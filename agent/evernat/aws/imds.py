@@ -15,8 +15,8 @@ from evernat.aws.signature import Credentials
 from evernat.util import parsers
 
 METADATA_URL = "http://169.254.169.254"
-METADATA_TOKEN_SECONDS = 60
-DMI_INSTANCE_ID = "/sys/devices/virtual/dmi/id/board_asset_tag"
+METADATA_TOKEN_SECONDS = 60  # lifetime of a session token
+DMI_INSTANCE_ID = "/sys/devices/virtual/dmi/id/board_asset_tag"  # Nitro exposes the instance ID here
 
 
 class NoSuchItem(ApiError):
@@ -43,17 +43,17 @@ class Metadata:
 
     def credentials(self, timeout: float) -> Credentials:
         end = time.monotonic() + timeout
-        folder = "/latest/meta-data/iam/security-credentials/"
-        role = self._get(folder, timeout).decode(errors="replace").split("\n")[0].strip()
+        base_path = "/latest/meta-data/iam/security-credentials/"
+        role = self._get(base_path, timeout).decode(errors="replace").split("\n")[0].strip()
         if not role:
             raise ApiError("NoCredentials", "this instance has no role (instance profile)")
-        response = self._get(folder + quote(role), end - time.monotonic())
-        found: Any = None
+        response = self._get(base_path + quote(role), end - time.monotonic())
+        document: Any = None
         try:
-            found = json.loads(response)
-            return Credentials(*(_printable(found[name]) for name in ("AccessKeyId", "SecretAccessKey", "Token")))
+            document = json.loads(response)
+            return Credentials(*(_printable(document[name]) for name in ("AccessKeyId", "SecretAccessKey", "Token")))
         except (ValueError, KeyError, TypeError, RecursionError):  # not chained: the error text could contain secrets
-            reason = f"the metadata service gave no credentials for role {role}{_error_suffix(found)}"
+            reason = f"the metadata service gave no credentials for role {role}{_error_suffix(document)}"
             raise ApiError("NoCredentials", reason) from None
 
     def _get(self, path: str, timeout: float) -> bytes:

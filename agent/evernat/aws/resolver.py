@@ -40,12 +40,12 @@ class _Lookup(threading.Thread):
 def connect(name: str, port: int, timeout: float) -> socket.socket:
     """Return a socket connected to the server. Raises OSError, or UnicodeError for an invalid host name."""
     end = time.monotonic() + timeout
-    lookup, known = _Lookup(name, port), cached_address(name)
+    lookup, cached = _Lookup(name, port), cached_address(name)
     lookup.start()
-    lookup.join(min(DNS_WAIT_SECONDS, timeout) if known else timeout)
-    if known and not lookup.found:
+    lookup.join(min(DNS_WAIT_SECONDS, timeout) if cached else timeout)
+    if cached and not lookup.found:
         with contextlib.suppress(OSError):
-            return socket.create_connection((known, port), max(0.1, end - time.monotonic()))
+            return socket.create_connection((cached, port), max(0.1, end - time.monotonic()))
         lookup.join(max(0.0, end - time.monotonic()))
     failure: OSError | UnicodeError = lookup.error or socket.timeout(f"{name} could not be resolved in time")
     for address in lookup.found:

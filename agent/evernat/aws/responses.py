@@ -14,6 +14,7 @@ from evernat.util.log import one_line
 
 
 def parse(response: Response) -> ElementTree.Element:
+    """Return the root element of a successful response. Raise ApiError for any other."""
     try:
         text = response.body.decode()  # EC2 sends UTF-8; ignore the document's encoding declaration
         if "<!DOCTYPE" in text:
@@ -32,9 +33,9 @@ def parse(response: Response) -> ElementTree.Element:
 
 def shorten_denial(message: str) -> str:
     """Reduce an IAM denial to its action and resource, because Pacemaker shows only the start of a long message."""
-    _unused, found, rest = message.partition("is not authorized to perform: ")
+    _unused, separator, rest = message.partition("is not authorized to perform: ")
     words = rest.split()
-    if not found or not words:
+    if not separator or not words:
         return message
     resource = words[3] if words[1:3] == ["on", "resource:"] and len(words) > 3 else ""
     return f"this node's role is denied {words[0]}" + (f" on {resource}" if resource else "")

@@ -9,7 +9,7 @@ from evernat.aws.endpoint import aws_endpoint, ec2_endpoint
 from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
 
-CONNECT_SECONDS = 3.0
+CONNECT_SECONDS = 3.0  # timeout for connecting in advance
 # The services other than EC2, each with its name in messages and its API version.
 SERVICES = {
     "autoscaling": ("Auto Scaling", "2011-01-01"),
@@ -39,6 +39,6 @@ def ec2_client(
 
 def service_client(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
     """Return a client for one of the Query APIs in SERVICES."""
-    what, version = SERVICES[name]
-    server = HttpClient(aws_endpoint(name, region), what)
+    display_name, version = SERVICES[name]
+    server = HttpClient(aws_endpoint(name, region), display_name)
     return ec2.Ec2(region, server, (metadata or Metadata()).credentials, service=name, version=version)

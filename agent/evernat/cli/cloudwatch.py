@@ -34,12 +34,14 @@ if TYPE_CHECKING:
 
 SETTINGS = "/etc/evernat/cloudwatch.json"  # written by the monitoring role
 CURRENT = "/usr/lib/ocf/lib/evernat-current"  # symlink to the installed release of this package
-MINUTE, PEAK_SECONDS = 60.0, 10.0  # seconds: the reporting period, and the window for peak rates
+MINUTE = 60.0  # the reporting period
+PEAK_SECONDS = 10.0  # the window for peak rates
 SEND_TIMEOUT = 20.0  # seconds
 MAX_QUEUED_ROWS = 900  # CloudWatch accepts 1000 rows per call; one service produces fewer in an hour
 # Prefixes of the CloudWatch error codes for which a retry cannot succeed.
 PERMANENT_ERRORS = ("InvalidParameter", "ValidationError", "InvalidFormat", "MissingParameter")
-TCP, PROTOCOL_OFFSET = 6, 32  # TCP's protocol number, and its offset in a conntrack key
+TCP = 6  # IP protocol number
+PROTOCOL_OFFSET = 32  # byte offset of the protocol number in a conntrack key
 BYTES, COUNT, NONE = "Bytes", "Count", "None"  # CloudWatch units
 ACTIVE = "ActiveConnectionCount"
 

@@ -19,11 +19,11 @@ if TYPE_CHECKING:
 
 def main(arguments: Sequence[str]) -> int:
     snapshots = snapshot.take(is_root=True)
-    code = metrics.write(snapshots, arguments[0]) if arguments else 0
+    exit_code = metrics.write(snapshots, arguments[0]) if arguments else 0
     try:
         if spool.read_settings():
             notify.queue_events(snapshots)
     except OSError as error:
         sys.stderr.write(f"evernat look: could not queue events for new problems: {error}\n")
-        code = 1
-    return code
+        exit_code = 1
+    return exit_code

@@ -48,10 +48,10 @@ USAGE = """usage: evernat move [HOST | --from HOST] [--service NAME] [--check] [
 Exit code: 0 done or nothing to do, 1 refused or failed, 2 failed and no NAT, 3 wrong arguments. Requires root.
 """
 DONE, NOT_MOVED, NOT_SERVED, USAGE_ERROR = 0, 1, 2, 3  # exit codes
-DEFAULT_TIMEOUT = 240  # seconds: a start may take 180, and the preceding stop 60
+DEFAULT_TIMEOUT = 240  # seconds: the resource's start action may take 180, and the preceding stop 60
 IDLE_TIMEOUT = 30  # seconds for Pacemaker to finish pending actions
-POLL_INTERVAL = 0.3
-PROBE_SECONDS = 0.1
+POLL_INTERVAL = 0.3  # seconds between queries to Pacemaker
+PROBE_SECONDS = 0.1  # between the pings that measure downtime
 SILENT_PROBES = 3  # consecutive lost probes that count as downtime rather than packet loss
 NO_CIB = "<cib/>"  # placeholder: only crm_mon is polled during a switchover
 # Withdraws the request however this process ends: the shell runs its arguments once its standard input closes.

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from evernat.pacemaker.cluster import Cluster
 
 
-OK, WARNING, CRITICAL, UNKNOWN = 0, 1, 2, 3
+OK, WARNING, CRITICAL, UNKNOWN = 0, 1, 2, 3  # exit codes
 MOVES_SHOWN = 5  # number of recent failovers to list
 INSTANCE_FIELDS = ("address", "zone", "instance_id")  # shown to identify each node
 SERVES = "serves {}"  # role of the active node; {} is the service
@@ -34,16 +34,16 @@ RED, PLAIN = "\033[31m", "\033[0m"  # ANSI color codes
 
 
 def main(arguments: Sequence[str]) -> int:
-    verb, options = (arguments[0] if arguments else ""), list(arguments[1:])
-    if verb == "status" and options in ([], ["--json"]):
+    subcommand, options = (arguments[0] if arguments else ""), list(arguments[1:])
+    if subcommand == "status" and options in ([], ["--json"]):
         snapshots = snapshot.take(os.geteuid() == 0)
-        found = troubles.find_all(snapshots)
+        problems = troubles.find_all(snapshots)
         if options:
-            print(json.dumps(as_data(snapshots, found), indent=2))
+            print(json.dumps(as_data(snapshots, problems), indent=2))
         else:
-            print("\n".join(as_text(snapshots, found, time.time(), in_colour=_use_color())))
-        return exit_code(snapshots[0], found)
-    if verb == "metrics" and len(options) < 2:
+            print("\n".join(as_text(snapshots, problems, time.time(), in_colour=_use_color())))
+        return exit_code(snapshots[0], problems)
+    if subcommand == "metrics" and len(options) < 2:
         from evernat.health import metrics
 
         return metrics.write(snapshot.take(os.geteuid() == 0), options[0] if options else "")

@@ -33,7 +33,8 @@ PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as in `evernat status`
 FALLBACK_URL = "https://checkip.amazonaws.com"  # used if the EC2 endpoint is inside the VPC
 HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
 MAX_ADDRESSES = 2  # server addresses to try; one must respond
-EXTRA_PROBES, LOSS_THRESHOLD = 7, 2  # probes from other ports after one passes, and how many lost ones are a fault
+EXTRA_PROBES = 7  # sent from other source ports after one probe has passed
+LOSS_THRESHOLD = 2  # this many lost probes are a fault
 
 FIX_ON_NODE = "run evernat-router apply: it also removes what other tools have added to evernat's rules"
 FIX_IN_AWS = "check the network ACL of this node's subnet, its route to the internet gateway and the Elastic IP"

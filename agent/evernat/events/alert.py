@@ -28,8 +28,8 @@ NOTICE, WARNING = 5, 4  # syslog priorities
 AGENTS, WATCHER = ("eni", "eip"), "watch"  # prefixes of our Pacemaker resource names
 CANCELLED = "1"  # Pacemaker's status code for a cancelled operation
 GROUP_UNIT = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
-LOST, JOINED = "host-lost", "host-joined"
-FAILED, DEGRADED = "failed", "degraded"
+LOST, JOINED = "host-lost", "host-joined"  # event types for a node
+FAILED, DEGRADED = "failed", "degraded"  # event types for a resource operation
 # Alerts carry no failure reason, so `evernat deliver` replaces this text with it. Keep the wording: it is matched in
 # queued events, which an older version may have written.
 REASON_PLACEHOLDER = "`sudo evernat status` there shows why"

@@ -49,8 +49,8 @@ def ask_for_reason(name: str, host: str, service: str = "") -> str:
     children = [commands.begin(argv) for argv in (commands.MONITOR, commands.CIB)]
     (_unused, monitor), (_unused, cib) = [commands.end(child, deadline) for child in children]
     try:
-        wanted = [each for each in cluster.services(cib) if service in ("", each.name)]
-        nodes = [cluster.parse(monitor, cib, each).hosts.get(host) for each in wanted]
+        services = [each for each in cluster.services(cib) if service in ("", each.name)]
+        nodes = [cluster.parse(monitor, cib, each).hosts.get(host) for each in services]
     except ValueError:
         return ""
     reasons = (node.monitor_message if name == alert.DEGRADED else node.failed for node in nodes if node is not None)

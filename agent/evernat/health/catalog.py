@@ -22,7 +22,8 @@ ELSEWHERE = "elsewhere"  # summary of a problem that another node reports about 
 CONTACT = "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
 # Kind: (severity, fix). Placeholders are attributes of `Service`, the node name and the ports. A cluster that works but
 # cannot fail over is a warning, as clients are unaffected. No command here may break connections or NAT in any state
-# (tests/unit/agent/health/test_catalog_fixes.py). fixes.py has the fixes for clusters that `site` did not build.
+# (tests/unit/agent/health/test_catalog_fixes.py). fixes.py has the fixes for clusters that were not built by the
+# playbook `site`.
 KINDS = {
     UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
     "broken": (

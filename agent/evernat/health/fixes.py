@@ -10,20 +10,21 @@ from __future__ import annotations
 
 from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
 
+# Phrases from which the fixes below are built.
 SITE_DEPLOY = "run ansible-playbook evernat.aws.site -e @pair.yml"
 SITE_VERIFY = "run ansible-playbook evernat.aws.verify -e @pair.yml"
 SITE_UPGRADE = "run ansible-playbook evernat.aws.upgrade -e @pair.yml"
 RUN_CONFIGURE = "run ansible-playbook -i INVENTORY evernat.aws.configure"
 RUN_VERIFY = "run ansible-playbook -i INVENTORY evernat.aws.verify"
 RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
-INVENTORY = "INVENTORY is the module's output inventory"
+INVENTORY = "INVENTORY is the module's output inventory"  # explains the commands' placeholder to Terraform users
 SWITCH_OVER = "run evernat move --from {host}"
 REVERT = "revert the change in AWS with the tool that created the resource"
 APPLY = "run terraform apply, which corrects the change in AWS"
 TOP = "evernat top --by connections shows which clients use it"
 SIZES = "docs/planning.md#instance-sizing"
 
-# These replace the fixes in catalog.KINDS, which are those for `site`.
+# These replace the fixes in catalog.KINDS, which are those for the playbook `site`. The inner key is the problem kind.
 BY_KIND = {
     SITE: {},
     CONFIGURE: {

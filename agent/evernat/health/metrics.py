@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
     from evernat.health.snapshot import Snapshot
 
-    Samples = Sequence[tuple[Mapping[str, str], float | None]]
+    Samples = Sequence[tuple[Mapping[str, str], float | None]]  # (labels, value); an unknown value is None
 
 
 GAUGE, COUNTER = "gauge", "counter"
@@ -34,12 +34,12 @@ def write(snapshots: Sequence[Snapshot], file: str) -> int:
     if not file:
         sys.stdout.write(text)
         return 0
-    new = f"{file}.{os.getpid()}"  # not *.prom, so the collector ignores it
+    temporary_file = f"{file}.{os.getpid()}"  # not *.prom, so the collector ignores it
     try:
-        with open(new, "w") as out:
+        with open(temporary_file, "w") as out:
             out.write(text)
             os.fchmod(out.fileno(), 0o644)
-        os.replace(new, file)
+        os.replace(temporary_file, file)
     except OSError as error:
         sys.stderr.write(f"evernat metrics: {file} could not be written: {error}\n")
         return 1

@@ -19,20 +19,21 @@ if TYPE_CHECKING:
 BOOT, PROC = "/boot", "/proc"
 REQUIRED = "/run/reboot-required"  # written by packages that need a reboot
 OLD = "/run/evernat-outdated"  # cache of PIDs with replaced libraries, one per line: a full scan takes 0.1 s
+# Matches a line of /proc/PID/maps for an executable system file that has been deleted or replaced.
 DELETED_MAPPING = re.compile(r"^\S+ ..x\S* .* /(?:usr|lib|bin|sbin)\S* \(deleted\)$", re.MULTILINE)
-UNIT = re.compile(r"(?<=/)[^/]+\.service(?=\n|$|/)")
+UNIT = re.compile(r"(?<=/)[^/]+\.service(?=\n|$|/)")  # the systemd service in a cgroup path
 
 
 def reasons(suspects: Iterable[str] | None = None) -> list[str]:
     """Return the reasons for a reboot. suspects: PIDs to check for replaced libraries; by default the cached ones."""
     newer = newer_kernel(os.uname().release, _installed())
-    found = [f"its kernel is {os.uname().release}, and {newer} is installed"] if newer else []
+    messages = [f"its kernel is {os.uname().release}, and {newer} is installed"] if newer else []
     unit = next((name for _unused, name in _outdated(_load_suspects() if suspects is None else suspects)), "")
     if unit:
-        found.append(f"replaced libraries are in use, for example by {unit}")
-    if not found and os.path.exists(REQUIRED):
-        found.append("an upgraded package requires a reboot")
-    return found
+        messages.append(f"replaced libraries are in use, for example by {unit}")
+    if not messages and os.path.exists(REQUIRED):
+        messages.append("an upgraded package requires a reboot")
+    return messages
 
 
 def save_suspects() -> str:

@@ -34,14 +34,16 @@ BEGIN, END = "trouble", "trouble-over"  # event types
 
 def queue_events(snapshots: Sequence[Snapshot]) -> None:
     """Write events for new and resolved problems to the journal and the spool. Raises OSError."""
-    ours = (each for each in troubles.find_all(snapshots) if each.level != catalog.INFO and _is_ours(each, snapshots))
-    present = {_name(each): _event(each, snapshots[0]) for each in ours}
-    state, new = follow(_load_state(), present, time.monotonic())
+    problems = (
+        each for each in troubles.find_all(snapshots) if each.level != catalog.INFO and _is_ours(each, snapshots)
+    )
+    present = {_name(each): _event(each, snapshots[0]) for each in problems}
+    state, events = follow(_load_state(), present, time.monotonic())
     with open(f"{FILE}.new", "w", encoding="utf-8") as file:
         json.dump(state, file)
     os.replace(f"{FILE}.new", FILE)
     settings = spool.read_settings()
-    for event in new:
+    for event in events:
         alert.to_journal(
             {
                 "MESSAGE": event["text"],
@@ -56,23 +58,23 @@ def queue_events(snapshots: Sequence[Snapshot]) -> None:
 
 def follow(state: State, present: Mapping[str, dict[str, Any]], now: float) -> tuple[State, list[dict[str, Any]]]:
     """Return the next state and the events to send. `present` has an event for each current problem. No I/O."""
-    left: State = {}
-    new = []
+    next_state: State = {}
+    events = []
     for name, event in present.items():
         known = state.get(name, {"since": now, "told": False})
         is_due = not known["told"] and now - known["since"] >= MIN_DURATION[event["level"]]
-        left[name] = {**known, "seen": now, "told": known["told"] or is_due, "event": event}
+        next_state[name] = {**known, "seen": now, "told": known["told"] or is_due, "event": event}
         if is_due:
-            new.append(event)
+            events.append(event)
     for name, known in state.items():
         if name not in present and known["told"]:
             if now - known["seen"] < RESOLVE_AFTER:
-                left[name] = known
+                next_state[name] = known
             else:
-                new.append(
+                events.append(
                     {**known["event"], "event": END, "text": f"Resolved: {known['event']['text']}", "remedy": ""}
                 )
-    return left, new
+    return next_state, events
 
 
 def _name(trouble: Trouble) -> str:

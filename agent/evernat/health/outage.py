@@ -26,20 +26,22 @@ NODE_CAUSES = ("host-standby", "by-hand", "ec2", "failed", "watcher", "unready",
 
 def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collection[Trouble]) -> None:
     """Set the message and fix of `trouble`. ready: the nodes that could take over. known: all other problems."""
-    what = f"no node serves {pair.service.what}"
+    summary = f"no node serves {pair.service.what}"
     starting = pair.step.host if pair.step and pair.step.task == "start" else ""
-    reason = _first(CLUSTER_CAUSES, known, pair)
+    cause = _first(CLUSTER_CAUSES, known, pair)
     if pair.is_disabled:
-        trouble.message = f"{what}: the resource {pair.service.resource} is disabled"
+        trouble.message = f"{summary}: the resource {pair.service.resource} is disabled"
         trouble.remedy = ENABLE.format(**vars(pair.service))
-    elif reason is None and (starting or ready):
-        trouble.message = f"{what} yet: {f'{starting} is taking it' if starting else f'{_either(ready)} will take it'}"
+    elif cause is None and (starting or ready):
+        trouble.message = (
+            f"{summary} yet: {f'{starting} is taking it' if starting else f'{_either(ready)} will take it'}"
+        )
         trouble.remedy = WAIT
         _add_last_try(trouble, pair, [starting] if starting else ready)
     else:
-        reason = reason or _first(NODE_CAUSES, known, pair)
-        trouble.message = f"{what}, because {_as_clause(reason)}" if reason else f"{what}: no node may take it"
-        trouble.remedy = reason.remedy if reason else ""
+        cause = cause or _first(NODE_CAUSES, known, pair)
+        trouble.message = f"{summary}, because {_as_clause(cause)}" if cause else f"{summary}: no node may take it"
+        trouble.remedy = cause.remedy if cause else ""
     trouble.passes = trouble.remedy in (WAIT, "")
 
 

@@ -25,6 +25,7 @@ JOURNAL_SECONDS = 2.0  # timeout for journalctl
 
 
 def are_replaced() -> bool:
+    """Return whether an Auto Scaling group replaces lost instances."""
     return os.path.exists(GROUP_UNIT)
 
 
@@ -34,8 +35,8 @@ def instances(cib: str) -> dict[str, str]:
         nodes = ElementTree.fromstring(cib).findall("./configuration/nodes/node")
     except ElementTree.ParseError:
         return {}
-    found = {node.get("uname", ""): node.find(f".//nvpair[@name='{NOTE}']") for node in nodes}
-    return {name: note.get("value", "") for name, note in found.items() if note is not None}
+    attributes = {node.get("uname", ""): node.find(f".//nvpair[@name='{NOTE}']") for node in nodes}
+    return {name: attribute.get("value", "") for name, attribute in attributes.items() if attribute is not None}
 
 
 def gone_since(names: Iterable[str], now: float, booted: float) -> dict[str, float]:

@@ -44,9 +44,10 @@ UPDATES = "/run/evernat-updates"  # packages that wait for a switchover, one per
 ELASTIC_IP = "/etc/evernat/elastic_ip"  # written by Ansible
 SYNC_PORTS = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
 INSTANCE_TYPE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes the instance type here
-# The watcher's reasons for barring this node from a takeover that prove that the other node is active.
+# If the watcher daemon blocks a failover to this node for one of these reasons, the peer is known to be active.
 SERVED_ELSEWHERE = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
 REPLICATION = {"replication": ["-s"], "queues": ["-s", "queue"]}
+# The commands whose output a snapshot is built from.
 COMMANDS = {
     "monitor": commands.MONITOR,
     "cib": commands.CIB,

@@ -272,7 +272,7 @@ def _lost(host: Host, pair: Cluster, snapshot: Snapshot) -> Trouble:
 
 
 def _group_of(name: str, snapshot: Snapshot) -> str:
-    """Return the name of a node's Auto Scaling group, or a placeholder. Only `site` names the group after the node."""
+    """Return the name of a node's Auto Scaling group, or a placeholder. Only the playbook `site` uses node names."""
     return name if snapshot.tool == SITE else snapshot.terraform.groups.get(name, "GROUP")
 
 

@@ -32,12 +32,12 @@ COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own 
 IPV4_TUPLE_MIN = 24
 SO_RCVBUFFORCE = 33
 EVENT_BUFFER_BYTES = 64 << 20  # holds destroy events until they are read
-DUMP_SECONDS = 20.0
+DUMP_SECONDS = 20.0  # timeout for reading the whole table
 RECV_BYTES = 1 << 17
 
-HEAD = struct.Struct("=IHH")
-ATTRIBUTE = struct.Struct("=HH")
-NUMBERS = struct.Struct(">4xQ4xQ")
+HEAD = struct.Struct("=IHH")  # length, type, flags
+ATTRIBUTE = struct.Struct("=HH")  # length, type
+NUMBERS = struct.Struct(">4xQ4xQ")  # packets, bytes
 
 
 def dump() -> list[bytes]:
@@ -46,8 +46,8 @@ def dump() -> list[bytes]:
     with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
         body = struct.pack("=BBH", socket.AF_INET, 0, 0)
         kernel._send(GET, body, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
-        give_up = time.monotonic() + DUMP_SECONDS
-        while time.monotonic() < give_up:
+        deadline = time.monotonic() + DUMP_SECONDS
+        while time.monotonic() < deadline:
             piece = kernel._socket.recv(RECV_BYTES)
             _unused, kind, _unused = HEAD.unpack_from(piece)
             if kind == netlink.NLMSG_ERROR:

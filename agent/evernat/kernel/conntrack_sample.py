@@ -23,20 +23,20 @@ MAX_DATAGRAMS = 8  # each holds a few hundred connections
 
 def client_addresses(networks: Sequence[str], limit: int) -> list[str]:
     """Return up to `limit` client addresses within `networks`, or an empty list if the table cannot be read."""
-    wanted = [ipaddress.IPv4Network(network) for network in networks]
-    found: dict[str, None] = {}
+    client_networks = [ipaddress.IPv4Network(network) for network in networks]
+    addresses: dict[str, None] = {}
     try:
         with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
             body = struct.pack("=BBH", socket.AF_INET, 0, 0)
             kernel._send(conntrack.GET, body, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
             for _unused in range(MAX_DATAGRAMS):
-                piece = kernel._socket.recv(conntrack.RECV_BYTES)
-                for _key, _number, client, _server, _counters in conntrack.read(piece):
+                datagram = kernel._socket.recv(conntrack.RECV_BYTES)
+                for _key, _conntrack_id, client, _server, _counters in conntrack.read(datagram):
                     address = ipaddress.IPv4Address(client)
-                    if any(address in network for network in wanted):
-                        found[str(address)] = None
-                if len(found) >= limit or conntrack._ends(piece):
+                    if any(address in network for network in client_networks):
+                        addresses[str(address)] = None
+                if len(addresses) >= limit or conntrack._ends(datagram):
                     break
     except OSError:
         return []
-    return [*found][:limit]
+    return [*addresses][:limit]

@@ -4,7 +4,7 @@
 
 The resource agents and the watcher delegate this to the router command (OCF parameter data_path). Its check takes 0.1 s
 and a dozen child processes, while a fingerprint of the kernel state takes 1 ms. The command therefore runs only if the
-fingerprint has changed since the last successful check.
+fingerprint has changed since the last successful check. The router command is the script `evernat-router`.
 """
 
 from __future__ import annotations
@@ -23,10 +23,11 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
 
-FILE = "/run/evernat-{}.path"
+FILE = "/run/evernat-{}.path"  # a CheckState; {} is the ID of the floating ENI or Elastic IP
 FAST_PATH = "/etc/evernat/fast-path.rules"  # exists if established connections should bypass the rules
-CHECK_SECONDS, APPLY_SECONDS = 5.0, 8.0
-REPEATED, REPEATED_SECONDS = 3, 900.0  # this many repairs in this time mean that something keeps undoing them
+CHECK_SECONDS, APPLY_SECONDS = 5.0, 8.0  # timeouts for the router command's `check` and `apply`
+REPEATED = 3  # this many repairs within the window mean that something keeps undoing them
+REPEATED_SECONDS = 900.0
 IPV4 = "/proc/sys/net/ipv4"
 LINK_SYSCTLS = ("forwarding", "rp_filter", "send_redirects")
 CONNTRACK = "/proc/sys/net/netfilter"

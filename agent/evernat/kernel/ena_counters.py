@@ -18,20 +18,21 @@ from evernat.kernel import procfs
 from evernat.kernel.netlink import Netlink
 
 SUFFIX = "_allowance_exceeded"
-REASONS = ("bw_in", "bw_out", "pps", "conntrack", "linklocal")
+REASONS = ("bw_in", "bw_out", "pps", "conntrack", "linklocal")  # the driver's counter names without the suffix
 PACKETS = "packets"  # an extra counter: all packets that the link received and sent
 
+# From linux/sockios.h and linux/ethtool.h.
 SIOCETHTOOL = 0x8946
 ETHTOOL_GSTRINGS, ETHTOOL_GSTATS, ETHTOOL_GSSET_INFO = 0x1B, 0x1D, 0x37
 ETH_SS_STATS = 1
-NAME_SIZE, VALUE_SIZE = 32, 8
+NAME_SIZE, VALUE_SIZE = 32, 8  # bytes per counter
 # Room for extra counters. The kernel writes all it has, not the number requested, and queues may have been added.
 SPARE = 4096
 
 
 def read() -> dict[int, dict[str, int]]:
     """Return the REASONS and PACKETS counters of each ENA link, keyed by link index. Raises OSError."""
-    found = {}
+    by_link = {}
     with Netlink() as kernel:
         links = kernel.links()
     for link in links:
@@ -39,14 +40,14 @@ def read() -> dict[int, dict[str, int]]:
             counters = _link_counters(link.name)
             if counters:
                 counters[PACKETS] = sum(procfs.link_counter(link.name, f"{side}_packets") for side in ("rx", "tx"))
-                found[link.index] = counters
-    return found
+                by_link[link.index] = counters
+    return by_link
 
 
 def _link_counters(name: str) -> dict[str, int]:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC) as kernel:
-        asked = struct.pack("=IIQI", ETHTOOL_GSSET_INFO, 0, 1 << ETH_SS_STATS, 0)
-        _unused, mask, count = struct.unpack_from("=QQI", _ask(kernel, name, asked, 0))
+        request = struct.pack("=IIQI", ETHTOOL_GSSET_INFO, 0, 1 << ETH_SS_STATS, 0)
+        _unused, mask, count = struct.unpack_from("=QQI", _ask(kernel, name, request, 0))
         if not mask:
             return {}
         names = _ask(kernel, name, struct.pack("=III", ETHTOOL_GSTRINGS, ETH_SS_STATS, count), count * NAME_SIZE)
@@ -56,12 +57,12 @@ def _link_counters(name: str) -> dict[str, int]:
 
 def parse(names: bytes, values: bytes, count: int) -> dict[str, int]:
     """Extract the REASONS counters from ethtool's parallel arrays of 32-byte names and 8-byte values."""
-    found = {}
-    for place in range(count):
-        name = names[place * NAME_SIZE : (place + 1) * NAME_SIZE].partition(b"\0")[0].decode(errors="replace")
+    counters = {}
+    for index in range(count):
+        name = names[index * NAME_SIZE : (index + 1) * NAME_SIZE].partition(b"\0")[0].decode(errors="replace")
         if name.endswith(SUFFIX) and name[: -len(SUFFIX)] in REASONS:
-            found[name[: -len(SUFFIX)]] = int(struct.unpack_from("=Q", values, place * VALUE_SIZE)[0])
-    return found
+            counters[name[: -len(SUFFIX)]] = int(struct.unpack_from("=Q", values, index * VALUE_SIZE)[0])
+    return counters
 
 
 def _ask(kernel: socket.socket, link: str, request: bytes, room: int) -> bytes:

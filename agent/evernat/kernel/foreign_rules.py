@@ -23,6 +23,7 @@ FAMILIES = {1: "inet", 2: "ip"}  # the nftables families that handle IPv4
 OWN = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
 ACCEPT = {"evernat-input", "evernat-forward"}  # these chains accept evernat's traffic before later rules can drop it
 
+# From the Linux netfilter headers.
 NFT_MSG_GETCHAIN = NFT_RULES | 4
 NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME, NFTA_CHAIN_HOOK, NFTA_CHAIN_POLICY = 1, 3, 4, 5
 NFTA_HOOK_HOOKNUM = 1

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ping an address through the primary link. The watcher and the start guard use this to detect an active peer."""
+"""Ping an address through the primary link. The watcher and the resource agents detect an active peer with it."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from evernat.kernel.netconfig import Primary
 
 
-ECHO_REPLY, ECHO_REQUEST = 0, 8
-SOL_RAW, ICMP_FILTER = 255, 1
+ECHO_REPLY, ECHO_REQUEST = 0, 8  # ICMP message types
+SOL_RAW, ICMP_FILTER = 255, 1  # socket option level and name
 
 
 class Echo:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from evernat.util.deadline import Deadline
 
 
-BLACKHOLE_METRIC = 9999
+BLACKHOLE_METRIC = 9999  # high, so that the blackhole route applies only without the ENI's default route
 INTERNET_MTU = 1500  # the MTU of an internet gateway; inside the VPC it is 9001
 SYSCTL = "/proc/sys/net/ipv4"
 OWN_ADDRESS = "169.254.69.69"  # placeholder on a permanent link: the kernel deletes routes with the last address

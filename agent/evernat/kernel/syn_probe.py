@@ -30,13 +30,16 @@ if TYPE_CHECKING:
     from evernat.kernel.netlink import Link
 
 
-# The possible results, in order: the SYN did not leave this node; it left without SNAT; it got no reply; the reply was
-# not forwarded to the client; the round trip succeeded.
-STAYED, UNTRANSLATED, UNANSWERED, KEPT_BACK, PASSED = "stayed", "untranslated", "unanswered", "reply dropped", "passed"
+# The possible results of a probe.
+STAYED = "stayed"  # the SYN did not leave this node
+UNTRANSLATED = "untranslated"  # the SYN left without SNAT
+UNANSWERED = "unanswered"  # the SYN got no reply
+KEPT_BACK = "reply dropped"  # the reply was not forwarded to the client
+PASSED = "passed"  # the round trip succeeded
 
 SENT_AT = 0.0, 1.0, 2.0  # seconds after the start at which the SYN is sent, like TCP retransmissions
 SECONDS = 3.5  # timeout of the whole probe
-TC_SECONDS = 5.0
+TC_SECONDS = 5.0  # timeout for the `tc` command
 PORTS = 32768, 60999  # range of source ports
 DEVICE = "/dev/net/tun"
 # Must not start with "e": on Debian, systemd-networkd configures such links and then removes foreign routing rules.

@@ -42,8 +42,8 @@ def main() -> int:
     log, deadline = Log("evernat-attach", os.environ), Deadline(TOTAL_SECONDS)
     with Netlink() as kernel:
         macs = {link.mac for link in kernel.links()}
-    wanted = missing(saved_cib.read(), macs)
-    return max([0, *(bring(parameters, deadline, log) for parameters in wanted)])
+    missing_enis = missing(saved_cib.read(), macs)
+    return max([0, *(bring(parameters, deadline, log) for parameters in missing_enis)])
 
 
 def missing(services: Iterable[Mapping[str, str]], macs: Collection[str]) -> list[Mapping[str, str]]:
@@ -51,8 +51,8 @@ def missing(services: Iterable[Mapping[str, str]], macs: Collection[str]) -> lis
 
     A service that runs only on other nodes has no ENI on this one.
     """
-    found = {each["mac_address"]: each for each in services if "mac_address" in each and "allocation_id" in each}
-    return [each for mac, each in found.items() if mac not in macs]
+    by_mac = {each["mac_address"]: each for each in services if "mac_address" in each and "allocation_id" in each}
+    return [each for mac, each in by_mac.items() if mac not in macs]
 
 
 def attach(

@@ -40,8 +40,8 @@ LIST_JOBS = ["systemctl", "list-jobs", "--plain", "--no-legend"]
 STOP_SECONDS = 6.0
 # EC2 reports a stop or termination within this time. An instance that is still `running` was shut down from its OS.
 RUNNING_SECONDS = 3.0
-POLL_INTERVAL = 0.5
-CALL_SECONDS = 5.0
+POLL_INTERVAL = 0.5  # seconds
+CALL_SECONDS = 5.0  # timeout of one call
 RETRY_SECONDS = 5.0, 300.0  # initial and maximum backoff after a boot
 
 

@@ -31,15 +31,15 @@ def main() -> int:
     if run(STATE, CALL_SECONDS).stdout.strip() != "stopping":
         return 0
     log, began = Log("evernat-handover", os.environ), time.monotonic()
-    done = hand_over(own_name(), MOVE_SECONDS)
-    if done.returncode:
+    move = hand_over(own_name(), MOVE_SECONDS)
+    if move.returncode:
         log(
             "warning",
             action="handover",
-            reason=f"the switchover failed, so the peer takes over only after this node stops: {failure_reason(done)}",
+            reason=f"the switchover failed, so the peer takes over only after this node stops: {failure_reason(move)}",
         )
     else:
-        log("notice", action="handover", seconds=time.monotonic() - began, moved=done.stdout)
+        log("notice", action="handover", seconds=time.monotonic() - began, moved=move.stdout)
     return 0
 
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`evernat alone`: let a node that boots without its peer become active if EC2 shows that the peer is not.
 
-After a start, Corosync has no quorum until it has seen the peer (wait_for_all), because the peer may be active. But EC2
+On startup, Corosync has no quorum until it has seen the peer (wait_for_all), because the peer may be active. But EC2
 attaches the floating ENI, which carries the NAT traffic, to only one instance. The wait can therefore be cancelled if
 the ENI is attached here, unattached, or on a stopped or impaired instance. systemd starts this with Corosync.
 """
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 JOIN_SECONDS = 10.0  # time for the peer to join, since it may be booting too
 POLL_SECONDS, EC2_POLL_SECONDS = 1.0, 10.0  # poll intervals before and after JOIN_SECONDS
-COMMAND_SECONDS = 5.0
+COMMAND_SECONDS = 5.0  # timeout for corosync-cmapctl
 READ_WAIT_FOR_ALL = ["corosync-cmapctl", "-g", "runtime.votequorum.wait_for_all_status"]
 CANCEL_WAIT_FOR_ALL = ["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"]
 
@@ -45,13 +45,13 @@ def main() -> int:
     began, last_problem = time.monotonic(), ""
     while _waits():
         is_late = time.monotonic() - began >= JOIN_SECONDS
-        found, problem = evaluate(lambda: _is_here(settings.mac_address), observe if is_late else None)
-        if found:
-            done = run(CANCEL_WAIT_FOR_ALL, COMMAND_SECONDS)
-            if done.returncode == 0:
-                log("notice", action="alone", reason=f"starting without the peer: {found}")
+        start_reason, problem = evaluate(lambda: _is_here(settings.mac_address), observe if is_late else None)
+        if start_reason:
+            result = run(CANCEL_WAIT_FOR_ALL, COMMAND_SECONDS)
+            if result.returncode == 0:
+                log("notice", action="alone", reason=f"starting without the peer: {start_reason}")
                 return 0
-            problem = failure_reason(done)
+            problem = failure_reason(result)
         if problem and problem != last_problem:
             log("warning", action="alone", reason=f"waiting for the peer: {problem}")
             last_problem = problem

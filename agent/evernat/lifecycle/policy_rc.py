@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 ALLOWED, FORBIDDEN = 104, 101  # exit codes of the policy-rc.d interface
-COMMAND_SECONDS = 10.0
+COMMAND_SECONDS = 10.0  # timeout for dpkg-query and systemctl
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -34,8 +34,8 @@ def main(arguments: Sequence[str]) -> int:
         return ALLOWED
     if unit not in restarts.waiting():
         restarts.record(unit, _main_pid(unit))
-    later = fixes.RESTART_LATER[managed.read_tool()]
-    sys.stderr.write(f"evernat: {unit} is not restarted now, because this node is active. {later}\n")
+    restart_hint = fixes.RESTART_LATER[managed.read_tool()]
+    sys.stderr.write(f"evernat: {unit} is not restarted now, because this node is active. {restart_hint}\n")
     return FORBIDDEN
 
 

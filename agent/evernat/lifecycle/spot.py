@@ -35,9 +35,9 @@ EVENT = "taken-back"  # event name in the journal and in notifications
 
 def follow(metadata: Metadata, log: Log) -> None:
     """Poll for interruption notices forever. Return at once if this is not a Spot Instance."""
-    while (found := is_spot(metadata)) is None:
+    while (is_spot_instance := is_spot(metadata)) is None:
         time.sleep(POLL_SECONDS)
-    if not found:
+    if not is_spot_instance:
         return
     last_notice = ""
     while True:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 ATTRD_SECONDS = 5.0  # timeout for attrd_updater and other short queries
 HINT_SECONDS = 0.5  # timeout for an optional membership query, which takes about 20 ms
 MONITOR = ["crm_mon", "-1", "--output-as=xml"]
-CIB = ["cibadmin", "--query"]
+CIB = ["cibadmin", "--query"]  # prints the Cluster Information Base (CIB)
 OWN_NAME = ["crm_node", "--name"]
 SIMULATE = ["crm_simulate", "--run", "--output-as=xml", "--xml-pipe"]
 STDOUT_ONLY = ("cibadmin", "crm_simulate")  # the stderr of these commands is of no use and is discarded

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+# Node attributes. A "service" is the unit of failover; see the class below.
 BARRED = "barred"  # 1: a location constraint keeps the service off this node
 REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
 PATH = "path"  # 1: the node can reach the internet
@@ -35,4 +36,4 @@ class Service:
         self.watcher = f"watch{self.suffix}"
 
 
-INTERFACE = Service()
+INTERFACE = Service()  # the only service of a single-AZ cluster

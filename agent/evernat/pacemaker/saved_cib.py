@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read this node's resource parameters from the CIB file on disk.
+"""Read this node's resource parameters from Pacemaker's configuration (the CIB) as saved on disk.
 
 The commands in `lifecycle` use this at boot and at other times when Pacemaker is not running.
 """
@@ -23,23 +23,23 @@ NOTE = "instance"  # the node attribute that stores the node's EC2 instance ID
 NOTHING_SEEN = "<pacemaker-result/>"  # empty crm_mon output, for parsing a CIB on its own
 
 
-def parameters(cib: str, machines: str, addresses: Collection[str]) -> list[dict[str, str]]:
+def parameters(cib: str, hosts_json: str, addresses: Collection[str]) -> list[dict[str, str]]:
     """Return the parameters of each ENI or Elastic IP resource in the CIB for this node. Raises ValueError.
 
-    machines: the JSON content of MACHINES.
-    addresses: the local IP addresses, which identify this node in `machines`.
+    hosts_json: the JSON content of MACHINES.
+    addresses: the local IP addresses, which identify this node in `hosts_json`.
     """
-    name = next((host["name"] for host in json.loads(machines) if host["address"] in addresses), "")
-    found = (cluster.parse(NOTHING_SEEN, cib, service, name).parameters for service in cluster.services(cib))
-    return [each for each in found if "region" in each]
+    node_name = next((host["name"] for host in json.loads(hosts_json) if host["address"] in addresses), "")
+    resources = (cluster.parse(NOTHING_SEEN, cib, service, node_name).parameters for service in cluster.services(cib))
+    return [resource for resource in resources if "region" in resource]
 
 
 def read() -> list[dict[str, str]]:
     """Return `parameters` for the local files, or an empty list if the cluster is not configured yet."""
     try:
-        with open(STORED_CIB, encoding="utf-8") as cib, open(MACHINES, encoding="utf-8") as machines:
+        with open(STORED_CIB, encoding="utf-8") as cib_file, open(MACHINES, encoding="utf-8") as hosts_file:
             with Netlink() as kernel:
                 addresses = {address.ip for address in kernel.addresses()}
-            return parameters(cib.read(), machines.read(), addresses)
+            return parameters(cib_file.read(), hosts_file.read(), addresses)
     except (OSError, ValueError, LookupError, TypeError):
         return []

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Load the replica of the peer's connections into this kernel's conntrack table (`conntrackd -c`).
 
-A resource start runs this commit in a thread while EC2 moves the ENI or Elastic IP. A conntrackd error is logged but
-never fails the start: existing connections are then lost, but NAT works.
+The agents' start action runs this commit in a thread while EC2 moves the ENI or Elastic IP. A conntrackd error is
+logged but never fails the start: existing connections are then lost, but NAT works.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from evernat.util.deadline import Deadline
 
-    Run = Callable[[Sequence[str], float], str]
+    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
 COMMIT_SECONDS = 10.0  # timeout; at about 10 us per connection, enough for a million

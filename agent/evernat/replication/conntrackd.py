@@ -17,7 +17,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    Run = Callable[[Sequence[str], float], str]
+    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
 COMMAND = "conntrackd"

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
     from contextlib import AbstractContextManager
 
-    Run = Callable[[Sequence[str], float], str]
+    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
 RESYNC_MIN_SECONDS = 2.5  # conntrackd sends a message every second and requests missed ones again

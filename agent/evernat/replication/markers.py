@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Marker files in /run through which a resource start and the watcher share the state of conntrack replication.
+"""Marker files in /run through which the resource agent and the watcher daemon share conntrack replication state.
 
-The replica is the standby's copy of the active node's connections. A start (commit.py) records when it loaded the
-replica into the kernel; the watcher (follower.py) records whether the replica is complete.
+The replica is the standby's copy of the active node's connections. The agent's start action (commit.py) records when it
+loaded the replica into the kernel; the watcher (follower.py) records whether the replica is complete.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    Run = Callable[[Sequence[str], float], str]
+    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
-# Holds the monotonic time of the last start. While it exists, the kernel may have client connections.
+# Holds the monotonic time of the last start action. While this file exists, the kernel may have client connections.
 MARK = "/run/evernat-connections"
-# Holds "1" if the replica is complete, otherwise "0". A start logs the value.
+# Holds "1" if the replica is complete, otherwise "0". The start action logs the value.
 STATE = "/run/evernat-replica"
 
 
@@ -39,7 +39,7 @@ def read_state(service: str = "") -> bool:
 
 
 def mark(began: float, service: str = "") -> None:
-    """Record the time of a start.
+    """Record the monotonic time at which the start action began.
 
     If /run is full, leave no marker: keeping live connections matters more than clearing stale ones.
     """

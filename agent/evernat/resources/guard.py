@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep a resource start from taking the floating ENI or Elastic IP away from a node that is still active.
+"""Keep the agents' start action from taking the floating ENI or Elastic IP away from a node that is still active.
 
-In a network partition Pacemaker may start the resource on both nodes, so a start first pings the current holder.
+In a network partition Pacemaker may start the resource on both nodes, so the action first pings the active node
+(the "holder").
 """
 
 from __future__ import annotations
@@ -18,8 +19,8 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-# Ping count and interval in seconds: enough to detect the peer over a link with 50 % packet loss.
-PROBES, PROBE_INTERVAL = 16, 0.0125
+PROBES = 16  # enough pings to detect the peer over a link with 50 % packet loss
+PROBE_INTERVAL = 0.0125  # seconds between pings
 
 
 def answers(settings: Settings) -> bool:

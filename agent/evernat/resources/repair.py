@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Repair a node's NAT configuration in place, so that a deleted route or rule does not cause a failover.
 
-A monitor imports this module only if it finds a problem or a change in the kernel. Links, addresses and routes are
-restored directly; firewall rules and sysctl settings by the data path command (the OCF parameter `data_path`).
+The monitor action imports this module only if it finds a problem or a change in the kernel. Links, addresses and routes
+are restored directly; firewall rules and sysctl settings by the data path command (the OCF parameter `data_path`).
 `next_step()` makes the decision, without I/O.
 """
 
@@ -22,8 +22,13 @@ from evernat.util.lock import Lock
 REPAIR_SECONDS = 10.0  # timeout for inspection and repair together
 VERIFY_SECONDS, VERIFY_INTERVAL = 3.0, 0.1  # a link needs a moment to get its carrier after it is set up
 
-# Results of next_step(): not running, healthy, degraded, failed, repairable, repairable but locked by another action.
-GONE, FINE, REPORT, FAIL, REPAIR, BUSY = "gone", "fine", "tell", "fail", "repair", "give way"
+# Results of next_step().
+GONE = "gone"
+FINE = "fine"
+REPORT = "tell"
+FAIL = "fail"
+REPAIR = "repair"
+BUSY = "give way"  # repairable, but another action holds the lock
 
 
 class Findings:

@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 class Settings(ocf.Settings):
     """The parsed parameters common to both agents. Subclasses add those of the floating ENI or the Elastic IP.
 
-    An omitted parameter without a default is None. A stop tolerates invalid parameters, so there any may be None.
+    An omitted parameter without a default is None. The stop action tolerates invalid parameters, so in that action
+    any of them may be None.
     """
 
     interface_id: str

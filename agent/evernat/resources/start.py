@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The start action of the `eni` and `eip` agents, which makes this node the active one. A failover is a start.
+"""The start action of the `eni` and `eip` agents, which Pacemaker calls to make this node active in a failover.
 
 The steps are: prepare routing so that no client packet leaks, move the floating ENI or Elastic IP in AWS, wait for the
 link, configure it and verify it. Meanwhile the replica of the peer's connections is committed to the kernel, so that it
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 ROLLBACK_SHARE, ROLLBACK_MAX_SECONDS = 0.2, 10.0  # the part of the timeout reserved for undoing the attach
 CONFIGURE_SECONDS = 5.0  # grows after failed starts; see failed_starts.step_timeout
-VERIFY_INTERVAL = 0.05
+VERIFY_INTERVAL = 0.05  # seconds between checks of the configured link
 
 
 def start(call: Call, deps: Dependencies, mover: Callable[[Call, Any], Mover]) -> int:

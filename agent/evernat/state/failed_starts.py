@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Count consecutive failed OCF start actions on this node, so that the resource agents can back off.
 
-A start is counted as failed when it begins, and the count is cleared on success. A killed start therefore counts too.
+Each action is counted as failed when it begins, and the count is cleared on success, so a killed action counts too.
+There is one count per `service_id`, the ID of the floating ENI or Elastic IP.
 """
 
 from __future__ import annotations

@@ -47,9 +47,9 @@ def write(service_id: str, reasons: Sequence[str], kind: str = DRIFT) -> None:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(path)
         return
-    new = f"{path}.new"
+    temporary_file = f"{path}.new"
     with contextlib.suppress(FileNotFoundError):
-        os.unlink(new)
-    with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "w") as file:
+        os.unlink(temporary_file)
+    with open(os.open(temporary_file, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "w") as file:
         file.write("".join(f"{reason}\n" for reason in reasons))
-    os.replace(new, path)
+    os.replace(temporary_file, path)

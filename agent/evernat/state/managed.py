@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The tool that built this cluster, as the role variable cluster_managed_by names it.
+"""Read which tool built this cluster: the Ansible playbook `site`, the playbook `configure`, or Terraform.
 
-It is a file and not a resource parameter, so changing it never makes Pacemaker reload or restart anything.
+The tool determines which fixes `evernat` suggests and whether a failover may create routes. Ansible writes it from the
+role variable cluster_managed_by. It is a file and not a resource parameter, so changing it never makes Pacemaker reload
+or restart anything.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ TOOLS = (SITE, CONFIGURE, TERRAFORM)
 
 
 def read_tool() -> str:
-    """Return one of TOOLS. The role writes no file for the default, `site`."""
+    """Return one of TOOLS. Ansible writes no file for the default, the playbook `site`."""
     try:
         with open(FILE, encoding="ascii") as file:
             tool = file.read(64).strip()

@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state that the Terraform module's program evernat-apply records after each contact with the bucket."""
+"""Read the rollout status of a cluster that Terraform built, so that `evernat status` can report a failed change.
+
+Terraform publishes each revision of the configuration to an S3 bucket. On each instance, the program evernat-apply
+fetches it and writes the status file after each contact with the bucket. This file is not Terraform's own state.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +16,7 @@ if TYPE_CHECKING:
 
 
 FILE = "/var/lib/evernat/terraform.json"  # not below /etc, where each rewrite would change the image revision
+# Limits for the file's size and for the values in it.
 MAX_BYTES = 1 << 20
 MAX_REASON, MAX_NAME = 300, 255
 MAX_EPOCH = 2.0**35
@@ -20,7 +25,8 @@ MAX_EPOCH = 2.0**35
 class State:
     """The content of FILE. A part that is missing or malformed is empty.
 
-    groups: the name of each node's Auto Scaling group. checked: time of the last contact, in seconds since the epoch.
+    groups: the name of each node's Auto Scaling group.
+    checked: time of the last contact with the bucket, in seconds since the epoch.
     failed: whether the newest revision failed, with the fields failed_revision, failed_host and failed_reason.
     """
 

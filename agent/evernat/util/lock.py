@@ -14,7 +14,7 @@ import time
 
 from evernat.util.deadline import Deadline
 
-FILE = "/run/evernat-eni-{}.lock"
+FILE = "/run/evernat-eni-{}.lock"  # {} is `service_id`, the ID of the floating ENI or Elastic IP
 
 
 class Lock:

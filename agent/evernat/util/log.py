@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-REASON_MAX = 200
+REASON_MAX = 200  # limit for an OCF exit reason, and for the syslog tag
 LINE_MAX = 1500
 
 _PRIORITIES = {"error": 3, "warning": 4, "notice": 5, "info": 6, "debug": 7}

@@ -31,7 +31,7 @@ BEAT_WAIT_SECONDS = 1.5  # after the instance resumes from a pause, the monitor 
 TERM_SECONDS = 2.0  # grace period between SIGTERM and SIGKILL
 END_SECONDS = 15.0  # a process that has survived SIGKILL this long is blocked in the kernel; waiting longer is useless
 CIB_WRITE_SECONDS = 1.0  # time for a new attribute value to reach the CIB
-REPLACE_SECONDS = 10.0  # timeout for replacing the daemon; a start takes 1 or 2 s
+REPLACE_SECONDS = 10.0  # timeout for replacing the daemon; it starts in 1 or 2 s
 
 
 def monitor(call: Call) -> int:

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Publish the watcher's verdicts as Pacemaker node attributes, without blocking the watcher's loop."""
+"""Publish the watcher daemon's verdicts as Pacemaker node attributes, without blocking its loop.
+
+A verdict is an attribute value with its reason, such as `barred` = 1 because the peer is still active.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,8 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-UPDATE_SECONDS, UPDATE_RETRY_SECONDS = 5.0, 1.0  # timeout for attrd_updater; minimum time between attempts
+UPDATE_SECONDS = 5.0  # timeout for attrd_updater
+UPDATE_RETRY_SECONDS = 1.0  # minimum time between attempts
 
 # Delay before the replica of the peer's conntrack table is reported as incomplete. Every attribute write creates load
 # on Pacemaker, and a switchover finishes within this time.

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide whether this node may take the floating ENI (FREE) or not (BARRED). Called by the loop; does no I/O.
+"""Decide whether this node may take the floating ENI (FREE) or not (BARRED). Called by loop.py; does no I/O.
 
 When the Corosync link fails, each node considers itself the only survivor. The standby therefore pings the ENI's
 address over its primary interface. A reply proves that the peer is still active, so the standby is barred. A peer that
@@ -71,7 +71,7 @@ def decide(
     host_answers: the peer replied on its own address in this round.
     reaches_ec2: tests whether this node can reach the EC2 endpoint. Called only when needed.
     given_up: only the peer has internet access, so this node releases the ENI and must not take it back.
-    taken: the peer is taking the ENI right now (see Loss).
+    taken: the peer is taking the ENI right now (see DetachDetector).
     lost: EC2 reports that the peer has the Elastic IP (see partition/claims.py).
     claimed: returns CLAIMED or UNKNOWN if this node must not take the Elastic IP. Called only when needed.
     partitioned: the peer has taken the ENI and is unreachable (see partition/hold_off.py).

@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 
     from evernat.util.log import Log
 
-WRITE_SECONDS, RETRY_SECONDS = 5.0, 1.0  # timeout for a write; delay after a failed write
+WRITE_SECONDS = 5.0  # timeout for a write
+RETRY_SECONDS = 1.0  # delay after a failed write
 PEER_STOPPED_SECONDS = 3.0  # a peer that was also active counts as stopped after this long without a reply
 
 

@@ -11,6 +11,7 @@ from evernat.util import parsers
 
 
 def _repairable(text: str) -> str:
+    """Validate one item of the parameter `repair_drift`: a kind of AWS drift that the watcher can repair."""
     from _evernat_core import drift  # imported only if repair_drift is set
 
     if text not in drift.REPAIRABLE:
@@ -19,7 +20,7 @@ def _repairable(text: str) -> str:
 
 
 class Settings(ocf.Settings):
-    """The parsed parameters. Unset ones are None. A stop tolerates invalid values, so there any may be None."""
+    """The parsed parameters. Unset ones are None. In the stop action, invalid ones are None too."""
 
     mac_address: str = parameter("MAC address of the ENI.", parsers.mac, required=True)
     private_ip: str = parameter("Primary private IPv4 address of the ENI.", parsers.ipv4, required=True)

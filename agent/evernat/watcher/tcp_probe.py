@@ -32,8 +32,8 @@ class TcpProbe:
         self._name = name
         self._port = port
         self._now = now
-        known = resolver.cached_address(name)  # this cache survives a reboot
-        self._addresses: list[Any] = [(known, port)] if known else []
+        cached = resolver.cached_address(name)  # this cache survives a reboot
+        self._addresses: list[Any] = [(cached, port)] if cached else []
         self._thread: threading.Thread | None = None
         self._resolved_at: float | None = None
         self._failed = False  # a connection failed since the last lookup, so the address may have changed

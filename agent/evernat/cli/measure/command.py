@@ -42,7 +42,7 @@ USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--o
   Run the command on the active node. Without --interrupt it only checks whether EC2 would allow the move.
   In multi-AZ it measures each egress IP that is active on this node, or only the named one.
 """
-RUNS, RUNS_MAX = 10, 100
+RUNS, RUNS_MAX = 10, 100  # for the option --runs
 PAUSE = 2.0  # seconds of working NAT between two runs
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the SSH connection was lost
 MAINTENANCE = ["crm_attribute", "--type", "crm_config", "--name", "maintenance-mode"]
@@ -53,26 +53,29 @@ def main(arguments: Sequence[str]) -> int:
         return usage.help_or_problem(arguments, USAGE)
     try:
         options = _options(arguments)
-        found = _open(options["service"])
-        for each in found:
-            each.dry_run()
+        measurements = _open(options["service"])
+        for measurement in measurements:
+            measurement.dry_run()
         if not options["interrupt"]:
-            for each in found:
-                print(f"EC2 would allow this node to {each.what}.")
+            for measurement in measurements:
+                print(f"EC2 would allow this node to {measurement.what}.")
             print(f"With --interrupt, the clients lose NAT {options['runs']} times, for a few seconds each.")
             print("Established connections survive.")
             return 0
-        runs = _measure(found, int(options["runs"]))
+        runs = _measure(measurements, int(options["runs"]))
     except (Refused, ApiError, netconfig.HostError) as error:
         sys.stderr.write(f"evernat measure: {error}\n")
         return 1
-    for each, measured in zip(found, runs):
-        result = summary(measured, each.instance_type, each.settings.region, each.steps)
-        print("\n".join(table(result, each.steps, each.name)))
+    for measurement, measured in zip(measurements, runs):
+        result = summary(measured, measurement.instance_type, measurement.settings.region, measurement.steps)
+        print("\n".join(table(result, measurement.steps, measurement.name)))
     if options["out"]:
-        first = found[0]
+        first = measurements[0]
         result = summary(
-            [run for each in runs for run in each], first.instance_type, first.settings.region, first.steps
+            [run for measurement in runs for run in measurement],
+            first.instance_type,
+            first.settings.region,
+            first.steps,
         )
         return _save(result, options["out"])
     return 0

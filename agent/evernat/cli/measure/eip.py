@@ -23,7 +23,8 @@ if TYPE_CHECKING:
 OFF_SECONDS, ON_SECONDS = 20.0, 120.0  # timeouts for traffic to stop and to resume
 PACKET_SECONDS = 0.1  # timeout for a test connection to EC2
 RESTORE_SECONDS = 120.0  # how long to retry EC2 errors while restoring the Elastic IP
-RETRY_SECONDS = 1.0
+RETRY_SECONDS = 1.0  # between those retries
+# The timed steps of one run, each with its label in the report.
 STEPS = {
     "call": "duration of the AssociateAddress call",
     "off": "from EC2's response until packets stop",

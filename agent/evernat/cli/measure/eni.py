@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
 
 STEP_SECONDS = 120.0  # timeout for each step
+# The timed steps of one run, each with its label in the report.
 STEPS = {
     "call": "duration of the AttachNetworkInterface call",
     "detach": "from EC2's response until the ENI is available",
@@ -30,7 +31,7 @@ STEPS = {
 class Measurement:
     """The measurement of the floating ENI on this node, in EC2 and in the kernel. Methods raise ApiError."""
 
-    what = "detach and attach the floating ENI"
+    what = "detach and attach the floating ENI"  # describes the measurement in messages
     steps = STEPS
 
     def __init__(self, name: str, settings: Settings) -> None:
@@ -42,16 +43,16 @@ class Measurement:
         self.client = session.ec2_client(settings.region, settings.endpoint, metadata, private_ip=address)
         self.instance_id = settings.instance_id or find_instance_id(metadata, CALL_SECONDS)
         self.instance_type = metadata.item("instance-type", CALL_SECONDS)
-        self.index = 0
+        self.index = 0  # the ENI's device index, which `dry_run` reads
         self._pending_status = ""  # requested from EC2, but not yet reported by it
 
     def dry_run(self) -> None:
         """Check that EC2 would allow this node to detach and attach the ENI. Raises ApiError or Refused."""
-        held = self.client.describe(self.settings.interface_id, CALL_SECONDS).held
-        if held is None or held.instance_id != self.instance_id:
+        attachment = self.client.describe(self.settings.interface_id, CALL_SECONDS).held
+        if attachment is None or attachment.instance_id != self.instance_id:
             raise Refused("EC2 does not show the floating ENI on this node")
-        self.index = held.device_index
-        self.client.may_detach(held.attachment_id, CALL_SECONDS)
+        self.index = attachment.device_index
+        self.client.may_detach(attachment.attachment_id, CALL_SECONDS)
         interface_id = self.settings.interface_id
         ec2.check_permitted(lambda: self.client.may_attach(interface_id, self.instance_id, self.index, CALL_SECONDS))
 

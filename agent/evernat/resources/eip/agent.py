@@ -17,13 +17,14 @@ from evernat.resources.monitor import reload_agent
 
 
 def start(call: Call) -> int:
+    """Make this node active. To save time, ping the peer and query EC2 while the other modules are imported."""
     from evernat.resources import guard
     from evernat.util.prefetch import Prefetch
 
-    answers = Prefetch(lambda: guard.answers(call.settings))
+    peer_answers = Prefetch(lambda: guard.answers(call.settings))
     from evernat.resources.eip.dependencies import Dependencies
 
-    deps = Dependencies(call.settings, answers)
+    deps = Dependencies(call.settings, peer_answers)
     deps.elastic_ip.prefetch_description()
     from evernat.resources import start as common_start  # slow import, overlaps with the prefetches
     from evernat.resources.eip.mover import EipMover

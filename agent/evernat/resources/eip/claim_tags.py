@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 TAG = "evernat:serves"  # key of the claim tag
 MARK = "evernat:asked"  # a separate key, so that marks and claims do not overwrite each other
 MAX_CLAIM_SECONDS = 120  # an expiry further ahead comes from a wrong clock and is ignored
-MARK_VALID_SECONDS = 15.0  # a response with a mark that this node wrote so recently is fresh enough for a start
+MARK_VALID_SECONDS = 15.0  # the start action trusts a response that has this node's mark up to this age
 
 
 def write(allocation_id: str, instance_id: str, until: float) -> Mapping[str, str]:

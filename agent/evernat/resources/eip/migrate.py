@@ -36,9 +36,10 @@ EFFECT_SECONDS = 3.0
 EFFECT_VPC_SECONDS = 15.0  # the minimum with a VPC endpoint for EC2, which cannot confirm the internet path
 EFFECT_MAX_SECONDS = 30.0
 RESERVE_SECONDS = EFFECT_MAX_SECONDS + 10.0  # kept from the action's timeout for that wait or a rollback
-CONNECT_SECONDS, POLL_INTERVAL = 0.5, 0.1
-LOCK_SECONDS = 5.0
-CALL_SECONDS = 2.0
+CONNECT_SECONDS = 0.5  # timeout of the test connection that shows whether the change has taken effect
+POLL_INTERVAL = 0.1  # seconds between test connections
+LOCK_SECONDS = 5.0  # the longest wait for another action on this resource
+CALL_SECONDS = 2.0  # timeout of an EC2 call
 
 
 def migrate_to(call: Call) -> int:

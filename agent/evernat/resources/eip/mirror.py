@@ -17,7 +17,7 @@ from evernat.pacemaker.ocf import Failure
 from evernat.util.process import run
 
 MOVE_SECONDS = 200  # mirroring expires if it is never disabled; longer than the migration timeout
-NFT_SECONDS = 5.0
+NFT_SECONDS = 5.0  # timeout for the `nft` command
 ROUTE_CACHE_FLUSH = "/proc/sys/net/ipv4/route/flush"  # forces a new route lookup, also for offloaded connections
 
 
@@ -50,5 +50,5 @@ def mirror(mark: int, begins: bool) -> str:
 
 def _nft(command: str) -> str:
     """Run an nft command. Return its error output, or "" on success."""
-    done = run(["nft", command], NFT_SECONDS)
-    return done.stderr.strip() if done.returncode else ""
+    result = run(["nft", command], NFT_SECONDS)
+    return result.stderr.strip() if result.returncode else ""

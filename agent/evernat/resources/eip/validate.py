@@ -28,8 +28,8 @@ def validate(call: Call, deps: Dependencies | None = None) -> int:
         missing = netconfig.missing_for_start(settings.link_config())
         if missing:
             raise Failure("; ".join(missing))
-        seen = deps.elastic_ip.describe(call.deadline.left())
-        calls = dry_run.calls(seen, settings.interface_id, settings.private_ip, settings.route_tables or ())
+        association = deps.elastic_ip.describe(call.deadline.left())
+        calls = dry_run.calls(association, settings.interface_id, settings.private_ip, settings.route_tables or ())
         refused = dry_run.refused(deps.elastic_ip.ec2, calls, call.deadline.left())
         if refused:
             raise Failure(dry_run.format_refusals(refused))

@@ -16,15 +16,16 @@ from evernat.resources.monitor import monitor, reload_agent
 
 
 def start(call: Call) -> int:
+    """Make this node active. To save time, ping the peer and query membership while the other modules are imported."""
     from evernat.pacemaker.commands import sees_others
     from evernat.resources import guard
     from evernat.util.prefetch import Prefetch
 
-    answers, others = Prefetch(lambda: guard.answers(call.settings)), Prefetch(sees_others)
+    peer_answers, peer_is_member = Prefetch(lambda: guard.answers(call.settings)), Prefetch(sees_others)
     from evernat.resources.dependencies import Dependencies
 
-    deps = Dependencies(call.settings, answers)
-    deps.sees_others = others
+    deps = Dependencies(call.settings, peer_answers)
+    deps.sees_others = peer_is_member
     from evernat.resources import start as common_start  # slow import, overlaps with the prefetches
     from evernat.resources.eni.mover import EniMover
 

@@ -51,11 +51,11 @@ class EniMover(Mover):
     def is_ours(self) -> bool:
         try:
             own_id = self._find_own_id(Deadline(READ_SECONDS, self._deps.clock.now))
-            held = self._deps.client.describe(self._settings.interface_id, READ_SECONDS).held
+            attachment = self._deps.client.describe(self._settings.interface_id, READ_SECONDS).held
         except (ApiError, Failure) as error:
             self._log("warning", reason=f"the link is present, but EC2 could not be queried: {error}")
             return True
-        return held is not None and held.instance_id == own_id and held.status != "detaching"
+        return attachment is not None and attachment.instance_id == own_id and attachment.status != "detaching"
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         own_id = self._find_own_id(until.part(OWN_ID_SECONDS))

@@ -36,21 +36,21 @@ def validate(call: Call, deps: Dependencies | None = None) -> int:
         ec2.check_permitted(
             lambda: deps.client.may_attach(interface_id, instance_id, call.settings.device_index, call.deadline.left())
         )
-        held = interface.held
-        if held is not None:
-            ec2.check_permitted(lambda: deps.client.may_detach(held.attachment_id, call.deadline.left()))
+        attachment = interface.held
+        if attachment is not None:
+            ec2.check_permitted(lambda: deps.client.may_detach(attachment.attachment_id, call.deadline.left()))
     except (ApiError, netconfig.HostError) as error:
         raise Failure(str(error)) from error
     return ocf.OCF_SUCCESS
 
 
 def _check_interface(interface: Interface, settings: Settings) -> None:
-    for name, given, seen in (
+    for name, configured, actual in (
         ("mac_address", settings.mac_address, interface.mac_address),
         ("private_ip", settings.private_ip, interface.private_ip),
     ):
-        if seen and seen != given:
-            raise Failure(f"parameter {name} is {given}, but {interface.interface_id} has {seen}")
+        if actual and actual != configured:
+            raise Failure(f"parameter {name} is {configured}, but {interface.interface_id} has {actual}")
     if interface.source_dest_check:
         raise Failure(f"the source/destination check of {interface.interface_id} is on: EC2 drops forwarded packets")
     if interface.held is not None and interface.held.delete_on_termination:

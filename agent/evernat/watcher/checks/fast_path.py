@@ -40,7 +40,7 @@ RULES_SECONDS = 10.0  # minimum time between checks for other software's rules
 REPAIR_SECONDS = 10.0  # delay before the next sample after the link's tc filters were found missing
 STUCK, FLOWING = 0.25, 0.5  # thresholds for the ratio of bytes sent to bytes received
 QUIET_SECONDS = 60.0  # delay before another test if disabling the fast path did not help
-ON, OFF, BROKEN = "on", "off", "broken"
+ON, OFF, BROKEN = "on", "off", "broken"  # decisions of StallDetector: enable, disable as a test, keep disabled
 AGAIN = "again"  # argument for evernat-router: act only if other software's rules were added or removed
 
 

@@ -52,8 +52,8 @@ def evaluate(interfaces: Sequence[Raw], groups: Mapping[str, Raw]) -> list[Findi
     if not group_ids or any(_may_send([groups[each] for each in ids if each in groups]) for ids in group_ids):
         return []
     names = ", ".join(sorted({each for ids in group_ids for each in ids}))
-    text = f"the clients fell silent because their own security groups allow no traffic to the internet: {names}"
-    return [Finding(SECURITY_GROUPS, text, cuts_off=True)]
+    message = f"the clients fell silent because their own security groups allow no traffic to the internet: {names}"
+    return [Finding(SECURITY_GROUPS, message, cuts_off=True)]
 
 
 def _may_send(groups: Sequence[Raw]) -> bool:

@@ -35,21 +35,21 @@ class SubnetBaseline:
         subnets = sorted({subnet for each in (*tables, *acls) for subnet in _subnets(each)})
         table_by_subnet = {subnet: routes.table_of(subnet, tables) for subnet in subnets}
         client_subnets = [subnet for subnet, table in table_by_subnet.items() if table.get("RouteTableId") in clients]
-        closed = {subnet: gaps for subnet in client_subnets if (gaps := firewalls.acl_of_clients(subnet, acls))}
-        self._last_open.update({subnet: now for subnet in client_subnets if subnet not in closed})
+        blocked = {subnet: gaps for subnet in client_subnets if (gaps := firewalls.acl_of_clients(subnet, acls))}
+        self._last_open.update({subnet: now for subnet in client_subnets if subnet not in blocked})
         self._last_open = {
             subnet: at
             for subnet, at in self._last_open.items()
             if now - at < EXPIRY_SECONDS and subnet in table_by_subnet
         }
-        all_closed = len(closed) == len(client_subnets)
-        found = [
+        all_blocked = len(blocked) == len(client_subnets)
+        acl_findings = [
             Finding(NETWORK_ACL, gap.text, cuts_off=True)
-            for subnet, gaps in closed.items()
-            if all_closed or subnet in self._last_open
+            for subnet, gaps in blocked.items()
+            if all_blocked or subnet in self._last_open
             for gap in gaps
         ]
-        return [*found, *self._reassociated(table_by_subnet, clients)]
+        return [*acl_findings, *self._reassociated(table_by_subnet, clients)]
 
     def _reassociated(self, table_by_subnet: dict[str, Raw], clients: Sequence[str]) -> Iterator[Finding]:
         """Yield findings for client subnets that were moved to a route table without a working default route."""

@@ -29,7 +29,10 @@ class Throttling:
         self._background: Background[None] = Background()
 
     def tick(self, here: bool) -> None:
-        """Start a poll if one is due, also on the standby: the limits apply to every interface. Never blocks."""
+        """Start a poll if one is due, whether or not this node is active (`here`). Never blocks.
+
+        The standby polls too, because the limits apply to every interface.
+        """
         self._background.take(here)
         if self._background.thread is None and self._now() >= self._due:
             self._due = self._now() + throttling.INTERVAL

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check internet access, and fail over if only the standby has it.
+"""Check this node's uplink (its internet access), and fail over if only the standby's works.
 
-Every few seconds, the watcher connects to the `path_targets` in a thread (`UplinkCheck`): from the floating ENI's
-address on the active node, and from the primary interface on the standby. `Health` derives the node attribute `path`
-from the results, without I/O.
+Every few seconds, the watcher daemon runs a round of probes in a thread. It connects to the servers in the OCF
+parameter `path_targets`: from the floating ENI's address on the active node, and from the primary interface on the
+standby. The uplink's state is published as a Pacemaker node attribute, whose name is `path`.
 
 The active node releases the ENI only if it has had internet access since the ENI arrived, has lost it, and the peer's
 attribute is GOOD. A fault that follows the ENI thus causes one failover, and a fault on both nodes causes none.
@@ -30,14 +30,14 @@ if TYPE_CHECKING:
     from evernat.watcher.tcp_probe import TcpProbe
 
 
-LOST, GOOD, UNKNOWN = 0, 1, 2  # values of the node attribute `path`
+LOST, GOOD, UNKNOWN = 0, 1, 2  # uplink states, as stored in the node attribute
 WHY = {
     LOST: "the internet is no longer reachable",
     GOOD: "the internet is reachable",
     UNKNOWN: "the internet has not been reachable, or not for long enough",
 }
 
-# Warnings for a path that has never worked, keyed by whether this node is active.
+# Warnings for an uplink that has never worked, keyed by whether this node is active.
 NEVER_REACHED = {
     True: "no target has answered from the ENI's address yet: until one does, this node keeps the ENI",
     False: "no target has answered over the primary link yet, or the EC2 endpoint does not: until both do, the peer"
@@ -50,7 +50,7 @@ INTERVAL = 2.0  # seconds between the starts of two rounds
 LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
 GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
 GIVING_UP_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI
-QUERY_SECONDS = 2.0
+QUERY_SECONDS = 2.0  # timeout for reading the peer's attribute
 
 
 class Health:
@@ -89,7 +89,7 @@ class Health:
 
     @property
     def is_mute(self) -> bool:
-        """Whether the current path has never worked and has failed often enough for a warning."""
+        """Whether the current uplink has never worked and has failed often enough for a warning."""
         return not self._was_good and self._bad >= LOST_ROUNDS
 
     def may_give_up(self, now: float) -> bool:

@@ -54,9 +54,9 @@ class Reader:
         if not all(any(values) for values in filters.values()):
             return []
         call = {"Action": action}
-        for place, (name, values) in enumerate(filters.items(), 1):
-            call[f"Filter.{place}.Name"] = name
-            call.update({f"Filter.{place}.Value.{number}": value for number, value in enumerate(values, 1)})
+        for filter_number, (name, values) in enumerate(filters.items(), 1):
+            call[f"Filter.{filter_number}.Name"] = name
+            call.update({f"Filter.{filter_number}.Value.{number}": value for number, value in enumerate(values, 1)})
         try:
             root = self._client.ask(call, self._left())
         except ApiError as error:

@@ -54,10 +54,10 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     if not has_interface(settings.mac_address):
         raise ApiError("NotAttached", f"{settings.interface_id}, this node's ENI for the clients, is not attached")
     end = time.monotonic() + timeout
-    seen = Client(client, str(settings.elastic_ip)).describe(timeout)
-    if seen.is_elsewhere((settings.private_ip, settings.ip_elsewhere)):
-        raise ApiError("NotOurs", f"{seen}: {STRANGER}")
-    calls = dry_run.calls(seen, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
+    association = Client(client, str(settings.elastic_ip)).describe(timeout)
+    if association.is_elsewhere((settings.private_ip, settings.ip_elsewhere)):
+        raise ApiError("NotOurs", f"{association}: {STRANGER}")
+    calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
     refused = dry_run.refused(client, calls, end - time.monotonic())
     fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAGS)]
     if fatal:

@@ -48,12 +48,12 @@ class Observation:
 
 def observe(client: Ec2, interface_id: str, own_id: str) -> Observation:
     """Return the state of the ENI and of the instance that has it. Raises ApiError if the ENI cannot be described."""
-    held = client.describe(interface_id, CALL_SECONDS).held
-    if held is None:
+    attachment = client.describe(interface_id, CALL_SECONDS).held
+    if attachment is None:
         return Observation(NOBODY)
-    seconds = client.attached_for(held.attachment_id)
+    seconds = client.attached_for(attachment.attachment_id)
     since = None if seconds is None else time.monotonic() - seconds
-    return Observation(OURS if held.instance_id == own_id else _state_of(client, held.instance_id), since)
+    return Observation(OURS if attachment.instance_id == own_id else _state_of(client, attachment.instance_id), since)
 
 
 def _state_of(client: Ec2, instance_id: str) -> str:
