@@ -19,6 +19,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    # nat_pair_parts also derives this node's role variables from the inventory, and returns them as `variables`.
     - name: Validate the settings before making changes
       evernat.aws.nat_pair_parts:
       register: __configure_node

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The first play of verify and trial, for a cluster that Terraform or the playbook configure has built. It changes nothing.
+# Load the settings of a cluster that Terraform or the playbook configure has built. The playbooks verify and trial run this first. It changes nothing.
 # It gives each node its role variables and adds it to the group evernat_preexisting. If that group exists, the plays of the role provision are skipped.
 - name: Load the settings of a Terraform or configure cluster
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and 'evernat_preexisting' not in groups else '!all' }}"
@@ -14,9 +14,11 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    # The inventory of a site cluster may list the nodes too, for their connection variables.
+    # Whether the playbook site manages the cluster. Its inventory may list the nodes too, for their connection variables.
+    # __provision_groups_before is defined on nodes that the provision role has added to the inventory.
     __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_groups_before is defined }}"
   tasks:
+    # Only the Terraform module's inventory sets evernat_owner.
     - name: Read the node's settings
       evernat.aws.nat_host_settings:
       register: __load_settings

@@ -20,9 +20,10 @@
         name: evernat.aws.provision
         rolespec_validate: false
       vars:
-        __provision_routes_come_last: true
+        __provision_routes_come_last: true  # a later play sets the client routes
         __provision_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
+# The provision role has added the instances to the group evernat_hosts. Without that group, '!all' skips the play.
 - name: Wait for the nodes
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups else '!all' }}"
   strategy: ansible.builtin.linear
@@ -47,6 +48,7 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
+    # Each role expects its validated variables under these names.
     __router_wanted: "{{ __site_wanted.router }}"
     __cluster_wanted: "{{ __site_wanted.cluster }}"
     __monitoring_wanted: "{{ __site_wanted.monitoring }}"
@@ -111,7 +113,8 @@
         tasks_from: routes
         rolespec_validate: false
       vars:
-        # One configured node is enough. With --limit, there may be none.
+        # Whether a node is ready for client traffic. One configured node is enough. With --limit, there may be none.
+        # __provision_shown is the provision role's description of the cluster, from the first play.
         __provision_is_served: >-
           {{ __provision_shown.hosts | map(attribute='name') | map('extract', hostvars, '__site_configured') | select('defined') | list | length > 0 }}
 

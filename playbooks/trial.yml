@@ -22,6 +22,7 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
+    # load_settings.yml has put the nodes into the group evernat_preexisting. Only Terraform sets evernat_owner, the cluster's unique ID.
     - name: Select the Terraform cluster
       ansible.builtin.set_fact:
         trial_pair: "{{ hostvars[groups.evernat_preexisting[0]].cluster_name }}"

@@ -25,6 +25,7 @@
         public: true
         rolespec_validate: false
 
+    # The cluster role derives __cluster_has_upgrades and __cluster_wants_boot (a reboot is needed) from the check above.
     - name: Report pending upgrades
       ansible.builtin.debug:
         msg: >-

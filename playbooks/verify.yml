@@ -4,6 +4,7 @@
 # Check a NAT cluster's AWS resources and nodes without changing anything:  ansible-playbook evernat.aws.verify -e @pair.yml
 # For a Terraform cluster:  terraform output -raw inventory > nat.yml; ansible-playbook -i nat.yml evernat.aws.verify
 # To check the egress IP, the active node requests verify_egress_url through the NAT ENI. Any URL that returns the caller's IP address works.
+# The playbook upgrade sets __verify_is_needed to false to skip the checks. The group evernat_preexisting comes from load_settings.yml.
 - name: Load the settings of a Terraform or configure cluster
   ansible.builtin.import_playbook: load_settings.yml
 
@@ -43,7 +44,7 @@
       vars:
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
-    # One summary per cluster, and only if all of its nodes passed.
+    # One summary per cluster, and only if all of its nodes passed. The task above registers __cluster_status.
     - name: Show the cluster status
       ansible.builtin.debug:
         msg: "{{ hostvars[item | first].__cluster_status.summary }}"

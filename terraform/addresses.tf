@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # The egress IPs: the Elastic IPs from which client traffic reaches the internet.
+# The module allocates one for each entry of local.services (the zones that have clients, see main.tf), unless you
+# supply an "external" Elastic IP of your own.
 
 locals {
   external_ip_ids = { for name, zone in local.services : name => zone.eip_allocation_ids[0] if length(zone.eip_allocation_ids) > 0 }
@@ -21,7 +23,7 @@ resource "aws_eip" "nat" {
   lifecycle {
     # Delays the release of an address that is no longer needed until the instances have stopped using it.
     create_before_destroy = true
-    ignore_changes        = [tags["evernat:serves"], tags["evernat:asked"]] # written by the instances
+    ignore_changes        = [tags["evernat:serves"], tags["evernat:asked"]] # the instances coordinate failovers with these tags
   }
 }
 
@@ -30,6 +32,7 @@ data "aws_eip" "external" {
   id       = each.value
 }
 
+# Finds out whether an external Elastic IP is already on an ENI of a cluster with this name.
 data "aws_network_interfaces" "with_external_ip" {
   for_each = local.external_ip_ids
   tags     = { "evernat:pair" = var.name }

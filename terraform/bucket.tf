@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The cluster's bucket. Terraform writes the configuration and the code that applies it. The instances write only below
-# hosts/. docs/terraform-reference.md lists the objects.
+# The S3 bucket from which the NAT instances configure themselves. Terraform writes the configuration and the Ansible
+# collection that applies it. The instances write only below hosts/. docs/terraform-reference.md lists the objects.
+# In names and tags, "pair" means the cluster.
 
 locals {
   collection_files = [

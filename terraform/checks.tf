@@ -1,10 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Checks that involve several inputs or the account. They fail at plan time, or before the first change if an input is
-# known only during apply.
+# Input validation that involves several inputs or the AWS account. The checks fail at plan time, or before the first
+# change if an input is known only during apply. main.tf defines most of the locals: local.uses_lists is true if the
+# caller sets subnet_ids instead of zones.
 
-# Keeps the topology with which the cluster was created.
+# Validates the inputs. It also stores the cluster's original topology in the state, in order to refuse a change.
 resource "terraform_data" "inputs" {
   input = local.has_floating_eni ? "a floating ENI" : "an instance per zone"
 
@@ -92,6 +93,7 @@ data "aws_ec2_instance_type_offerings" "of_subnet" {
   }
 }
 
+# Checks that each subnet is public, in the same VPC, and in an AZ that offers one of the instance types.
 resource "terraform_data" "placement" {
   for_each = local.checked_hosts
 

@@ -1,16 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The instances' role. tests/terraform/test_parity.py compares its policy with the one that the playbook `site` creates.
+# The IAM role of the NAT instances, with the permissions to fail over, replace themselves and use the cluster's bucket.
+# tests/terraform/test_parity.py compares its policy with the one that the playbook `site` creates.
 
 locals {
+  # Adds the leading and trailing slash. "////" is a regular expression that matches two slashes.
   iam_path = replace("/${trim(var.iam_path, "/")}/", "////", "/")
 
   ec2_arn        = "arn:${local.location.partition}:ec2:${local.location.region}:*"
   interface_arns = values(aws_network_interface.nat)[*].arn
   address_arns   = [for eip in values(local.elastic_ips) : "${local.ec2_arn}:elastic-ip/${eip.id}"]
-  is_owned       = { StringEquals = { "aws:ResourceTag/evernat:owner" = local.owner } }
+  is_owned       = { StringEquals = { "aws:ResourceTag/evernat:owner" = local.owner } } # IAM condition: resources of this cluster
 
+  # A multi-AZ failover moves Elastic IPs and routes. With a floating ENI (single-AZ), the instances need these
+  # permissions only for the kinds of drift that the setting cluster_repair_drift lets them repair.
   repairs            = try(tostring(local.setting.cluster_repair_drift), join(",", local.setting.cluster_repair_drift), "")
   repairs_attributes = can(regex("source_dest_check|delete_on_termination", local.repairs))
   moves_addresses    = !local.has_floating_eni || can(regex("elastic_ip", local.repairs))
@@ -22,7 +26,7 @@ locals {
     local.repairs_attributes ? ["ec2:ModifyNetworkInterfaceAttribute"] : [],
   )
 
-  # A statement without resources is left out.
+  # The policy's statements. A statement without resources is left out.
   statements = [
     {
       Sid = "Describe"

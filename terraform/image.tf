@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The AMI of new instances.
+# Selects the AMI of new NAT instances: var.image_id, or else the newest Debian 13 for the instance types' architecture.
+# local.optional (main.tf) holds the optional inputs, with null for those that are not set.
 
 locals {
-  # By the name, such as t4g or c7gn: a data source would be unknown at plan time if the module has depends_on.
+  # The architecture is derived from the type's name, such as t4g or c7gn, because a data source would be unknown at plan
+  # time if the module has depends_on.
   architectures = [for type in var.instance_types : can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", type)) ? "arm64" : "x86_64"]
   architecture  = local.architectures[0]
   debian_name   = local.architecture == "arm64" ? "arm64" : "amd64"

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
+# The launch templates and Auto Scaling groups of the NAT instances. local.hosts (main.tf) lists the instances by name.
 # Each instance has an Auto Scaling group of its own. A replacement gets the same primary ENI, so a group must not use
 # create_before_destroy: the ENI would still be in use.
 
@@ -9,10 +10,10 @@ locals {
   # a resource, because the data source aws_default_tags is unknown at plan time if the module has depends_on.
   instance_tags = merge(aws_iam_instance_profile.hosts.tags_all, local.tags)
 
-  # EC2 may reclaim all Spot Instances at once, so the neighbor of each is an On-Demand Instance.
+  # EC2 may reclaim all Spot Instances at once, so only every second instance is one. Its neighbor is On-Demand.
   is_spot = { for name in keys(local.hosts) : name => var.spot && terraform_data.position[name].input % 2 == 1 }
 
-  # What only a new instance can change. An instance that was launched with other values replaces itself.
+  # Inputs that a running instance cannot change. An instance that was launched with other values replaces itself.
   launch = {
     image_id      = local.image_id
     instance_type = var.instance_types[0]
@@ -21,7 +22,8 @@ locals {
     cloud_init    = trimspace(var.cloud_init) == "" ? null : sha256(var.cloud_init)
   }
 
-  # The instance completes this hook once it could take over. If it makes no progress for 15 minutes, it is replaced.
+  # The launch lifecycle hook. An instance completes it once it could take over client traffic. An instance that makes no
+  # progress for 15 minutes is replaced.
   hook = {
     name                 = "evernat-ready"
     lifecycle_transition = "autoscaling:EC2_INSTANCE_LAUNCHING"

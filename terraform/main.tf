@@ -1,13 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The cluster's layout, derived from either form of the inputs.
+# Terraform module for a cluster of highly available NAT instances. This file derives the cluster's layout for the others.
+# The caller describes the AZs either as a map (var.zones) or as parallel lists (var.subnet_ids, var.route_table_ids and
+# so on). Both forms are normalized to local.zones.
 
 locals {
-  collection = "${path.module}/.."
-  letters    = ["a", "b", "c", "d", "e", "f", "g", "h"]
+  collection = "${path.module}/.."                      # root of the Ansible collection
+  letters    = ["a", "b", "c", "d", "e", "f", "g", "h"] # zone keys for the list form
   uses_lists = length(var.zones) == 0
 
+  # The list form. Route tables and client CIDRs are assigned to the subnets round-robin.
   listed_tables = var.route_table_ids == null ? [] : var.route_table_ids
   listed_zones = { for number, subnet_id in var.subnet_ids : local.letters[number] => {
     subnet_id          = subnet_id
@@ -16,6 +19,7 @@ locals {
     eip_allocation_ids = [for index, id in var.external_nat_ip_ids : id if index == number]
     standby            = false
   } if local.uses_lists }
+  # The map form.
   keyed_zones = { for key, zone in var.zones : key => {
     subnet_id          = zone.subnet_id
     route_table_ids    = values(zone.route_tables)
@@ -38,7 +42,8 @@ locals {
   # a failover moves an Elastic IP and its routes.
   has_floating_eni = length(local.zones) == 1
 
-  # Each of these maps a name to its zone.
+  # Each of these maps a name to its zone: the instances (hosts), the ENIs for client traffic (interfaces), and the egress
+  # IPs with their routes (services).
   hosts = merge([
     for key, zone in local.zones : { for suffix in(local.has_floating_eni ? ["a", "b"] : [key]) : "${var.name}-${suffix}" => zone }
   ]...)
@@ -50,7 +55,7 @@ locals {
 
   route_table_ids = flatten(values(local.zones)[*].route_table_ids)
 
-  # A plain address stands for a /32. checks.tf refuses what is left out here.
+  # Normalized CIDRs, under the keys "ssh" and "of ENI_NAME". A plain address stands for a /32. checks.tf rejects invalid ones.
   given_cidrs = concat(local.ssh_cidrs, flatten(values(local.zones)[*].client_cidrs))
   cidrs = {
     for name, cidrs in merge({ ssh = local.ssh_cidrs }, { for name, zone in local.interfaces : "of ${name}" => zone.client_cidrs }) :
@@ -63,7 +68,8 @@ locals {
     name => try(nonsensitive(value == "" ? null : value), value == "" ? null : value)
   }
 
-  # The bucket's name is unique, unlike var.name. The playbooks leave resources with this tag alone.
+  # The tag evernat:owner holds the bucket's name, which is unique, unlike var.name. The playbooks leave resources with
+  # this tag alone.
   owner     = aws_s3_bucket.pair.id
   tags      = merge(var.tags, { "evernat:pair" = var.name, "evernat:owner" = local.owner })
   host_tags = merge(var.tags, { "evernat:host" = var.name, "evernat:owner" = local.owner })

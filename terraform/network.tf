@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Network interfaces. They outlive the instances, so a replacement has the same addresses.
+# The network interfaces (ENIs) of the NAT instances. They outlive the instances, so a replacement has the same addresses.
 
 # The primary ENI of each instance, for cluster traffic, the AWS APIs and SSH.
 resource "aws_network_interface" "host" {
@@ -31,7 +31,7 @@ resource "aws_eip" "host" {
   tags              = merge(local.host_tags, { Name = "${each.key} host" })
 }
 
-# The ENIs for client traffic: the floating ENI, or one for each instance.
+# The ENIs for client traffic: in single-AZ one floating ENI that moves to the active instance, otherwise one per instance.
 resource "aws_network_interface" "nat" {
   for_each          = local.interfaces
   description       = "Clients of ${each.key}"

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The first three outputs are named as in terraform-aws-modules/vpc. A resource that uses one waits until the NAT works.
+# Outputs of the NAT module. The first three are named as in terraform-aws-modules/vpc, and a resource that uses one of
+# them waits until the NAT works.
 
 output "nat_public_ips" {
   description = "The egress IPs: one, or one for each zone in the order of the instances' names."

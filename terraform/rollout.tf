@@ -1,13 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The configuration that the instances follow, and the two points at which apply waits for them.
+# Writes the cluster's configuration to S3 (pair.json), from where each NAT instance applies it with Ansible. Apply then
+# waits twice: until the instances are ready, and until the client routes work.
 # host/rollout/__init__.py describes the instances' side.
 
 locals {
   nodes = [for name in keys(local.hosts) : { name = name, address = aws_network_interface.host[name].private_ip }]
 
-  # These two are lists of one element or none, because their types differ.
+  # The Ansible role variables of each topology: floating_eni_variables for single-AZ, zone_variables for multi-AZ. Each is
+  # a list of one element or none, because a conditional expression cannot choose between different types.
   floating_eni_variables = [for name in keys(local.interfaces) : {
     cluster_nodes              = local.nodes
     cluster_eni_id             = aws_network_interface.nat[name].id
@@ -34,6 +36,7 @@ locals {
     )]
   } if !local.has_floating_eni]
 
+  # Additional variables of each node that has an egress IP and clients of its own.
   service_variables = { for name, zone in local.services : name => {
     public_ip       = local.elastic_ips[name].public_ip
     allocation_id   = local.elastic_ips[name].id

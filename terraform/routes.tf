@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The clients' default routes. They are created or switched only after the instances are ready for these clients.
+# The default routes that send client traffic to the NAT instances. They are created or switched only after the instances
+# are ready for these clients.
 
 locals {
+  # One route for each route table in var.zones. `service` is the name of the egress IP that the table's clients use.
   keyed_routes = merge([
     for key, zone in var.zones : {
       for table, id in zone.route_tables :
@@ -11,8 +13,8 @@ locals {
     }
   ]...)
 
-  # A failover moves a route with its Elastic IP. Following the address keeps the plan empty afterwards. Unlike
-  # ignore_changes, it also lets a moved block take a route over from a NAT gateway.
+  # In multi-AZ, a failover moves a route with its Elastic IP. Targeting the ENI that has the address keeps the plan empty
+  # afterwards. Unlike ignore_changes, it also lets a moved block take a route over from a NAT gateway.
   associated_enis = merge(
     { for name, eip in aws_eip.nat : name => eip.network_interface },
     { for name, eip in data.aws_eip.external : name => eip.network_interface_id },
@@ -22,7 +24,8 @@ locals {
     name => contains(values(aws_network_interface.nat)[*].id, coalesce(id, "none")) ? id : aws_network_interface.nat[name].id
   }
 
-  # The routes of route_table_ids are identified by position, so a shift would delete routes that are in use.
+  # Part of an error message. The routes of var.route_table_ids are identified by position, so a shift would delete routes
+  # that are in use.
   position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation. To exchange only this table, apply with -replace and this route's address."
 }
 
@@ -32,6 +35,7 @@ resource "terraform_data" "route_keys" {
   input = keys(local.keyed_routes)
 }
 
+# The routes of var.zones.
 resource "aws_route" "this" {
   for_each               = local.keyed_routes
   route_table_id         = each.value.route_table_id
@@ -40,7 +44,7 @@ resource "aws_route" "this" {
   depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_keys]
 }
 
-# route_table_ids with one subnet
+# The routes of var.route_table_ids with one subnet.
 resource "aws_route" "clients" {
   count                  = local.has_floating_eni ? length(local.listed_tables) : 0
   route_table_id         = local.listed_tables[count.index]
@@ -60,7 +64,7 @@ resource "aws_route" "clients" {
   }
 }
 
-# route_table_ids with several subnets
+# The routes of var.route_table_ids with several subnets.
 resource "aws_route" "clients_of_zone" {
   count                  = length(var.subnet_ids) > 1 ? length(local.listed_tables) : 0
   route_table_id         = local.listed_tables[count.index]

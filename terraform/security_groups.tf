@@ -1,13 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Security groups. tests/terraform/test_parity.py compares their rules with those that the playbook `site` creates.
+# The security groups of the NAT instances: "hosts" for their primary ENIs, and "nat" for the ENIs that carry client traffic.
+# tests/terraform/test_parity.py compares their rules with those that the playbook `site` creates.
 
 locals {
-  # With three or more instances, each two neighbors replicate connections on a port of their own.
+  # conntrackd's ports. With three or more instances, each two neighbors replicate connections on a port of their own.
   sync_port      = try(tonumber(coalesce(local.setting.router_sync_port)), local.options.router_sync_port.default)
   last_sync_port = local.sync_port + (length(local.hosts) > 2 ? length(local.hosts) - 1 : 0)
 
+  # Traffic between the instances. Echo is ping, and Tunnel is the VXLAN tunnel of a multi-AZ cluster.
   cluster_traffic = merge(
     {
       Corosync   = { protocol = "udp", from = 5405, to = 5405 }
@@ -17,6 +19,7 @@ locals {
     local.has_floating_eni ? {} : { Tunnel = { protocol = "udp", from = 4789, to = 4789 } },
   )
 
+  # listed_clients are the caller's client_cidrs. In single-AZ they replace the VPC's CIDRs, and in multi-AZ they add to them.
   vpc_cidrs         = [for block in data.aws_vpc.this.cidr_block_associations : block.cidr_block if block.state == "associated"]
   listed_clients    = flatten([for name in keys(local.interfaces) : local.cidrs["of ${name}"]])
   restricts_clients = local.has_floating_eni && length(local.listed_clients) > 0
@@ -88,6 +91,7 @@ resource "aws_security_group" "nat" {
     to_port     = 0
     cidr_blocks = distinct(local.restricts_clients ? local.listed_clients : concat(local.vpc_cidrs, local.outside_clients))
   }
+  # The instances ping this ENI to detect whether a node is active on it.
   ingress {
     description     = "The hosts look whether it is served"
     protocol        = "icmp"

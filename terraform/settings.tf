@@ -1,14 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The input `settings`, interpreted by the roles' own argument specs.
+# Interprets var.settings, a map of Ansible role variables, with the roles' own argument specs. This file adds the defaults
+# and finds secret, reserved and misspelled names. checks.tf reports the errors.
 
 locals {
   role_options = merge([
     for role in ["router", "cluster", "monitoring"] :
     yamldecode(file("${local.collection}/roles/${role}/meta/argument_specs.yml")).argument_specs.main.options
   ]...)
-  options = merge(local.role_options, { verify_egress_url = {} })
+  options = merge(local.role_options, { verify_egress_url = {} }) # adds a playbook variable that no role declares
 
   setting_names = try(nonsensitive(keys(var.settings)), keys(var.settings))
   secret_names  = [for name in local.setting_names : name if try(local.options[name].no_log, false)]
@@ -37,7 +38,7 @@ locals {
     ]),
   )
 
-  # A typo usually keeps the role and the next three letters, or the end of a name.
+  # Suggestions for "Did you mean". A typo usually keeps the role prefix and the next three letters, or the end of a name.
   similar_settings = distinct(flatten([
     for typo in local.unknown_settings : [
       for name in keys(local.options) : name

@@ -1,6 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+# Inputs of the NAT module. checks.tf has the validation that involves several inputs.
+
 # --- Placement: either zones, or subnet_ids with route_table_ids ---
 
 variable "zones" {

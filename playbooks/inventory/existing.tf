@@ -46,6 +46,7 @@ resource "aws_security_group" "nat" {
     to_port     = 0
     cidr_blocks = local.clients
   }
+  # The nodes ping the floating ENI to detect whether one of them is active.
   ingress {
     description     = "The hosts look whether it is served"
     protocol        = "icmp"

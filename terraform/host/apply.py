@@ -1,8 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Bring this instance in line with the configuration in the cluster's bucket.
+"""Entry point that configures a NAT instance of the Terraform module from the cluster's S3 bucket.
 
-apply.py URL REGION HOST, as bucket.py runs it. The package `rollout` does the work.
+Usage: apply.py BUCKET_URL REGION NODE_NAME
+
+A systemd timer on the instance runs bucket.py, which downloads the collection and runs this script. The package
+`rollout` does the work.
 """
 
 from __future__ import annotations
@@ -10,8 +13,8 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]  # of the collection
-# For signature.py and the packages evernat, _evernat_core and plugin_utils.
+ROOT = Path(__file__).resolve().parents[2]
+# Make signature.py and the packages evernat, _evernat_core and plugin_utils importable.
 sys.path += [str(ROOT / each) for each in ("agent/evernat/aws", "agent", "plugins/module_utils", "plugins")]
 
 if __name__ == "__main__":

@@ -4,4 +4,5 @@
 # Check that this node forwards a simulated client packet to the internet. Run this before pointing client routes to the cluster.
 - name: Check that clients will reach the internet
   evernat.aws.nat_host_verify:
+    # The name of the variable in vars/main.yml that defines the checks.
     questions: __cluster_forwarding_check

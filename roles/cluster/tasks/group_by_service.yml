@@ -4,6 +4,7 @@
 # Entry point group_by_service: split the nodes that need an upgrade into batches for the playbook upgrade.
 # The batches are the inventory groups evernat_standbys and evernat_holders (active nodes). In multi-AZ, where all nodes are active, a node and its
 # standby are never in the same group. An odd number of nodes therefore needs a third group, evernat_remaining.
+# From vars/main.yml: __cluster_command is the evernat CLI, __cluster_turn this node's batch, and __cluster_wants_boot true if it needs a reboot.
 - name: Check for upgrades
   ansible.builtin.import_tasks: look_for_upgrades.yml
 

@@ -3,6 +3,7 @@
 ---
 # Entry point look_for_upgrades: find out whether a node needs package upgrades, service restarts or a reboot.
 # The playbook upgrade runs it, and vars/main.yml parses the output. Only apt's package lists change.
+# __cluster_command is the evernat CLI. The script refreshes package lists that are over an hour old, and retries while apt is locked.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster

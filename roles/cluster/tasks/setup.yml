@@ -3,12 +3,14 @@
 ---
 # Install and configure Corosync, Pacemaker and the resource agents on a node. Used by main.yml and the playbook site.
 # Requires __cluster_wanted, the validated role variables (see check_settings.yml).
+# vars/main.yml derives the conditions below from the node's state, which the first task reads.
 - name: Read the node's cluster state
   ansible.builtin.import_tasks: configure/read_state.yml
 
 - name: Install the agents
   ansible.builtin.import_tasks: configure/agents.yml
 
+# Needed if the packages are installed and the cluster, its Corosync key, a node address or a member is new.
 - name: Prepare the existing installation
   ansible.builtin.include_tasks: configure/prepare.yml
   when: __cluster_was_installed and (__cluster_is_new or not __cluster_has_key or __cluster_old_addresses | length > 0 or __cluster_grows)

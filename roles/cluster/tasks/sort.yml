@@ -3,6 +3,7 @@
 ---
 # Entry point sort: add the active node to the inventory group evernat_holders and the standby to evernat_standbys.
 # Later plays can then target each group separately.
+# From vars/main.yml: __cluster_command is the evernat CLI, __cluster_from the active node, and __cluster_absent the nodes that failed earlier in this run.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster

@@ -3,6 +3,8 @@
 ---
 # Entry point upgrade: upgrade the packages of a standby node, reboot it if needed, and wait until it can take over again.
 # The playbook upgrade drains the node first, so restarts and a reboot do not affect clients.
+# __cluster_command is the evernat CLI. vars/main.yml parses its status into __cluster_report (`served`: NAT works), __cluster_serving (active nodes)
+# and __cluster_members (online nodes). __cluster_restarts (services) and __cluster_wants_boot (a reboot is needed) come from look_for_upgrades.yml.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster

@@ -11,7 +11,7 @@ __cluster_packages: >-
 __cluster_fence_package: "{{ 'fence-agents' if ansible_facts.distribution_major_version | default('') in ['12', '22'] else 'fence-agents-aws' }}"
 # The node that runs cluster-wide tasks. run_once would not work, because a play may contain several clusters.
 __cluster_coordinator: "{{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | first }}"
-__cluster_speaks: "{{ inventory_hostname == __cluster_coordinator }}"
+__cluster_speaks: "{{ inventory_hostname == __cluster_coordinator }}"  # whether this node is the coordinator
 __cluster_authkey_length: 256
 # Pass -e __cluster_waits=false if each node configures itself and the caller waits for the other members and for working NAT.
 # A change of the key still waits for the members: ending maintenance mode without them would split the cluster.
@@ -24,11 +24,13 @@ __cluster_had_members: "{{ __cluster_ours.stdout | regex_search('(?m)(?<=^member
 # Nodes that are still in Pacemaker's node list but no longer in cluster_nodes.
 __cluster_gone: >-
   {{ __cluster_ours.stdout | regex_search('(?m)(?<=^known ).*') | default('', true) | split | reject('in', __cluster_node_names) | list }}
+# Whether nodes are joining a running cluster, which then has three or more (a "ring").
 __cluster_grows: >-
   {{ __cluster_is_ring and __cluster_had_members | length > 0 and cluster_nodes | rejectattr('name', 'in', __cluster_had_members) | list | length > 0 }}
 # True if all nodes have the same Corosync key, and it matches cluster_authkey if that is set.
 __cluster_has_key: >-
   {{ __cluster_hashes | length == 1 and __cluster_hashes[0] != '' and (cluster_authkey == '' or cluster_authkey | hash('sha256') in __cluster_hashes[0]) }}
+# The distinct hashes of the nodes' Corosync keys.
 __cluster_hashes: >-
   {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | map('extract', hostvars, ['__cluster_ours', 'stdout'])
      | map('regex_search', '(?m)^key .*') | map('default', '', true) | unique | list }}
@@ -51,6 +53,7 @@ __cluster_conf_read: /run/evernat-corosync.read  # its mtime records the last re
 # This line in corosync.conf distinguishes the NAT cluster from Debian's default one-node cluster.
 __cluster_marker: "cluster_name: {{ cluster_name }}"
 __cluster_is_ring: "{{ cluster_nodes | length > 2 }}"
+# The nodes' addresses on Corosync's redundant second link, if there is one.
 __cluster_second_addresses: "{{ __cluster_plan.second_addresses }}"
 __cluster_has_second_link: "{{ __cluster_second_addresses | length > 0 }}"
 # The node addresses in the running Corosync, and the nodes whose address differs because their instance was replaced.
@@ -66,6 +69,7 @@ __cluster_left_out: []  # nodes to omit from the nodelist while their old addres
 # Entries to remove from a running Corosync before it accepts the new addresses.
 __cluster_old_addresses: "{{ __cluster_replaced + __cluster_old_second_addresses }}"
 __cluster_ocf: /usr/lib/ocf
+# The launchers in files/, and their paths on the node.
 __cluster_programs:
   - {src: ocf/resource.d/evernat/eip, dest: "{{ __cluster_ocf }}/resource.d/evernat/eip"}
   - {src: ocf/resource.d/evernat/eni, dest: "{{ __cluster_ocf }}/resource.d/evernat/eni"}
@@ -92,6 +96,7 @@ __cluster_group_unit: /etc/systemd/system/evernat-group.service
 # Not in single-AZ, because the floating ENI is attached to one node at a time.
 __cluster_hands_over: "{{ __cluster_wanted.services | default([]) | length > 0 }}"
 __cluster_handover_unit: /etc/systemd/system/evernat-handover.service
+# Pacemaker's cluster properties.
 __cluster_properties:
   no-quorum-policy: "{{ 'ignore' if __cluster_needs_no_quorum else 'freeze' }}"
   start-failure-is-fatal: "false"
@@ -143,7 +148,7 @@ __cluster_fence_devices:
       pcmk_off_timeout: "{{ cluster_fencing_timeout }}s"
 __cluster_fence_agent: /usr/sbin/fence_evernat_gone
 __cluster_command: /usr/local/bin/evernat
-# The switchover command. Early releases lack `evernat move` until `site` updates them, so fall back to files/planned_move.py.
+# The switchover command. Early releases lack `evernat move` until the playbook site updates them, so fall back to files/planned_move.py.
 __cluster_move_command:
   - sh
   - -c
@@ -177,10 +182,10 @@ __cluster_questions:
   commands: >-
     {{ {'clients': __cluster_client_probe, 'data_path': {'argv': [cluster_data_path, 'check']}}
        | combine({'fencing': __cluster_fencing_probe} if __cluster_wanted.fencing == 'aws' else {}) }}
-  agents: "{{ __cluster_plan.rehearsals }}"
+  agents: "{{ __cluster_plan.rehearsals }}"  # dry runs of the resource agents
   ocf: "{{ __cluster_ocf }}"
   egress: "{{ {'url': cluster_egress_url, 'source': cluster_eni_ip, 'address': cluster_egress_ip} if cluster_egress_url else {} }}"
-# The check that `site` runs before it sets the client routes.
+# The check that the playbook site runs before it sets the client routes.
 __cluster_forwarding_check:
   host: "{{ inventory_hostname }}"
   commands: {clients: "{{ __cluster_client_probe }}"}

@@ -3,11 +3,11 @@
 ---
 # Defaults of the monitoring role, which exports a NAT cluster's metrics and events. meta/argument_specs.yml documents each variable.
 monitoring_exporters: []
-monitoring_interval: 15
+monitoring_interval: 15  # seconds
 monitoring_webhook: ""
 monitoring_webhook_token: ""
 monitoring_topic_arn: ""
 monitoring_cloudwatch_namespace: ""
 monitoring_cloudwatch_gateways: {}
-monitoring_pair: "{{ cluster_name | default('') }}"
+monitoring_pair: "{{ cluster_name | default('') }}"  # the cluster's name in events and metrics
 monitoring_region: "{{ cluster_region | default('') }}"

@@ -3,6 +3,7 @@
 ---
 # Install the exporters and systemd units that publish a node's metrics and events. Used by main.yml and the playbook site.
 # Requires __monitoring_wanted, the validated role variables. Disabled features are removed, but exporter packages stay installed.
+# The conditions are defined at the end of this file, and the paths in vars/main.yml. __monitoring_spool is the queue of undelivered events.
 - name: Set up metrics and events
   evernat.aws.host_state:
     packages: "{{ __monitoring_wanted.exporters | map('extract', __monitoring_packages) | list }}"

@@ -7,9 +7,10 @@ __monitoring_packages:
   hacluster: prometheus-hacluster-exporter
 # Debian's directory for the node exporter's textfile collector.
 __monitoring_textfiles: /var/lib/prometheus/node-exporter
-__monitoring_spool: /var/lib/evernat/events
+__monitoring_spool: /var/lib/evernat/events  # queue of undelivered events
 __monitoring_settings_file: /etc/evernat/events.json
 __monitoring_cloudwatch_file: /etc/evernat/cloudwatch.json
+# In both files, `pair` is the cluster's name.
 __monitoring_cloudwatch:
   pair: "{{ monitoring_pair }}"
   region: "{{ monitoring_region }}"

@@ -10,7 +10,7 @@ provision_subnet_id: ""
 provision_subnet_tags: {}
 provision_route_table_ids: []
 provision_route_table_tags: {}
-provision_network: {}
+provision_network: {}  # a VPC to create, instead of an existing one
 provision_eni_ip: ""
 provision_eni_ip_count: 1
 provision_elastic_ips: []
@@ -18,19 +18,20 @@ provision_client_cidrs: "{{ provision_network.private_cidrs | default([]) }}"
 provision_admin_cidrs: []
 provision_ssh_port: "{{ ansible_port | default(22, true) }}"
 provision_open_ports: []
-provision_untracked_flows: true
-provision_rules_per_group: 60
+provision_untracked_flows: true  # open the security group so that AWS does not track client connections
+provision_rules_per_group: 60  # the account's quota of rules per security group
 provision_hosts:
   - name: a
   - name: b
 provision_instance_type: t3.small
 provision_system: debian-13
+# __provision_systems (vars/main.yml) has the AMI owner, AMI name and SSH user of each operating system.
 provision_image_id: ""
 provision_image_owner: "{{ __provision_systems[provision_system].owner }}"
 provision_image_name: "{{ __provision_systems[provision_system].name }}"
 provision_encrypt_volumes: true
 provision_public_addresses: true
-provision_use_key: true
+provision_use_key: true  # whether instances get an EC2 key pair
 provision_key_name: ""
 provision_public_key: ""
 provision_ssh_user: "{{ __provision_systems[provision_system].user }}"
@@ -39,13 +40,13 @@ provision_managed_policies: []
 provision_permissions_boundary: ""
 provision_role_path: ""
 provision_tags: {}
-provision_timeout: 300
+provision_timeout: 300  # seconds
 provision_replace_default_routes: false
-provision_put_routes: true
+provision_put_routes: true  # whether to point the clients' default routes to the cluster
 provision_drift_check: "{{ cluster_check_interval | default(300) | int > 0 }}"
 provision_repair_drift: "{{ cluster_repair_drift | default([]) }}"
 provision_fencing: "{{ cluster_fencing | default('none') }}"
-provision_replace_hosts: true
+provision_replace_hosts: true  # whether Auto Scaling replaces failed instances
 provision_other_instance_types: []
 provision_spot: false
 provision_monitoring_cidrs: []

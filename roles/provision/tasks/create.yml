@@ -5,11 +5,13 @@
 # The nat_pair action reads the provision_* variables itself. vars/main.yml derives the SSH options below from the control node's setup.
 - name: Create the AWS resources
   evernat.aws.nat_pair:
+    # The playbook site sets these two variables. It changes the client routes later, once the nodes are configured.
     routes: "{{ 'without' if __provision_routes_come_last | default(false) else omit }}"
     egress_url: "{{ __provision_egress_url | default('') }}"
-    has_own_way: "{{ __provision_has_own_way | bool }}"
-    public_key: "{{ __provision_own_key }}"
+    has_own_way: "{{ __provision_has_own_way | bool }}"  # whether the user has a custom SSH path, such as a bastion
+    public_key: "{{ __provision_own_key }}"  # the control node's SSH public key
     key_files: "{{ __provision_key_files }}"
+  # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_shown
 
 - name: Update the inventory

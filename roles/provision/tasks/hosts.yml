@@ -4,7 +4,8 @@
 # Entry point hosts: find a cluster's instances, healthy or not, and add them to the inventory for later plays. Used by the playbook trial.
 - name: Find the instances
   evernat.aws.nat_pair_verify:
-    must_be_sound: false
+    must_be_sound: false  # do not fail if the cluster has problems
+  # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_shown
   # EC2 is eventually consistent and may not list a new instance yet.
   until: __provision_shown.hosts | default([]) | length > 1 or ansible_check_mode

@@ -4,6 +4,7 @@
 # Add the NAT instances in __provision_shown (the caller's result) to the in-memory inventory. Imported by create.yml, hosts.yml and verify.yml.
 # Each instance gets its role variables from plugins/plugin_utils/_pair/model/host_vars.py; values passed with -e override them.
 # Each host of this play represents a cluster. Ansible runs add_host once per play, so the tasks loop over the instances of all clusters.
+# item.pair is the play host that represents the instance's cluster.
 - name: Add the instances to the inventory
   ansible.builtin.add_host: "{{ item.variables | combine(__provision_entry) }}"
   # select('defined') skips the first added instance, which already counts as a host of this play but has no result.
@@ -16,8 +17,9 @@
       name: "{{ item.name }}"
       groups: [evernat_hosts, "evernat_{{ item.variables.cluster_name | replace('-', '_') }}"]
       ansible_host: "{{ item.ansible_host }}"
+      # In a shared VPC: the route change to request from the account that owns it. routes.yml registers __provision_routed.
       evernat_owners_part: "{{ (hostvars[item.pair].__provision_routed | default({})).owners_part | default('') }}"
-      __provision_groups_before: "{{ __provision_own_groups }}"
+      __provision_groups_before: "{{ __provision_own_groups }}"  # the inventory's groups before this task added any
 
 # The instances are in their groups at this point, so keep the groups' connection variables (user, Python interpreter, bastion).
 # Ignore a user or interpreter that the inventory sets for all hosts, including the control node: it is not meant for new instances.

@@ -5,5 +5,6 @@
 - name: Point the client default routes to the cluster
   evernat.aws.nat_pair:
     routes: only
+    # Whether a node is ready for client traffic, as the playbook site reports. If not, the task fails before it changes a route.
     is_served: "{{ __provision_is_served | default(true) }}"
   register: __provision_routed

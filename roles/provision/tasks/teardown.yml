@@ -3,6 +3,7 @@
 ---
 # Entry point teardown: list a NAT cluster's AWS resources, pause, and remove them. Used by the playbook teardown.
 # Resources are found by tag, so this also works after an interrupted run, with changed variables, or a second time.
+# settings.yml registers the validated role variables as __provision_wanted.
 - name: Read the settings
   ansible.builtin.import_tasks: settings.yml
 
@@ -20,11 +21,12 @@
       check_mode: true
       changed_when: ansible_check_mode and __provision_removal is changed
 
+    # `goes` lists the resources that the dry run above would delete.
     - name: List the resources to remove
       ansible.builtin.debug:
         msg: "{{ (__provision_removal.goes + __provision_removal.notes | default([])) or ['No AWS resources found for ' ~ __provision_wanted.name ~ '.'] }}"
 
-    # The playbook sets the duration. One pause covers all clusters in the run.
+    # The playbook sets __provision_wait, in seconds. One pause covers all clusters in the run.
     - name: Pause to allow canceling
       ansible.builtin.pause:
         seconds: "{{ __provision_wait | int }}"

@@ -18,6 +18,7 @@ __provision_has_own_way: >-
 # The groups in the user's inventory. tasks/inventory.yml adds more, so it stores the original list on each host that it adds.
 __provision_own_groups: >-
   {{ groups.evernat_hosts | default([]) | map('extract', hostvars, '__provision_groups_before') | select('defined') | first | default(groups | list) }}
+# Ansible's SSH arguments and the proxy settings of ssh_config, as one string.
 __provision_ssh: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true)
      | join(' ') }}

@@ -3,15 +3,17 @@
 ---
 # Defaults of the router role, which sets up NAT and connection replication on a node. meta/argument_specs.yml documents each variable.
 router_firewall: iptables
-router_fast_path: 1  # automatic: on unless other firewall rules exist. evernat-router.sh.j2 distinguishes 1 from an explicit true
-router_eni_last_ip: "{{ router_eni_ip }}"
-router_services: []
-router_hosts: []
+# The fast path is an nftables flowtable. 1 means automatic: on unless other firewall rules exist. evernat-router.sh.j2 distinguishes 1 from true.
+router_fast_path: 1
+router_eni_last_ip: "{{ router_eni_ip }}"  # end of the range of source NAT addresses
+router_services: []  # multi-AZ: the egress IPs that this node may hold
+router_hosts: []  # primary private IPs of all nodes
 router_node_ids: []
-router_table: 100
+router_table: 100  # number of the kernel routing table for client traffic
 router_rule_priority: 100
-router_mark: 0x45
+router_mark: 0x45  # packet mark of client traffic
 router_conntrack: {}
+# conntrackd replicates connections between this node (router_sync_address) and its peer.
 router_replication: true
 router_sync_address: ""
 router_sync_peer: ""

@@ -3,6 +3,7 @@
 ---
 # Install a node's NAT data path (sysctl settings, firewall rules, policy routing) and conntrackd, which replicates connections to the standby.
 # Used by main.yml and the playbook site. Requires __router_wanted, the validated role variables (see preflight.yml).
+# The lists of files are defined under `vars` below, and the other __router_* variables in vars/main.yml.
 - name: Set up the data path
   evernat.aws.host_state:
     packages: >-
@@ -17,7 +18,8 @@
       - name: conntrackd.service
         started: "{{ __router_replicates }}"
         restart_for: ["{{ __router_conntrackd_unit }}", "{{ __router_conntrackd_conf }}"]
-        if_exists: "{{ '/' if __router_replicates else __router_conntrackd_unit }}"
+        if_exists: "{{ '/' if __router_replicates else __router_conntrackd_unit }}"  # '/' always exists
+      # With three or more nodes, a second conntrackd replicates with the second neighbor (__router_second).
       - name: conntrackd-2.service
         started: "{{ __router_second != {} }}"
         restart_for: ["{{ __router_second_unit }}", /etc/conntrackd/conntrackd-2.conf]

@@ -3,6 +3,7 @@
 ---
 # Entry point verify: check that a node's loaded firewall rules, routes and sysctl settings match the installed files.
 # `evernat status` (cluster role) checks connections, replication and the cluster itself.
+# __router_command (vars/main.yml) is the script evernat-router, which this role installs.
 - name: Compare the loaded data path with its files
   ansible.builtin.command: "{{ __router_command }} check"
   register: __router_check

@@ -3,6 +3,8 @@
 ---
 # Show the steps, cost and expected downtime of the failover test ("trial"), and ask the user to confirm. Included by main.yml.
 # __trial_homes lists the nodes that have clients in multi-AZ, and is empty in single-AZ.
+# __trial_wanted holds the validated role variables (`pair` is the cluster's name), and __trial_places the test clients' subnets from find.yml.
+# vars/main.yml defines the rest, such as __trial_type, the instance type.
 - name: Show the test plan
   ansible.builtin.debug:
     msg:

@@ -4,6 +4,7 @@
 # One round of the failover test: inject a fault into the active node, wait for the standby to take over, and record the test clients' downtime.
 # run.yml includes this file in a loop, with __trial_step set to [fault name, run number].
 # __trial_kept is the status of the egress IP under test, and its `holder` is the active node.
+# __trial_wanted holds the validated role variables, __trial_urls the URLs of the clients' measurements, and __trial_runs_done the results so far.
 - name: Wait until the cluster is healthy
   ansible.builtin.include_tasks: wait_until_healthy.yml
 
@@ -21,6 +22,7 @@
   register: __trial_before
   delegate_to: "{{ __trial_to }}"
 
+# item.0 is a client's measurement (`settled`: its connections are stable), and item.1 its instance ID. __trial_causes lists likely causes.
 - name: Check that the client's traffic flows
   ansible.builtin.assert:
     that: item.0.settled or (__trial_wanted.despite_troubles and item.0.probes > 0)

@@ -2,17 +2,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Find the NAT cluster for the failover test in AWS, and choose the subnets and AMI of the test instances. Included by main.yml.
+# __trial_wanted holds the validated role variables; "pair" means cluster. The playbook trial sets __trial_owner, the ID of a Terraform cluster.
+# From vars/main.yml, for multi-AZ: __trial_services lists the egress IPs that have clients, and __trial_homes their preferred nodes.
 - name: Describe the cluster
   evernat.aws.nat_pair_info:
     name: "{{ __trial_wanted.pair }}"
     owner: "{{ __trial_owner | default('') }}"
     expected:
-      untracked_flows: true
+      untracked_flows: true  # report security groups that track connections, which a failover can break
   register: __trial_pairs
 
 - name: Record the cluster
   ansible.builtin.set_fact:
     __trial_found: "{{ __trial_pairs.pairs[0] }}"
+    # fault.yml appends the results of each round.
     __trial_runs_done: []
 
 - name: Describe the NAT instances

@@ -4,6 +4,8 @@
 # Choose the AMI for the client and server of the failover test. Included by find.yml.
 # Prefer the NAT instances' AMI. Fall back to the AMI for new nodes if it is deregistered or hidden by the account's settings, or if it is the image
 # of a configured node (after automatic replacement), because an instance started from that would join the cluster.
+# find.yml registers the NAT instances as __trial_instances. From vars/main.yml: __trial_type is the test instances' type, __trial_plain_images
+# holds the NAT instances' AMI if it is usable, and __trial_fallback_image identifies the AMI for new nodes.
 - name: Describe the instance type
   amazon.aws.ec2_instance_type_info:
     filters:

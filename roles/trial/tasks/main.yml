@@ -5,7 +5,7 @@
 - name: Read the settings
   evernat.aws.role_settings:
     role: trial
-  register: __trial_wanted
+  register: __trial_wanted  # the validated trial_* variables, without the prefix
 
 - name: Run the failover test
   module_defaults:

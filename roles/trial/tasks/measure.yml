@@ -3,6 +3,7 @@
 ---
 # Measure EC2's share of the failover time. Included by run.yml.
 # The active node detaches and reattaches its floating ENI or Elastic IP, while Pacemaker is kept from reacting.
+# __trial_wanted holds the validated role variables.
 - name: Wait until the cluster is healthy
   ansible.builtin.include_tasks: wait_until_healthy.yml
 
@@ -13,4 +14,5 @@
   register: __trial_measured
   changed_when: true
   failed_when: false
+  # An active node: in multi-AZ the first that has clients (__trial_homes), otherwise the one in the cluster status (__trial_said).
   delegate_to: "{{ __trial_homes | first | default(__trial_said.holder) }}"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Recover the node (__trial_from) that the failover test has rebooted, crashed or stopped. Included by fault.yml.
+# __trial_step[0] is the name of the fault, and __trial_wanted holds the validated role variables.
 - name: Start the stopped instance
   ansible.builtin.include_tasks: start_stopped.yml
   when: __trial_step[0] == 'stop'

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Print the results of the failover test and save them as JSON and SVG on the control node. Included by run.yml.
+# __trial_runs_done holds the results from fault.yml, and __trial_wanted the validated role variables. find.yml describes the cluster in
+# __trial_found and __trial_instances. __trial_file (vars/main.yml) is the report's path without an extension.
 - name: Build the report
   ansible.builtin.set_fact:
     __trial_report: "{{ __trial_runs_done | evernat.aws.trial_report(__trial_report_context) }}"
@@ -12,10 +14,10 @@
       region: "{{ __trial_found.availability_zone or __trial_instances.instances | map(attribute='placement.availability_zone') | sort | join(', ') }}"
       instance_type: "{{ __trial_instances.instances[0].instance_type }}"
       elastic_ips: "{{ __trial_found.addresses | map(attribute='public_ip') | select | list }}"
-      ec2: "{{ __trial_ec2 }}"
-      causes: "{{ __trial_causes }}"
-      answers: "{{ __trial_answers }}"
-      ages: "{{ __trial_api_probes.ages | default([]) }}"
+      ec2: "{{ __trial_ec2 }}"  # durations of the EC2 calls
+      causes: "{{ __trial_causes }}"  # possible causes of dropped connections
+      answers: "{{ __trial_answers }}"  # observations of undocumented AWS behavior
+      ages: "{{ __trial_api_probes.ages | default([]) }}"  # how far EC2's reads lag behind its writes
 
 - name: Save the report
   ansible.builtin.copy:

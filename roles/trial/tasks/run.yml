@@ -3,6 +3,8 @@
 ---
 # Run the failover test: start the test instances, inject each fault, measure EC2 and report. Included by main.yml.
 # Even after an error, the test instances are removed and the results so far are shown.
+# From vars/main.yml: __trial_plan lists each [fault name, run number], and __trial_unreached is the connection error of an unreachable node.
+# __trial_instances describes the NAT instances (find.yml), and __trial_runs_done holds the results (fault.yml).
 - name: Run the failover test
   # Otherwise an unreachable node would end the play immediately and leave the test instances running.
   ignore_unreachable: true

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Launch the temporary instances of the failover test: a public server, and clients that reach it through the NAT. Included by run.yml.
+# __trial_wanted holds the validated role variables (`pair` is the cluster's name). find.yml sets __trial_found (the cluster's AWS resources),
+# __trial_instances (the NAT instances) and __trial_places (the clients' subnets). vars/main.yml defines the names, tags and instance type.
 
-# Clients and server share a group. It admits test traffic from the cluster's Elastic IPs, and lets the nodes fetch the clients' measurements.
+# Clients and server share a security group. It admits test traffic from the cluster's Elastic IPs, and lets the nodes fetch the clients' measurements.
 - name: Create the security group
   amazon.aws.ec2_security_group:
     name: "{{ __trial_group_name }}"

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Wait until the cluster is healthy and each egress IP is on its preferred node. fault.yml and measure.yml include this before each measurement.
+# vars/main.yml parses __trial_status into __trial_said (the status; `served` means that NAT works), __trial_troubles (the relevant problems) and
+# __trial_is_away (an egress IP is on its standby). __trial_hosts lists the nodes, and __trial_wanted holds the validated role variables.
 - name: Wait until the cluster is healthy
   ansible.builtin.command: /usr/local/bin/evernat status --json
   register: __trial_status

@@ -6,6 +6,7 @@
 __trial_tags: {evernat:trial: "{{ __trial_wanted.pair }}"}
 __trial_group_name: "{{ __trial_wanted.pair }}-trial"
 __trial_minutes: 240 # the test instances terminate themselves after this time
+# Each test client serves its measurements over HTTP, on this port and at these URLs.
 __trial_record_port: 8080
 __trial_urls: >-
   {{ __trial_clients.results | map(attribute='instances') | map('first') | map(attribute='private_ip_address')
@@ -16,9 +17,11 @@ __trial_is_terraform: "{{ __trial_owner is defined }}" # set by the playbook
 __trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if __trial_has_spot else []) | list }}" # EC2 cannot stop these Spot Instances
 __trial_has_spot: >-
   {{ provision_spot | default(false) | bool or 'spot' in __trial_instances.instances | default([]) | map(attribute='instance_lifecycle', default='') | list }}
+# The instance ID of the node that gets the fault.
 __trial_from_id: "{{ __trial_found.hosts | selectattr('name', 'equalto', __trial_from) | map(attribute='instance_id') | first }}"
-__trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"
+__trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"  # one [fault name, run number] per round
 __trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
+# Estimated durations, for the confirmation prompt.
 __trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | sum + 1) }}"
 # Multi-AZ: the egress IPs ("services") that have clients, each named after its preferred node ("home"). The faults rotate through these nodes.
@@ -27,7 +30,7 @@ __trial_all_services: >-
   {{ __trial_terraform_services if __trial_is_terraform else
      (__provision_shown.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}
 __trial_homes: "{{ __trial_services | map(attribute='name') | list }}"
-__trial_service: "{{ __trial_homes[__trial_turn % __trial_homes | length] if __trial_homes else '' }}"
+__trial_service: "{{ __trial_homes[__trial_turn % __trial_homes | length] if __trial_homes else '' }}"  # the egress IP under test in round __trial_turn
 # The parsed output of `evernat status --json`, and its part for the egress IP or floating ENI under test.
 __trial_said: "{{ __trial_status.stdout | default('', true) | from_json if __trial_status.stdout | default('', true) else {} }}"
 __trial_kept: "{{ (__trial_said.services | default([], true) | selectattr('name', 'equalto', __trial_service) | list + [__trial_said]) | first }}"

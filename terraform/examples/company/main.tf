@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# A cluster under company rules: login by Session Manager without an open port, root volumes encrypted with your KMS
-# key, a permissions boundary and path for the role, and default tags.
+# Example: a NAT cluster under company rules. It has login by Session Manager without an open port, root volumes
+# encrypted with your KMS key, a permissions boundary and path for the IAM role, and default tags.
 
 terraform {
   required_version = ">= 1.4"

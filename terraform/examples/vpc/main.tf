@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# A VPC in one AZ. Two NAT instances share a floating ENI.
+# Example: a new VPC in one AZ with two NAT instances. A failover moves a floating ENI from one to the other.
 
 terraform {
   required_version = ">= 1.4"

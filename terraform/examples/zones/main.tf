@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# A VPC in three AZs, each with a NAT instance of its own. No traffic crosses AZs while all instances work.
+# Example: a VPC in three AZs, each with a NAT instance of its own. No traffic crosses AZs while all instances work.
 # The cluster needs six Elastic IPs. A new account has a quota of five, so request an increase first.
 
 terraform {

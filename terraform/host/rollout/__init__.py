@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Apply the configuration in a Terraform cluster's bucket on each of its instances.
+"""Roll out a configuration that Terraform has written to S3 (pair.json) across the NAT instances of a cluster.
 
 There is no control node. Each instance runs the playbook `configure` on itself, and publishes a report in the bucket.
 From the configuration and the reports of all instances, each one decides on its own next step:

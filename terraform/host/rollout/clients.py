@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Work out from the VPC which networks and route tables the cluster serves. Pure.
+"""Derive from the VPC which client networks and route tables the NAT cluster serves. No I/O.
 
 Terraform cannot do this: the subnets of a route table are unknown at plan time, and may be added later.
+`variables` are the Ansible role variables that Terraform has written. In multi-AZ, a "home" is a node that has an
+egress IP and clients of its own.
 """
 
 from __future__ import annotations
@@ -49,11 +51,13 @@ def interface_ids(variables: Json) -> set[str]:
 
 
 def route_table_ids(variables: Json) -> list[str]:
-    of_nodes = (table for node in variables["cluster_nodes"] for table in node.get("route_table_ids", ()))
-    return [*variables.get("cluster_route_table_ids", ()), *of_nodes]
+    """Return the client route tables in either topology."""
+    node_tables = (table for node in variables["cluster_nodes"] for table in node.get("route_table_ids", ()))
+    return [*variables.get("cluster_route_table_ids", ()), *node_tables]
 
 
 def without_route_tables(variables: Json) -> Json:
+    """Return a copy of the variables with empty lists of route tables."""
     nodes = [{**node, "route_table_ids": []} for node in variables["cluster_nodes"]]
     return {**variables, "cluster_nodes": nodes, "cluster_route_table_ids": []}
 
@@ -64,8 +68,8 @@ def resolve(variables: Json, vpc: Vpc, once_routed: Collection[str]) -> Json:
     The instances serve a table's subnets at once, so that its route can be switched. They move and check the route only
     after Terraform has pointed it at the cluster: until then it may be missing, or lead to a NAT gateway.
     """
-    own = interface_ids(variables)
-    routed = [table for table, target in vpc.default_targets().items() if target in own] + list(once_routed)
+    cluster_eni_ids = interface_ids(variables)
+    routed = [table for table, target in vpc.default_targets().items() if target in cluster_eni_ids] + list(once_routed)
     if "cluster_eni_id" in variables:
         return {
             **variables,
@@ -105,10 +109,10 @@ def _assign(homes: Sequence[Json], vpc: Vpc) -> dict[str, list[str]]:
     return {name: listed[name] + [cidr for cidr in subnets[name] if not _covers(all_listed, cidr)] for name in listed}
 
 
-def misrouted(node: Json, interface_id: str, own: Collection[str], vpc: Vpc) -> list[str]:
+def misrouted(node: Json, interface_id: str, cluster_eni_ids: Collection[str], vpc: Vpc) -> list[str]:
     """Return a zone's route tables that lead to another ENI of the cluster than the one that has the zone's address."""
     targets = vpc.default_targets()
-    return [table for table in node["route_table_ids"] if targets.get(table) in set(own) - {interface_id}]
+    return [table for table in node["route_table_ids"] if targets.get(table) in set(cluster_eni_ids) - {interface_id}]
 
 
 def _covers(networks: Sequence[str], cidr: str) -> bool:

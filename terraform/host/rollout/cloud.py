@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Calls to EC2, Auto Scaling and CloudFormation. Each method raises ApiError or OSError."""
+"""The EC2, Auto Scaling and CloudFormation calls that a NAT instance needs to apply Terraform's configuration."""
 
 from __future__ import annotations
 
@@ -20,16 +20,18 @@ from rollout.clients import Vpc
 from rollout.model import Json, Wait
 
 CALL_SECONDS = 15.0
-LONGEST_REASON = 700  # characters: CloudFormation shortens the reason of a stack event to about a thousand
+LONGEST_REASON = 700  # CloudFormation shortens the reason of a stack event to about a thousand characters
 
 
 class Cloud:
+    """AWS API clients with this instance's credentials. Each method raises ApiError or OSError."""
+
     def __init__(self, region: str, instance_id: str) -> None:
         metadata = Metadata()
         self._instance_id = instance_id
         self._ec2 = session.ec2_client(region, metadata=metadata)
-        self._scaling = session.service_client("autoscaling", region, metadata)
-        self._stacks = session.service_client("cloudformation", region, metadata)
+        self._autoscaling = session.service_client("autoscaling", region, metadata)
+        self._cloudformation = session.service_client("cloudformation", region, metadata)
 
     def vpc(self, vpc_id: str) -> Vpc:
         return Vpc(
@@ -53,17 +55,18 @@ class Cloud:
 
     def membership(self) -> tuple[str, str]:
         """Return this instance's Auto Scaling group and its lifecycle state there. Both are empty without a group."""
-        asked = {"Action": "DescribeAutoScalingInstances", "InstanceIds.member.1": self._instance_id}
-        found = next(iter(_members(self._scaling.ask(asked, CALL_SECONDS), "AutoScalingInstances")), {})
+        request = {"Action": "DescribeAutoScalingInstances", "InstanceIds.member.1": self._instance_id}
+        found = next(iter(_members(self._autoscaling.ask(request, CALL_SECONDS), "AutoScalingInstances")), {})
         return found.get("AutoScalingGroupName", ""), found.get("LifecycleState", "")
 
     def group(self, name: str) -> Json:
-        asked = {"Action": "DescribeAutoScalingGroups", "AutoScalingGroupNames.member.1": name}
-        return next(iter(_members(self._scaling.ask(asked, CALL_SECONDS), "AutoScalingGroups")), {})
+        """Describe an Auto Scaling group. The result is empty if the group does not exist."""
+        request = {"Action": "DescribeAutoScalingGroups", "AutoScalingGroupNames.member.1": name}
+        return next(iter(_members(self._autoscaling.ask(request, CALL_SECONDS), "AutoScalingGroups")), {})
 
     def last_launch_error(self, group: str) -> str:
-        asked = {"Action": "DescribeScalingActivities", "AutoScalingGroupName": group, "MaxRecords": "3"}
-        activities = _members(self._scaling.ask(asked, CALL_SECONDS), "Activities")
+        request = {"Action": "DescribeScalingActivities", "AutoScalingGroupName": group, "MaxRecords": "3"}
+        activities = _members(self._autoscaling.ask(request, CALL_SECONDS), "Activities")
         return next((str(each["StatusMessage"]) for each in activities if each.get("StatusMessage")), "")
 
     def complete_launch(self, group: str, hook: str) -> None:
@@ -74,18 +77,18 @@ class Cloud:
 
     def terminate(self) -> None:
         """Have Auto Scaling replace this instance."""
-        asked = {"InstanceId": self._instance_id, "ShouldDecrementDesiredCapacity": "false"}
-        self._scaling.ask({"Action": "TerminateInstanceInAutoScalingGroup", **asked}, CALL_SECONDS)
+        request = {"InstanceId": self._instance_id, "ShouldDecrementDesiredCapacity": "false"}
+        self._autoscaling.ask({"Action": "TerminateInstanceInAutoScalingGroup", **request}, CALL_SECONDS)
 
     def wait_condition(self, stack: str) -> Wait | None:
         """Return the wait condition of a stack, or None while there is none."""
         try:
-            answer = self._stacks.ask({"Action": "DescribeStackResources", "StackName": stack}, CALL_SECONDS)
+            response = self._cloudformation.ask({"Action": "DescribeStackResources", "StackName": stack}, CALL_SECONDS)
         except ApiError as error:
             if error.code != "ValidationError":  # the stack does not exist
                 raise
             return None
-        by_type = {each["ResourceType"].rpartition("::")[2]: each for each in _members(answer, "StackResources")}
+        by_type = {each["ResourceType"].rpartition("::")[2]: each for each in _members(response, "StackResources")}
         condition, url = by_type.get("WaitCondition"), by_type.get("WaitConditionHandle", {}).get("PhysicalResourceId")
         if not condition or not url:
             return None
@@ -101,29 +104,29 @@ class Cloud:
         server = HTTPSConnection(url.netloc, timeout=CALL_SECONDS)  # urllib adds a Content-Type, which is not signed
         try:
             server.request("PUT", f"{url.path}?{url.query}", json.dumps(body).encode())
-            answer = server.getresponse()
-            if answer.status != 200:
-                raise OSError(f"the wait condition refused the signal: {answer.status}, {answer.read(500)!r}")
+            response = server.getresponse()
+            if response.status != 200:
+                raise OSError(f"the wait condition refused the signal: {response.status}, {response.read(500)!r}")
         finally:
             server.close()
 
     def _lifecycle(self, action: str, group: str, hook: str, **more: str) -> None:
-        asked = {"AutoScalingGroupName": group, "LifecycleHookName": hook, "InstanceId": self._instance_id}
-        self._scaling.ask({"Action": action, **asked, **more}, CALL_SECONDS)
+        request = {"AutoScalingGroupName": group, "LifecycleHookName": hook, "InstanceId": self._instance_id}
+        self._autoscaling.ask({"Action": action, **request, **more}, CALL_SECONDS)
 
     def _describe(self, action: str, result: str, name: str, value: str) -> list[Json]:
-        asked, found = {"Action": action, "Filter.1.Name": name, "Filter.1.Value.1": value}, []
+        request, found = {"Action": action, "Filter.1.Name": name, "Filter.1.Value.1": value}, []
         while True:
-            answer = self._ec2.ask(asked, CALL_SECONDS)
-            found += [from_xml(item) for item in answer.iterfind(f"./{{*}}{result}/{{*}}item")]
-            token = answer.findtext("./{*}nextToken")
+            response = self._ec2.ask(request, CALL_SECONDS)
+            found += [from_xml(item) for item in response.iterfind(f"./{{*}}{result}/{{*}}item")]
+            token = response.findtext("./{*}nextToken")
             if not token:
                 return found
-            asked["NextToken"] = token
+            request["NextToken"] = token
 
 
-def _members(answer: Element, name: str) -> list[Json]:
-    return [_value(member) for member in answer.iterfind(f"./*/{{*}}{name}/{{*}}member")]
+def _members(response: Element, name: str) -> list[Json]:
+    return [_value(member) for member in response.iterfind(f"./*/{{*}}{name}/{{*}}member")]
 
 
 def _value(element: Element) -> Any:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run programs on this instance."""
+"""Run external commands, such as apt and ansible-playbook, with a timeout, and summarize their failures."""
 
 from __future__ import annotations
 
@@ -52,9 +52,9 @@ def run(*argv: str, folder: Path | None = None, environment: Mapping[str, str] |
 def output_of(*argv: str, seconds: float = 120.0) -> str:
     """Return what a program prints, whatever its exit code. Empty if it is missing or hangs."""
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             argv, env={**os.environ, **ENVIRONMENT}, capture_output=True, text=True, timeout=seconds, check=False
         )
     except (FileNotFoundError, subprocess.TimeoutExpired):
         return ""
-    return done.stdout
+    return result.stdout

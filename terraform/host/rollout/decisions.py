@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide which configuration an instance follows, and what it does next. Pure."""
+"""Decide which configuration a NAT instance follows during a Terraform rollout, and its next step. No I/O.
+
+Each instance decides for itself, from the reports that all instances publish in S3. steps.py runs the chosen step.
+"""
 
 from __future__ import annotations
 
@@ -12,18 +15,18 @@ from typing import NamedTuple
 from rollout import layout, readiness
 from rollout.model import ACTIVE, APPLIED, CHECKED, PREPARED, Config, Failure, Layout, Report, Target, Wait
 
-TRIES = 2  # before a failure counts: a locked package database or a busy cluster passes
+TRIES = 2  # before a failure counts, because a locked package database or a busy cluster is transient
 
 
 class Step(enum.Enum):
-    """The values are shown as the activity in an instance's report."""
+    """An action of an instance. The value appears as the activity in the instance's report."""
 
     IDLE = "up to date"
     WAIT = "waiting"
     JOIN = "joining the cluster"
     PREPARE_TO_JOIN = "preparing to join the cluster"
     ADOPT = "recording a revision that changes nothing here"
-    APPLY_IN_TURN = "applying a change"
+    APPLY_IN_TURN = "applying a change"  # one instance at a time, under the cluster-wide lock
     APPLY = "applying the configuration"
     FAIL_BACK = "taking its own egress IP back"
     CHECK = "checking a change"
@@ -34,18 +37,20 @@ class Step(enum.Enum):
 
 
 class Decision(NamedTuple):
+    """The next step of an instance."""
+
     step: Step
-    reason: str = ""  # of a wait
+    reason: str = ""  # with Step.WAIT: what the instance is waiting for
 
 
 @dataclass(frozen=True)
 class View:
     """One instance's view of the cluster. `reports` has the live instances, including this one."""
 
-    host: str
-    reports: dict[str, Report]
+    host: str  # this instance's node name
+    reports: dict[str, Report]  # by node name
     target: Target
-    known_members: list[str]  # of the last working configuration
+    known_members: list[str]  # node names in the last working configuration
     unconverted: list[str]  # peers that have yet to run this version of the program
 
     @property
@@ -94,6 +99,7 @@ def follows_last_good(
 
 
 def next_step(view: View) -> Decision:
+    """Return the step that brings this instance closer to the target configuration."""
     own, target = view.own, view.target
     if own.outdated and not own.layout and own.role != ACTIVE:
         return Decision(Step.DISCARD)

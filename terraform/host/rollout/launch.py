@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide whether an instance must be replaced to match its launch template. Pure."""
+"""Decide whether a NAT instance must be replaced because Terraform has changed its launch template. No I/O.
+
+"Launch values" are the Terraform inputs that a running instance cannot change, such as its AMI (see instances.tf).
+"""
 
 from __future__ import annotations
 
@@ -10,12 +13,12 @@ from rollout.model import Config, Json
 
 
 class Instance(NamedTuple):
-    """Facts from the instance metadata."""
+    """The running EC2 instance, as the instance metadata service describes it."""
 
     id: str
     type: str
     image_id: str
-    key_name: str | None
+    key_name: str | None  # the EC2 key pair
 
 
 def adopt(instance: Instance, config: Config) -> Json:
@@ -37,8 +40,10 @@ def differences(instance: Instance, launched_with: Json, config: Config) -> list
     """
     changed = [name for name, value in config.launch.items() if launched_with.get(name) != value]
     prefers_other_type = "instance_type" in changed and instance.type != config.launch["instance_type"]
-    found = [name for name in changed if name != "instance_type"]
-    return found + (["instance_types"] if prefers_other_type or instance.type not in config.instance_types else [])
+    other_inputs = [name for name in changed if name != "instance_type"]
+    return other_inputs + (
+        ["instance_types"] if prefers_other_type or instance.type not in config.instance_types else []
+    )
 
 
 def would_launch_the_same(instance: Instance, group: Json) -> bool:
@@ -47,6 +52,6 @@ def would_launch_the_same(instance: Instance, group: Json) -> bool:
     wanted = policy.get("LaunchTemplateSpecification") or group.get("LaunchTemplate") or {}
     types = [override.get("InstanceType") for override in policy.get("Overrides") or ()]
     members = [member for member in group.get("Instances") or () if member["InstanceId"] == instance.id]
-    has = (members[0].get("LaunchTemplate") or {}) if members else {}
-    is_same_template = all(has.get(key) == wanted.get(key) for key in ("LaunchTemplateId", "Version"))
+    current = (members[0].get("LaunchTemplate") or {}) if members else {}
+    is_same_template = all(current.get(key) == wanted.get(key) for key in ("LaunchTemplateId", "Version"))
     return is_same_template and (not types or instance.type in types)

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep the nodes' order, IDs and private addresses stable when zones come and go. Pure.
+"""Keep the NAT nodes' order, IDs and private addresses stable when Terraform adds or removes an AZ. No I/O.
 
 Terraform lists the nodes by name. Each node's standby follows from the order, so a running cluster keeps its order and
 appends new nodes. A node's ID determines its tunnel address and packet mark, which cannot change under traffic.
+An egress IP is identified by its "home", the name of the node that normally holds it.
 """
 
 from __future__ import annotations
@@ -18,25 +19,31 @@ from rollout.model import Json, Layout
 def arrange(nodes: Sequence[Json], previous: Layout) -> list[Json]:
     """Return the nodes in their previous order and with their IDs, each egress IP at its previous private address.
 
-    `previous` comes from an instance, and is used only to sort and number Terraform's values.
+    `previous` is untrusted, because an instance wrote it. It is used only to sort and number Terraform's values.
     """
-    known = {str(node.get("name")): node for node in previous}
-    order = list(known)
-    ordered = sorted(nodes, key=lambda node: order.index(node["name"]) if node["name"] in known else len(order))
+    previous_by_name = {str(node.get("name")): node for node in previous}
+    order = list(previous_by_name)
+    ordered = sorted(
+        nodes, key=lambda node: order.index(node["name"]) if node["name"] in previous_by_name else len(order)
+    )
     ordered = _keep_ids(ordered, previous)
     ring = host_vars.ring_of(ordered)
     return [
-        _keep_addresses(node, ring.homes_served_by(node["name"]), known.get(node["name"], {}).get("addresses"))
+        _keep_addresses(
+            node, ring.homes_served_by(node["name"]), previous_by_name.get(node["name"], {}).get("addresses")
+        )
         for node in ordered
     ]
 
 
 def _keep_ids(nodes: Sequence[Json], previous: Layout) -> list[Json]:
     """Add the node IDs. A new node avoids the ID of one that is being removed, which Pacemaker still has cached."""
-    owners = {number: name for name, found in _ids(previous).items() for number in NODE_IDS if number == found}
+    owners = {
+        node_id: name for name, previous_id in _ids(previous).items() for node_id in NODE_IDS if node_id == previous_id
+    }
     present = {node["name"] for node in nodes}
-    kept = {name: number for number, name in owners.items() if name in present}
-    free = sorted({*NODE_IDS} - {*kept.values()}, key=lambda number: (number in owners, number))
+    kept = {name: node_id for node_id, name in owners.items() if name in present}
+    free = sorted({*NODE_IDS} - {*kept.values()}, key=lambda node_id: (node_id in owners, node_id))
     return [{**node, "node_id": kept.get(node["name"]) or free.pop(0)} for node in nodes]
 
 
@@ -45,6 +52,7 @@ def _ids(layout: Layout) -> dict[str, object]:
 
 
 def _keep_addresses(node: Json, homes: Sequence[str], previous: object) -> Json:
+    """Order the node's private IPs so that each egress IP in `homes` keeps its previous one."""
     if "private_ips" not in node or not isinstance(previous, dict):
         return node
     kept = {home: address for address in node["private_ips"] for home in homes if previous.get(home) == address}
@@ -54,7 +62,7 @@ def _keep_addresses(node: Json, homes: Sequence[str], previous: object) -> Json:
 
 
 def describe(nodes: Sequence[Json]) -> Layout:
-    """Return what all instances must change together."""
+    """Return the layout of these nodes: the properties that all instances must change together."""
     ring = host_vars.ring_of(nodes)
     return [
         {

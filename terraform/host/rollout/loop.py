@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One run of the service: observe, publish, decide and act, until nothing is pending."""
+"""Main loop of evernat-apply.service, which applies Terraform's configuration from S3 on a NAT instance.
+
+Each round reads the cluster's state, publishes this instance's report, and takes at most one step. A run ends when
+nothing is pending, and a systemd timer starts the next one.
+"""
 
 from __future__ import annotations
 
@@ -22,19 +26,21 @@ from rollout.steps import Steps
 from rollout.store import Store
 from rollout.waits import Waits
 
-# All times are seconds.
 PAUSE = 3.0  # between two rounds while something is pending
 LONGEST_RUN = 1500.0  # systemd ends a run after an hour
 IDLE_INTERVAL = 50.0  # between two rounds otherwise, unless pair.json changes
-STATUS_AGE, STATUS_AGE_WAITING = 10.0, 40.0  # `evernat status` takes about a second of CPU time
-REPORT_LIFETIME, STEP_LIFETIME = 240.0, 1500.0  # until a silent instance counts as gone; the same during a step
-CONVERSION = 300.0  # within which a running peer picks up this version of the program
-MISROUTED = 10.0  # for which a route may lag behind its Elastic IP: a failover is moving it
+STATUS_AGE = 10.0  # `evernat status` takes about a second of CPU time, so its output is cached
+STATUS_AGE_WAITING = 40.0  # applies instead while a peer is busy or gone
+REPORT_LIFETIME = 240.0  # an instance that publishes no report for this long counts as gone
+STEP_LIFETIME = 1500.0  # applies instead while the instance runs a step
+CONVERSION = 300.0  # time for a running peer to pick up this version of the program
+MISROUTED = 10.0  # a route may lag behind its Elastic IP for this long during a failover
 SETTLED = STATE / "settled"  # the revision with which the last run had nothing left to do
 ERRORS = (CommandError, ApiError, OSError, ValueError)
 
 
 def main(url: str, region: str, host: str) -> int:
+    """Apply the configuration in the bucket at `url` on the node named `host`. Return the exit code."""
     STATE.mkdir(mode=0o700, exist_ok=True)
     store = Store(Bucket(url, region), host)
     desired = store.desired()
@@ -52,12 +58,15 @@ def main(url: str, region: str, host: str) -> int:
 
 
 def complete(config: Config, last_good: LastGood, vpc: clients.Vpc) -> Target:
+    """Complete Terraform's configuration with the running cluster's node order and the VPC's client networks."""
     nodes = layout.arrange(config.variables["cluster_nodes"], last_good.layout)
     variables = clients.resolve({**config.variables, "cluster_nodes": nodes}, vpc, last_good.route_table_ids)
     return Target(config, variables, layout.describe(nodes))
 
 
 class Run:
+    """One run of the service, with the state that it keeps between rounds."""
+
     def __init__(self, store: Store, bucket: str, region: str, host: str, desired: Config) -> None:
         self._store, self._bucket, self._host, self._desired = store, bucket, host, desired
         self._node = Node(host, store)
@@ -69,7 +78,7 @@ class Run:
         self._began = time.monotonic()
         self._status_at = self._published_at = self._heartbeat_at = float("-inf")
         self._status_age = STATUS_AGE
-        self._published = self._group = ""
+        self._published = self._scaling_group = ""
         self._errors, self._last_error, self._attempt = 0, "", ""
         self._has_failed_back = False
         self._misrouted_since: dict[str, float] = {}
@@ -141,9 +150,9 @@ class Run:
             and readiness.could_take_over(report.status, self._host)
             and self._node.has_all_connections(report.status, report.layout)
         )
-        self._group, report.lifecycle = self._cloud.membership()
+        self._scaling_group, report.lifecycle = self._cloud.membership()
         report.outdated = launch.differences(instance, self._node.launched_with(self._desired), self._desired)
-        if report.outdated and launch.would_launch_the_same(instance, self._cloud.group(self._group)):
+        if report.outdated and launch.would_launch_the_same(instance, self._cloud.group(self._scaling_group)):
             report.outdated = []
 
     def _view(self, last_good: LastGood, vpc: clients.Vpc, rejected: bool) -> View:
@@ -152,8 +161,8 @@ class Run:
             self._store.config(last_good.version) if last_good.version not in ("", self._desired.version) else None
         )
         hosts = {*self._desired.hosts, *(earlier.hosts if earlier and rejected else ())} - {self._host}
-        found = self._store.reports(sorted(hosts))
-        reports = {name: report for name, report in found.items() if report.expires > time.time()}
+        published = self._store.reports(sorted(hosts))
+        reports = {name: report for name, report in published.items() if report.expires > time.time()}
         reports[self._host] = self._report
         target = desired
         if earlier:
@@ -161,7 +170,7 @@ class Run:
             if decisions.follows_last_good(self._host, reports, desired, fallback, rejected, self._errors):
                 target = fallback
         is_early = time.monotonic() - self._began < CONVERSION
-        unconverted = [name for name, report in found.items() if not report.expires and is_early]
+        unconverted = [name for name, report in published.items() if not report.expires and is_early]
         return View(self._host, reports, target, layout.names(last_good.layout), unconverted)
 
     def _reset_on_new_attempt(self) -> None:
@@ -188,12 +197,12 @@ class Run:
             print(f"{activity[:1].upper()}{activity[1:]}.", flush=True)
         report.activity, report.in_step = activity, in_step
         lifetime = STEP_LIFETIME if in_step else REPORT_LIFETIME
-        essence = json.dumps(vars(dataclasses.replace(report, updated="", expires=0.0, status={})))
-        if essence != self._published or time.monotonic() - self._published_at > IDLE_INTERVAL:
+        fingerprint = json.dumps(vars(dataclasses.replace(report, updated="", expires=0.0, status={})))
+        if fingerprint != self._published or time.monotonic() - self._published_at > IDLE_INTERVAL:
             report.updated, report.expires = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), time.time() + lifetime
             self._node.save_report(report)
             self._store.publish(report)
-            self._published, self._published_at = essence, time.monotonic()
+            self._published, self._published_at = fingerprint, time.monotonic()
 
     def _inform_status(self, failure: Failure | None) -> None:
         failed = failure and {"revision": failure.revision, "host": failure.host, "reason": failure.reason}
@@ -231,10 +240,10 @@ class Run:
             return
         # An instance that carries traffic must never be abandoned.
         if report.could_take_over or report.role == ACTIVE:
-            self._cloud.complete_launch(self._group, self._desired.hook)
+            self._cloud.complete_launch(self._scaling_group, self._desired.hook)
             self._store.end_turn()
         elif self._errors < TRIES and time.monotonic() - self._heartbeat_at > IDLE_INTERVAL:
-            self._cloud.extend_launch(self._group, self._desired.hook)
+            self._cloud.extend_launch(self._scaling_group, self._desired.hook)
             self._heartbeat_at = time.monotonic()
 
     def _answer_waits(self, view: View, vpc: clients.Vpc) -> None:

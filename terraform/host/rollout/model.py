@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The data that the instances exchange through the bucket, and keep on disk."""
+"""Records that the NAT instances of a Terraform cluster exchange through its S3 bucket, and keep on disk."""
 
 from __future__ import annotations
 
@@ -11,31 +11,32 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 Json = dict[str, Any]
-# The nodes in the cluster's order. Each has a name and a node_id. With an instance per zone, it also has its
+# The nodes in the cluster's order. Each has a name and a node_id. In multi-AZ, each also has its Elastic IP's
 # allocation_id, and its private address for each egress IP that it can serve.
 Layout = list[Json]
 Record = TypeVar("Record")
 
-ACTIVE, STANDBY = "active", "standby"
-IN_SERVICE, WAITING, TERMINATING = "InService", "Pending:Wait", "Terminating"  # states in an Auto Scaling group
+ACTIVE, STANDBY = "active", "standby"  # roles of a node
+# Lifecycle states of an instance in its Auto Scaling group.
+IN_SERVICE, WAITING, TERMINATING = "InService", "Pending:Wait", "Terminating"
 CHECKED, PREPARED, APPLIED = 1, 2, 3  # stages of a change that all instances apply together
 
 
 @dataclass(frozen=True)
 class Config:
-    """One version of pair.json. rollout.tf writes it."""
+    """One version of pair.json, the cluster configuration that rollout.tf writes to the bucket."""
 
-    revision: str
-    version: str
-    variables: Json
-    collection_version: str
+    revision: str  # hash of the file's content
+    version: str  # S3 version ID of the file
+    variables: Json  # Ansible role variables
+    collection_version: str  # S3 version ID of the code archive, collection.json.gz
     vpc_id: str
-    groups: dict[str, str]
-    hook: str
-    launch: Json
+    groups: dict[str, str]  # Auto Scaling group names, by node name
+    hook: str  # name of the launch lifecycle hook
+    launch: Json  # inputs that only a new instance can change, such as the AMI
     instance_types: list[str]
-    image_is_pinned: bool
-    timeout: float  # seconds for which apply waits, or 0
+    image_is_pinned: bool  # whether the user has set image_id
+    timeout: float  # seconds for which `terraform apply` waits, or 0
 
     @property
     def hosts(self) -> list[str]:
@@ -70,22 +71,22 @@ class Report:
     """hosts/NAME.json: the state of one instance, for its peers and for people."""
 
     instance_id: str = ""
-    updated: str = ""
-    role: str = ""
-    lifecycle: str = ""
+    updated: str = ""  # ISO 8601 time of publication
+    role: str = ""  # ACTIVE, STANDBY or empty
+    lifecycle: str = ""  # state in the Auto Scaling group
     could_take_over: bool = False
-    activity: str = ""
-    in_step: bool = False
+    activity: str = ""  # the current step, or the reason for waiting
+    in_step: bool = False  # whether a step is running
     problems: list[str] = field(default_factory=list)
-    applied: str = ""  # a revision
-    failed: str = ""  # a revision
+    applied: str = ""  # the last revision that was applied
+    failed: str = ""  # the revision that could not be applied
     output: str = ""  # of the failed command
     outdated: list[str] = field(default_factory=list)  # why the instance is to be replaced
     digest: str = ""  # of the applied target, and empty while a change is incomplete
     layout: Layout = field(default_factory=list)  # empty until the instance has joined
-    stage: int = 0
-    stage_of: str = ""  # a revision
-    expires: float = 0.0  # after this time, the instance counts as gone
+    stage: int = 0  # the last completed stage of a change that all instances apply together, or 0
+    stage_of: str = ""  # the revision that `stage` refers to
+    expires: float = 0.0  # Unix time after which the instance counts as gone
     status: Json = field(default_factory=dict)  # of `evernat status --json`
 
     def is_busy(self) -> bool:
@@ -103,7 +104,7 @@ class Report:
 class LastGood:
     """hosts/last-good.json: the last configuration that all instances have applied."""
 
-    version: str = ""  # of pair.json
+    version: str = ""  # S3 version ID of pair.json
     layout: Layout = field(default_factory=list)
     route_table_ids: list[str] = field(default_factory=list)  # those that have been routed to the cluster
 
@@ -113,7 +114,7 @@ class Failure:
     """hosts/failed.json: the last revision that an instance could not apply."""
 
     revision: str = ""
-    attempt: str = ""  # the ID of the stack that was waiting
+    attempt: str = ""  # ID of the CloudFormation stack that was waiting, which identifies the `terraform apply`
     host: str = ""
     reason: str = ""
 
@@ -123,10 +124,10 @@ class Wait:
     """A CloudFormation wait condition by which `terraform apply` waits for the instances."""
 
     stack_id: str
-    is_open: bool
+    is_open: bool  # whether the condition still waits for signals
     has_failed: bool
-    url: str
-    since: float
+    url: str  # presigned URL that receives the signals
+    since: float  # Unix time of the last status change
 
 
 def short_hash(data: bytes) -> str:
@@ -136,11 +137,11 @@ def short_hash(data: bytes) -> str:
 def load(kind: type[Record], text: bytes | str) -> Record:
     """Return a record with those values of a JSON object that have the right type. The rest keeps its defaults."""
     try:
-        found = dict(json.loads(text))
+        values = dict(json.loads(text))
     except (ValueError, TypeError):
-        found = {}
+        values = {}
     defaults = vars(kind())
-    return kind(**{name: found[name] for name, default in defaults.items() if type(found.get(name)) is type(default)})
+    return kind(**{name: values[name] for name, default in defaults.items() if type(values.get(name)) is type(default)})
 
 
 def dump(record: Any) -> bytes:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""This instance: its files, the playbook `configure` and the cluster's commands."""
+"""Local operations of a Terraform rollout on a NAT instance: state files, Ansible runs and cluster commands."""
 
 from __future__ import annotations
 
@@ -22,14 +22,16 @@ from rollout.model import Config, Json, Layout, Report, Target, dump, load, shor
 from rollout.store import Store
 
 STATE = Path("/var/lib/evernat-apply")
-LAUNCH = Path("/usr/local/lib/evernat-apply/launch.json")  # written by the user data
-FOR_PLAYBOOKS = Path("/etc/evernat/inventory.json")  # read by verify, switchover, trial and upgrade
+# The Terraform inputs with which this instance was launched. The user data writes the file.
+LAUNCH = Path("/usr/local/lib/evernat-apply/launch.json")
+# The applied role variables, for the playbooks verify, switchover, trial and upgrade.
+FOR_PLAYBOOKS = Path("/etc/evernat/inventory.json")
 FOR_STATUS = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
 EVERNAT = "/usr/local/bin/evernat"
 SECRETS = ("cluster_authkey", "monitoring_webhook", "monitoring_webhook_token")
 ATTACH_SECONDS = 60.0  # an instance that is shutting down may still have the ENI
 LOCAL_PLAY = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "/usr/bin/python3"}
-# Not in the user data, so that instances of earlier versions of the module get them too.
+# systemd drop-ins by unit. They are not in the user data, so that instances of earlier module versions get them too.
 DROP_INS = {
     "evernat-apply.timer": "[Timer]\nOnUnitInactiveSec=30s\nAccuracySec=2s\n",
     "evernat-apply.service": "[Service]\nSyslogLevel=notice\nLogLevelMax=notice\n",  # no log line for each start
@@ -48,14 +50,14 @@ def as_text(value: Any) -> Any:
 def write(file: Path, data: bytes, mode: int = 0o600) -> None:
     """Replace a file atomically."""
     file.parent.mkdir(parents=True, exist_ok=True)
-    draft = file.with_name(f".{file.name}")
-    with open(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as opened:
+    temporary = file.with_name(f".{file.name}")
+    with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as opened:
         opened.write(data)
-    draft.replace(file)
+    temporary.replace(file)
 
 
 class Node:
-    """Methods that run a program raise CommandError."""
+    """The local NAT instance. Methods that run a program raise CommandError."""
 
     def __init__(self, host: str, store: Store) -> None:
         self._host, self._store = host, store
@@ -127,11 +129,11 @@ class Node:
         path = STATE / "collections" / short_hash(version.encode())
         folder = path / "ansible_collections/evernat/aws"
         if not folder.exists():
-            found = self._store.bucket.get("collection.json.gz", version)
-            if found is None:
+            archive = self._store.bucket.get("collection.json.gz", version)
+            if archive is None:
                 raise OSError(f"version {version} of collection.json.gz is not in the bucket")
             shutil.rmtree(path.parent, ignore_errors=True)
-            unpack(found.body, folder)
+            unpack(archive.body, folder)
         return path
 
     def attach_interface(self, target: Target) -> None:

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Install packages on a new instance, even while Debian's mirrors cannot be reached.
+"""Install packages on a new NAT instance of a Terraform cluster, even while Debian's mirrors cannot be reached.
 
-Each instance saves a partial mirror in the bucket: the packages that it has installed, with Debian's signed indexes.
+Each instance saves a partial mirror in S3: the packages that it has installed, with Debian's signed indexes.
 A new instance falls back on it as an ordinary apt source. apt verifies the signatures and hashes, and installs only
 what the playbook asks for, so a compromised instance cannot plant code there.
 """
@@ -32,21 +32,25 @@ KEYRINGS = ("usr/share/keyrings/debian-archive-keyring.gpg", "etc/apt/trusted.gp
 
 
 class Packages:
-    def __init__(self, bucket: Bucket, state: Path, image_id: str) -> None:
+    """Package installation with apt, and the partial mirror in the cluster's bucket."""
+
+    def __init__(self, bucket: Bucket, state_dir: Path, image_id: str) -> None:
         self._bucket = bucket
-        self._key = f"hosts/mirror-{image_id}.tar.gz"  # the packages fit the image that they were added to
-        self._of_image = state / "image.json"
-        self._saved = state / "mirror-saved"
+        self._mirror_key = f"hosts/mirror-{image_id}.tar.gz"  # the packages fit the image that they were added to
+        self._image_packages_file = state_dir / "image.json"  # lists the packages that came with the AMI
+        self._saved_digest_file = (
+            state_dir / "mirror-saved"
+        )  # holds the configuration digest of the last upload attempt
 
     def install_ansible(self) -> None:
         """Choose the package source, and install Ansible from it. Raises CommandError."""
-        if not self._of_image.exists():
-            self._of_image.write_text(json.dumps(sorted(_installed())))
+        if not self._image_packages_file.exists():
+            self._image_packages_file.write_text(json.dumps(sorted(_installed())))
         self.end_fallback()
         try:
             run(*UPDATE)
         except CommandError:
-            saved = self._bucket.get(self._key)
+            saved = self._bucket.get(self._mirror_key)
             if saved is None:
                 raise
             print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
@@ -60,10 +64,10 @@ class Packages:
 
     def save_mirror(self, digest: str) -> None:
         """Save the partial mirror, with one try for each applied configuration. Raises CommandError and OSError."""
-        if self._saved.exists() and self._saved.read_text() == digest:
+        if self._saved_digest_file.exists() and self._saved_digest_file.read_text() == digest:
             return
-        self._saved.write_text(digest)
-        added = _installed() - set(json.loads(self._of_image.read_text()))
+        self._saved_digest_file.write_text(digest)
+        added = _installed() - set(json.loads(self._image_packages_file.read_text()))
         names = sorted({each.partition("=")[0] for each in added if not each.startswith("linux-image")})
         run(*UPDATE)
         with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
@@ -72,7 +76,7 @@ class Packages:
             _download(names, mirror)
             with tarfile.open(archive, "w:gz", compresslevel=1) as packed:
                 packed.add(mirror, ".")
-            self._bucket.put(self._key, archive.read_bytes())
+            self._bucket.put(self._mirror_key, archive.read_bytes())
 
 
 def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -> Path:

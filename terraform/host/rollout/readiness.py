@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Evaluate whether an instance could take over, and what `terraform apply` is still waiting for. Pure.
+"""Evaluate whether a NAT instance could take over, and what `terraform apply` is still waiting for. No I/O.
 
 `status` is the output of `evernat status --json`, or empty if the instance has none yet.
+Its key `troubles` lists the cluster's problems, and `services` the egress IPs, each with its active node (`holder`).
+A `Report` is the state that an instance has published in S3.
 """
 
 from __future__ import annotations
@@ -21,22 +23,24 @@ def _node(status: Json, host: str) -> Json:
 
 
 def role(status: Json, host: str) -> str:
+    """Return ACTIVE or STANDBY, or an empty string if the node is offline."""
     node = _node(status, host)
     return ACTIVE if node.get("serves") else STANDBY if node.get("online") else ""
 
 
 def could_take_over(status: Json, host: str) -> bool:
+    """Return whether the node is ready and has no problem that blocks a failover."""
     problems = [each for each in status.get("troubles") or () if each["kind"] in BLOCKING and each["host"] == host]
     return bool(_node(status, host).get("ready")) and not problems
 
 
 def is_in_service(host: str, report: Report, own_status: Json) -> bool:
-    """Return whether an instance is ready by its own report and by this one's status. A report outlives a crash."""
+    """Return whether both an instance's report and the local status show it as ready. A report outlives a crash."""
     return report.lifecycle == IN_SERVICE and report.could_take_over and could_take_over(own_status, host)
 
 
 def is_away(status: Json, host: str) -> bool:
-    """Return whether another instance holds this one's egress IP."""
+    """Return whether the egress IP of `host` has failed over to another instance."""
     return any(each["name"] == host and each["holder"] not in (host, "", None) for each in status.get("services") or ())
 
 
@@ -46,8 +50,8 @@ def problems(status: Json) -> list[str]:
 
 def unready_instances(target: Target, reports: Mapping[str, Report], status: Json) -> dict[str, str]:
     """Return what each instance lacks before the routes may change. Empty if all are ready."""
-    found = {name: _lack(name, reports.get(name), target, status) for name in layout.names(target.layout)}
-    return {name: text for name, text in found.items() if text}
+    reasons = {name: _lack(name, reports.get(name), target, status) for name in layout.names(target.layout)}
+    return {name: text for name, text in reasons.items() if text}
 
 
 def _lack(name: str, report: Report | None, target: Target, status: Json) -> str:

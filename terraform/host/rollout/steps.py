@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Carry out the steps that `decisions` chooses. A step raises CommandError, ApiError, OSError or ValueError."""
+"""Run the steps of a Terraform rollout on a NAT instance, such as joining the cluster or applying a change.
+
+decisions.py defines the steps and chooses the next one. A step raises CommandError, ApiError, OSError or ValueError.
+"""
 
 from __future__ import annotations
 
@@ -18,11 +21,11 @@ from rollout.packages import Packages
 from rollout.store import Store
 
 RECOVERY_SECONDS = 180.0  # within which an instance must be able to take over again after a change
-SETTLE_SECONDS = 3.0
+SETTLE_SECONDS = 3.0  # pause after a change or a switchover, and between status checks
 
 
 class Steps:
-    """Each step records its result in `report`."""
+    """The implementation of each `Step`. A step records its result in `report`, which the peers read from S3."""
 
     def __init__(self, host: str, report: Report, node: Node, store: Store, cloud: Cloud, packages: Packages) -> None:
         self._host, self._report = host, report
@@ -113,7 +116,7 @@ class Steps:
         self._complete(PREPARED, target)
 
     def _replace(self, _target: Target) -> None:
-        """The new instance releases the lock."""
+        """Switch over and terminate this instance. Its replacement releases the cluster-wide lock."""
         try:
             self._node.hand_over()
             time.sleep(SETTLE_SECONDS)

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The objects in the cluster's bucket. Each method raises OSError if S3 fails."""
+"""Read and write the S3 objects through which Terraform and the NAT instances coordinate a rollout.
+
+Terraform writes the configuration, pair.json. The instances write their reports and shared state below hosts/.
+"""
 
 from __future__ import annotations
 
@@ -13,34 +16,40 @@ from bucket import Bucket
 
 from rollout.model import Config, Failure, LastGood, Report, dump, load, parse_config
 
-TURN_SECONDS = 1800.0  # after this time, an instance that has died in its turn no longer blocks the others
-AUTHKEY, TURN, LAST_GOOD, FAILED = "hosts/authkey", "hosts/turn", "hosts/last-good.json", "hosts/failed.json"
+TURN_SECONDS = 1800.0  # the lock expires, so that an instance that dies with it does not block the others
+AUTHKEY = "hosts/authkey"  # Corosync's authentication key
+TURN = "hosts/turn"  # the lock that lets one instance at a time apply a change or replace itself
+LAST_GOOD = "hosts/last-good.json"  # the last configuration that all instances have applied
+FAILED = "hosts/failed.json"  # the last revision that an instance could not apply
 
 
 class Store:
+    """Access to the cluster's bucket for the node named `host`. Each method raises OSError if S3 fails."""
+
     def __init__(self, bucket: Bucket, host: str) -> None:
         self.bucket, self._host = bucket, host
         self._configs: dict[str, Config | None] = {}
 
     def desired(self) -> Config | None:
-        found = self.bucket.get("pair.json")
-        return parse_config(found.body, found.version) if found else None
+        """Return the current configuration, or None until this version of the Terraform module has written one."""
+        stored = self.bucket.get("pair.json")
+        return parse_config(stored.body, stored.version) if stored else None
 
     def config(self, version: str) -> Config | None:
         """Return an earlier version of pair.json, or None if there is no such version."""
         if version not in self._configs:
             try:
-                found = self.bucket.get("pair.json", version)
+                stored = self.bucket.get("pair.json", version)
             except OSError as error:
                 if "InvalidArgument" not in str(error):  # S3's answer to a malformed version ID
                     raise
-                found = None
-            self._configs[version] = parse_config(found.body, version) if found else None
+                stored = None
+            self._configs[version] = parse_config(stored.body, version) if stored else None
         return self._configs[version]
 
     def reports(self, hosts: Iterable[str]) -> dict[str, Report]:
-        found = {host: self.bucket.get(f"hosts/{host}.json") for host in hosts}
-        return {host: load(Report, answer.body) for host, answer in found.items() if answer}
+        stored = {host: self.bucket.get(f"hosts/{host}.json") for host in hosts}
+        return {host: load(Report, report.body) for host, report in stored.items() if report}
 
     def publish(self, report: Report) -> None:
         # `failed` and `output` exist only after a failure.
@@ -73,19 +82,21 @@ class Store:
 
     def take_turn(self, now: float) -> bool:
         """Take the cluster-wide lock for a change or a replacement. Return False if another instance has it."""
-        mine = json.dumps({"host": self._host, "until": now + TURN_SECONDS}).encode()
-        found = self.bucket.get(TURN)
-        if found is None:
-            return self.bucket.put_first(TURN, mine)
-        turn = json.loads(found.body)
-        return (turn["host"] == self._host or turn["until"] < now) and self.bucket.put_first(TURN, mine, found.etag)
+        own_lock = json.dumps({"host": self._host, "until": now + TURN_SECONDS}).encode()
+        stored = self.bucket.get(TURN)
+        if stored is None:
+            return self.bucket.put_first(TURN, own_lock)
+        lock = json.loads(stored.body)
+        return (lock["host"] == self._host or lock["until"] < now) and self.bucket.put_first(
+            TURN, own_lock, stored.etag
+        )
 
     def end_turn(self) -> None:
         """Release the lock if this instance, or its predecessor of the same name, has it."""
-        found = self.bucket.get(TURN)
-        if found and json.loads(found.body)["host"] == self._host:
-            self.bucket.put_first(TURN, json.dumps({"host": self._host, "until": 0}).encode(), found.etag)
+        stored = self.bucket.get(TURN)
+        if stored and json.loads(stored.body)["host"] == self._host:
+            self.bucket.put_first(TURN, json.dumps({"host": self._host, "until": 0}).encode(), stored.etag)
 
     def _body(self, key: str) -> bytes:
-        found = self.bucket.get(key)
-        return found.body if found else b""
+        stored = self.bucket.get(key)
+        return stored.body if stored else b""

@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Answer the wait conditions by which `terraform apply` waits for the instances. See rollout.tf."""
+"""Signal the CloudFormation wait conditions by which `terraform apply` waits for the NAT instances.
+
+rollout.tf creates two stacks for each revision of the configuration. The first waits until the instances are ready,
+and the second until the client routes work.
+"""
 
 from __future__ import annotations
 
@@ -10,15 +14,18 @@ from collections.abc import Callable
 from rollout.cloud import Cloud
 from rollout.model import Config, Wait
 
-INSTANCES, ROUTES = "instances", "routes"  # the ends of the stacks' names
-MARGIN_SECONDS = 75.0  # before CloudFormation's timeout, which would give no reason
-ROUTES_SECONDS = 600.0  # the instances are ready by then, so a problem that lasts longer will not pass
+INSTANCES = "instances"
+ROUTES = "routes"
+MARGIN_SECONDS = 75.0  # signal a failure this long before CloudFormation's timeout, which gives no reason
+ROUTES_SECONDS = 600.0  # the instances are already ready, so a problem that lasts longer is not transient
 
 
 class Waits:
+    """The two wait conditions of the current revision. Each is None while its stack does not exist."""
+
     def __init__(self, cloud: Cloud, bucket: str, host: str) -> None:
         self._cloud, self._bucket, self._host = cloud, bucket, host
-        self._answered: set[str] = set()
+        self._signaled: set[str] = set()  # IDs of the stacks that this run has signaled
         self.instances: Wait | None = None
         self.routes: Wait | None = None
         self._timeout = 0.0
@@ -38,13 +45,13 @@ class Waits:
         return all(wait and not wait.is_open for wait in (self.instances, self.routes))
 
     def needs_answer(self, wait: Wait | None) -> bool:
-        return wait is not None and wait.is_open and wait.stack_id not in self._answered
+        return wait is not None and wait.is_open and wait.stack_id not in self._signaled
 
     def fail(self, reason: str) -> None:
         for wait in (self.instances, self.routes):
-            if wait and wait.is_open and f"{wait.stack_id} failed" not in self._answered:
+            if wait and wait.is_open and f"{wait.stack_id} failed" not in self._signaled:
                 self._cloud.signal(wait, f"{self._host}-error", reason)  # a second signal with one ID is ignored
-                self._answered |= {wait.stack_id, f"{wait.stack_id} failed"}
+                self._signaled |= {wait.stack_id, f"{wait.stack_id} failed"}
 
     def answer(self, wait: Wait, missing: list[str], explain: Callable[[], list[str]] = list) -> None:
         """Signal success if nothing is missing, or a failure if time is running out."""
@@ -53,6 +60,6 @@ class Waits:
             limit = min(limit, ROUTES_SECONDS)
         if not missing:
             self._cloud.signal(wait, self._host)
-            self._answered.add(wait.stack_id)
+            self._signaled.add(wait.stack_id)
         elif time.time() - wait.since > limit:
             self.fail(f"Not ready after {limit / 60:.0f} minutes: {'; '.join([*explain(), *missing])}")

@@ -3,6 +3,7 @@
 ---
 # Install the evernat package and the launchers of its Pacemaker agents on a node. Imported by setup.yml.
 # files/install.py switches versions atomically. Nothing is uploaded if the node already has this version.
+# From vars/main.yml: __cluster_packed is a JSON map of paths to file contents, and __cluster_library the directory for this version.
 - name: Install the agents
   evernat.aws.nat_agents:
     library: "{{ __cluster_library }}"

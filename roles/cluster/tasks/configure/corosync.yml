@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Install Corosync and Pacemaker on a node, write their configuration and the related systemd units, and start them. Imported by setup.yml.
+# __cluster_wanted holds the validated role variables, and __cluster_ours the output of read_state.yml. vars/main.yml defines the other __cluster_* names.
 - name: Configure and start Corosync and Pacemaker
   evernat.aws.host_state:
     packages: "{{ __cluster_packages }}"
@@ -24,6 +25,7 @@
       - path: "{{ __cluster_group_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'group.service.j2') }}"
         state: "{{ 'file' if __cluster_wanted.hosts_replaced | bool else 'absent' }}"
+      # Multi-AZ: switches client traffic over to the standby at shutdown.
       - path: "{{ __cluster_handover_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'handover.service.j2') }}"
         state: "{{ 'file' if __cluster_hands_over else 'absent' }}"

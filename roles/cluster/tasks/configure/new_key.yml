@@ -3,6 +3,8 @@
 ---
 # Activate a new Corosync authentication key on a running cluster. Included by setup.yml.
 # This requires a restart. Maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
+# From vars/main.yml: __cluster_command is the evernat CLI, and __cluster_members lists the online nodes in the registered __cluster_status.
+# __cluster_speaks is true on the one node that runs cluster-wide tasks, and __cluster_waits is false if the caller does the waiting.
 - name: Wait until Pacemaker is idle
   ansible.builtin.command: crm_resource --wait --timeout {{ cluster_timeout | int }}s
   changed_when: false

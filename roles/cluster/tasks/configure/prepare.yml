@@ -2,6 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Prepare a node that already has Corosync and Pacemaker for a new cluster, key, member or node address. Included by setup.yml.
+# The conditions come from vars/main.yml:
+#   __cluster_is_new         this node is not configured for the NAT cluster yet
+#   __cluster_has_key        all nodes already have the right Corosync key
+#   __cluster_grows          nodes are joining a running cluster, which then has three or more
+#   __cluster_speaks         this is the one node that runs cluster-wide tasks
+#   __cluster_old_addresses  outdated entries in the running Corosync's node list
 
 # Preinstalled packages run Debian's default one-node cluster, whose CIB contains a node with a different name.
 - name: Stop Debian's default one-node cluster

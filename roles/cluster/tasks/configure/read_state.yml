@@ -3,6 +3,8 @@
 ---
 # Read the state of Corosync and Pacemaker on a node in one SSH round trip. Imported by setup.yml; vars/main.yml parses the output.
 # The script prints one line per finding. It also prints a hash of the current Corosync key and a random key for a new cluster, hence no_log.
+# __cluster_marker is the cluster_name line of corosync.conf, and __cluster_conf_read a file whose mtime records the last reload.
+# "older than its key" and "older than its settings" mean that the running Corosync has not loaded the current file.
 - name: Read the node's cluster state
   ansible.builtin.shell: |
     conf=/etc/corosync/corosync.conf key=/etc/corosync/authkey

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Fault `planned_move` of the failover test, included by fault.yml: move client traffic to the standby, as the playbook switchover does.
+# __trial_from is the active node, __trial_to its standby, and __trial_service the egress IP under test (empty in single-AZ).
+# __trial_wanted holds the validated role variables.
 - name: Switch over to the standby
   ansible.builtin.include_role:
     name: evernat.aws.cluster
