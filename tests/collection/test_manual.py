@@ -26,7 +26,7 @@ PAGES = [
     *ROOT.glob("tests/*/README.md"),
     ROOT / "terraform" / "README.md",
     *(ROOT / "roles").glob("*/README.md"),
-    ROOT / "roles" / "cluster" / "files" / "README.md",
+    ROOT / "agent" / "README.md",
 ]
 COPY = re.compile(r"^<!-- (\S+) -->\n```\w+\n(.*?)^```$", re.M | re.S)
 

@@ -390,7 +390,7 @@ def test_a_file_of_numbers_is_whole_or_not_there(tmp_path: Path, capsys: pytest.
 
 def test_no_xml_is_no_cluster() -> None:
     for monitor, cib in (("", CIB), (MONITOR, "<cib"), ("crm_mon: cluster is not available", CIB)):
-        with pytest.raises(ValueError, match="no XML"):
+        with pytest.raises(ValueError, match="invalid XML"):
             cluster.parse(monitor, cib)
 
 

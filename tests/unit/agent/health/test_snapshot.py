@@ -224,7 +224,7 @@ def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer:
     ("command", "answer", "why"),
     [
         (commands.MONITOR, (102, ""), "ended with 102"),
-        (commands.MONITOR, (0, "?"), "no XML"),
+        (commands.MONITOR, (0, "?"), "invalid XML"),
         (commands.CIB, (1, ""), "cibadmin ended with 1"),
         (commands.CIB, (124, "no answer within 5 s"), "no answer within 5 s"),
     ],
@@ -267,7 +267,11 @@ def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
 
 @pytest.mark.parametrize(
     ("answer", "why"),
-    [((1, "can't connect\n"), "can't connect"), ((1, ""), "conntrackd ended with 1"), ((0, "?"), "conntrackd -s told")],
+    [
+        ((1, "can't connect\n"), "can't connect"),
+        ((1, ""), "conntrackd ended with 1"),
+        ((0, "?"), "conntrackd -s printed"),
+    ],
 )
 def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], why: str) -> None:
     here.outputs["conntrackd -s"] = answer
