@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWS answers the playbooks and modules that are played without an account."""
+"""Canned AWS responses for the playbooks and modules that run without an emulated account."""
 
 from __future__ import annotations
 

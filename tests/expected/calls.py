@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collection's actions on an emulated account, as text: each call to AWS, and what each action says and returns.
+"""Run the action plugins against an emulated account and record their AWS calls, messages and results as text.
 
-Calls that are made side by side come one after the other here, so the text is the same each time.
+Concurrent calls run sequentially here, so that the text is deterministic.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the command `evernat` and the OCF agents print, for pairs that were recorded."""
+"""Capture the output of the `evernat` command for recorded cluster states, and the metadata of the OCF agents."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The expected files of this folder, and the texts that are to be like them."""
+"""Compare generated text with the expected files in this directory."""
 
 from __future__ import annotations
 

@@ -1,13 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints what the roles' expressions come to in the cases of what-if-roles.yml: the branches that no scene takes.
+"""Evaluate and print the role expressions for the cases in what-if-roles.yml: the branches that no scene covers.
 
-role   whose variables are there. The host is nat-a of an example inventory
-zones  true: of that with a host per zone
-with   further variables. Of a command's result, `stdout` is enough
-peer   those that nat-b has otherwise
-shows  a variable; a template, whose lines are shown as far as the case changes them; or `FILE: NAME` of a task or play,
-       whose conditions, loop, mappings and true or false variables are shown, and its arguments that have a branch
+A case has these keys:
+
+role   the role whose variables are loaded. The node is nat-a of an example inventory
+zones  true selects the multi-AZ inventory
+with   additional variables. A command result needs only `stdout`
+peer   variables that have different values on nat-b
+shows  items to print: a variable; a template (only the lines that the case changes); or `FILE: NAME` of a task or play
+       (its conditions, loop, mappings, boolean variables and the arguments that contain a branch)
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a playbook does, as text: each task that acts, on which hosts and how, what it asks for, and what it says."""
+"""Render a playbook run as text: each executed task with its hosts, keywords, arguments and messages."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a playbook writes on a host, as text: its packages, services and files, and Pacemaker's configuration."""
+"""Render the state that a playbook installs on a node: packages, services, files and the Pacemaker configuration."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the users of the scenes have written: variables and inventories."""
+"""User-supplied variables and inventories for the scenes in scenes.py."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What modules do, called as functions: the options that they end up with, each command or call, and the result."""
+"""Call modules in-process and record their validated options, commands, API calls and results."""
 
 from __future__ import annotations
 

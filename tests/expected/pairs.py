@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A pair of each kind, from the first `site` to `teardown`: what its user does, and what others do behind its back.
+"""Life cycle of each cluster topology, from the first `site` to `teardown`, with user actions and external changes.
 
-A list has two items wherever it may, and not in EC2's order. One item would hide a call that forgets the others.
+Wherever possible, a list has two items in an order that differs from EC2's. A single item would hide a call that
+handles only the first.
 """
 
 from __future__ import annotations

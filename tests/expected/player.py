@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plays playbooks whose tasks reach nobody: each notes what it asks for, and is answered by the scene.
+"""Run playbooks without contacting any host: each task records its request and gets a canned response from the scene.
 
-player.py FOLDER SCENE... writes FOLDER/SCENE.notes, JSON objects. Conditions, loops and variables are Ansible's.
+`player.py FOLDER SCENE...` writes JSON objects to FOLDER/SCENE.notes. Ansible itself evaluates conditions, loops and
+variables.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each playbook that is played, with what its user has written and with its world."""
+"""Playbook scenarios ("scenes"): a playbook with its options, variables, inventory and simulated environment."""
 
 from __future__ import annotations
 

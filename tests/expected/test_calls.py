@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What AWS is asked for in the life of a pair, beside the files aws-*.txt. `tests/expected/write` writes them anew."""
+"""Compare the AWS calls of a cluster's life cycle with aws-*.txt. `tests/expected/write` regenerates the files."""
 
 from __future__ import annotations
 

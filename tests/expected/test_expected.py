@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What playbooks do, hosts get, and commands print, beside the files of this folder.
+"""Compare playbook runs, files installed on nodes and command output with the expected files in this directory.
 
-`tests/expected/write` writes them anew.
+`tests/expected/write` regenerates the files.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What actions and roles do in the cases of what-if-*.yml, beside what-if-*.txt.
+"""Compare the behavior of action plugins and roles in the cases of what-if-*.yml with what-if-*.txt.
 
-`tests/expected/write` writes these anew.
+`tests/expected/write` regenerates the files.
 """
 
 from __future__ import annotations

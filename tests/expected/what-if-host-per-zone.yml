@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Three hosts in three zones, each with its own clients. what_if.py has the form of a case.
+# Three nodes in three Availability Zones, each with its own clients. what_if.py describes the case format.
 
 a host is to leave, and serves:
   with: &without_c

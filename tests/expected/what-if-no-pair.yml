@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A VPC in two zones without a pair. what_if.py has the form of a case.
+# A VPC in two Availability Zones without a cluster. what_if.py describes the case format.
 
-# --- the place
+# --- VPC, subnets and route tables
 the subnet is found by its tags, and so are the VPC and the table:
   with: {subnet_id: "", route_table_ids: [], vpc_tags: {Name: lab}, subnet_tags: {Name: public}, route_table_tags: {Name: private}}
 the subnet's tags alone tell the VPC:
@@ -145,7 +145,7 @@ the VPC enforces encryption, which the type has:
     describe_vpc_encryption_controls: {VpcEncryptionControls: [{VpcId: vpc-lab, Mode: enforce}]}
     describe_instance_types: {InstanceTypes.0.NetworkInfo.EncryptionInTransitSupported: true}
 
-# --- zones
+# --- Availability Zones
 the zone is a Local Zone:
   run: site
   answers:
@@ -188,7 +188,7 @@ a VPC of others has the name of the new one:
 a host per zone, and a count of addresses:
   with: {<<: *zones, eni_ip_count: 2}
 
-# --- type, image and key
+# --- instance type, AMI and key pair
 the type takes one interface, and one address on it:
   with: *zones
   answers:
@@ -236,7 +236,7 @@ EC2 would start a host in none of two subnets:
 EC2 would start no host:
   answers: {run_instances by DryRun: "UnauthorizedOperation: You are not authorized to perform this operation."}
 
-# --- who may log in
+# --- SSH access
 the controller is not among the admins:
   with: {admin_cidrs: [10.8.0.0/16]}
 the controller is among the admins:
@@ -293,7 +293,7 @@ a run that failed has got the Elastic IPs:
     eipalloc-users-1: {Tags: {Name: nat, "evernat:pair": nat}}
     eipalloc-users-2: {Tags: {Name: nat-a host, "evernat:pair": nat}}
 
-# --- the variables themselves
+# --- variable validation
 no place is named:
   with: {subnet_id: "", route_table_ids: []}
 the hosts have subnets, and nobody has a table:
@@ -355,7 +355,7 @@ standbys serve the clients of an absent host:
       - *home
       - {name: d, route_table_ids: [rtb-private-2], state: absent}
 
-# --- the other playbooks
+# --- other playbooks
 no host was configured, because --check makes none:
   run: routes --check
   options: {is_served: false}

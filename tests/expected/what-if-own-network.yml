@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A pair in a VPC of its own, without public addresses and Auto Scaling groups. what_if.py has the form of a case.
+# A cluster in a dedicated VPC, without public addresses or Auto Scaling groups. what_if.py describes the case format.
 
 a host does not start:
   differs: {i-nat-b: {State.Name: pending}}

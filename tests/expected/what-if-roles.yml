@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The branches of the roles that no scene takes. expressions.py has the form of a case.
+# Role branches that no scene covers. expressions.py describes the case format.
 
-# --- the router
+# --- router
 several addresses, and no replication:
   role: router
   with: {router_eni_last_ip: 10.0.1.102, router_replication: false}
@@ -43,7 +43,7 @@ the command that checks the rules fails by itself:
   with: {__router_check: {rc: 2, stdout: "", stderr: nft is missing}}
   shows: [verify.yml: Check the data path]
 
-# --- the cluster: its settings
+# --- cluster: settings
 Corosync's and Pacemaker's own values:
   role: cluster
   with: {cluster_consensus: 0, cluster_knet_ping: {}, cluster_migration_threshold: 0}
@@ -93,7 +93,7 @@ fencing with other times, on Ubuntu 22.04:
   with: {cluster_fencing: aws, cluster_nodes: *fenced, cluster_fencing_delay: 7, cluster_fencing_timeout: 111, ansible_facts: {distribution_major_version: "22"}}
   shows: [__cluster_packages, __cluster_fence_devices, properties.xml.j2, pacemaker.service.conf.j2, corosync.service.conf.j2]
 
-# --- the cluster: what a host has
+# --- cluster: existing node state
 both hosts have the key that is wanted:
   role: cluster
   with:
@@ -160,7 +160,7 @@ a replaced host is still a member, in check mode:
     - configure/prepare.yml: Remove the old addresses from Corosync
     - configure/replaced_host.yml: Check that the replaced node has left the cluster
 
-# --- the cluster: moves and upgrades
+# --- cluster: switchovers and upgrades
 the first host has failed earlier in the run:
   role: cluster
   with: {ansible_play_hosts: [nat-b], __cluster_status: {stdout: {holder: nat-b}}}
@@ -357,7 +357,7 @@ there is nothing to remove:
   with: {__provision_removal: {goes: []}, __provision_wait: 10}
   shows: [teardown.yml: List the resources to remove, teardown.yml: Pause to allow canceling]
 
-# --- the trial
+# --- trial
 a trial of spot instances, with several runs:
   role: trial
   with: {provision_spot: true, trial_instance_type: t3.nano}

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# A pair with a shared interface, which nat-a has. what_if.py has the form of a case.
+# A single-AZ cluster whose floating ENI is attached to nat-a. what_if.py describes the case format.
 
-# --- site: hosts
+# --- site: instances
 a host is stopping:
   differs: {i-nat-b: {State.Name: stopping}}
   until: start_instances
@@ -94,7 +94,7 @@ the image and the key pair are gone, and the zone lacks the type:
 a host's metadata reach the network:
   differs: {i-nat-b: {MetadataOptions.HttpPutResponseHopLimit: 2}}
 
-# --- site: the interface and its addresses
+# --- site: floating ENI and its addresses
 the interface is at an instance of others:
   differs: {eni-nat: {Attachment.InstanceId: i-other}}
 two interfaces have the tag:
@@ -261,7 +261,7 @@ a subnet behind the table is no client while the pair serves:
 other admins are named:
   with: {admin_cidrs: [10.8.0.0/16]}
 
-# --- site: the role
+# --- site: IAM role
 the role is of others:
   answers: {get_role: {Role.Tags: {"evernat:pair": null}}}
 the role's path is typed without slashes:

@@ -1,20 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the actions do if an account differs from the usual one, as text. The files what-if-*.yml have the cases.
+"""Record how the action plugins behave when an account differs from a baseline. The cases are in what-if-*.yml.
 
-The emulator answers each read, and gets no write. So a case takes milliseconds, and may be in any state. A case has:
+The emulator answers reads and receives no writes, so a case takes milliseconds and can describe any state. Its keys:
 
-run      one of RUNS, and perhaps --check. Without it: site, in check mode where the account has no pair
-with     variables of the role provision, without their prefix
-options  of the task
-differs  objects by their ids, each with its changes, or `gone`. An id has the object's name: i-nat-a, eni-nat-a-host.
-         With `like: ID` among the changes, it is a further object. * stands for anything
-until    the call that ends these differences
-answers  calls, each with changes of its usual answer, or with an error. A list has one for each time, and its last one
-         stays. `CALL by FILTER` and `CALL by DryRun` mean only some of the calls
+run      one of RUNS, optionally with --check. Default: site, in check mode if the account has no cluster
+with     variables of the provision role, without their prefix
+options  task options
+differs  resources by ID, each with its changes or `gone`. An ID contains the resource name: i-nat-a, eni-nat-a-host.
+         `like: ID` among the changes adds a copy of that resource. * is a wildcard
+until    the API call after which these differences no longer apply
+answers  API calls, each with changes to its baseline response or with an error. A list has one entry per call, and the
+         last entry repeats. `CALL by FILTER` and `CALL by DryRun` match only the calls with that filter or flag
 
-A change is a path and its value: `Attachment.DeviceIndex: 0`. Null removes, a path that ends with + appends, and tags
-are a mapping. The text of a case has only what differs from the run without a case.
+A change is a path and its value: `Attachment.DeviceIndex: 0`. Null removes the value, a path that ends with + appends,
+and tags are a mapping. The output of a case contains only its differences from the baseline run.
 """
 
 from __future__ import annotations

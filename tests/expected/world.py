@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the hosts and AWS answer the playbook of a scene."""
+"""Simulate the responses of the nodes and of AWS to the playbook of a scene."""
 
 from __future__ import annotations
 
