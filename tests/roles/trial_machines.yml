@@ -26,7 +26,7 @@
         tags: {"evernat:trial": nat}
         wait_timeout: 120
       register: asked
-      failed_when: asked is failed or 'not asked to the end' in asked.answers | string
+      failed_when: asked is failed or 'the probes did not finish' in asked.answers | string
 
     - name: Remove it all
       ansible.builtin.include_role:
