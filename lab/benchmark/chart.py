@@ -20,7 +20,7 @@ FIRST, LAST = 0.1, 200.0  # seconds on the axis
 NONE = LEFT + 14  # where a run without an outage stands
 START = LEFT + 50
 TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200)
-COLOURS = {"ours": svg.GREEN, "floor": svg.INK}
+COLOURS = {"ours": svg.GREEN, "floor": svg.TEXT_COLOR}
 
 
 def place(milliseconds: float) -> float:
@@ -39,7 +39,7 @@ def takeover_svg(record: Mapping[str, Any]) -> str:
     height = 70 + panel * len(record["faults"]) + 20
     shapes = [
         svg.text(20, 28, "Outage that a client sees, side by side on the lab", font_size="18", font_weight="bold"),
-        svg.text(20, 50, _subtitle(record), fill=svg.MUTED),
+        svg.text(20, 50, _subtitle(record), fill=svg.MUTED_TEXT_COLOR),
     ]
     for number, fault in enumerate(record["faults"]):
         shapes += _panel(record, runs, fault, 70 + panel * number)
@@ -56,15 +56,15 @@ def _panel(record: Mapping[str, Any], runs: list[Run], fault: str, top: float) -
     rows = top + HEAD
     bottom = rows + ROW * len(record["contenders"])
     yield svg.text(20, top + 24, fault, font_size="15", font_weight="bold")
-    yield svg.line(NONE, rows - 6, NONE, bottom, svg.GRID)
-    yield svg.text(NONE, bottom + 16, "none", fill=svg.MUTED, text_anchor="middle", font_size="11")
+    yield svg.line(NONE, rows - 6, NONE, bottom, svg.GRID_COLOR)
+    yield svg.text(NONE, bottom + 16, "none", fill=svg.MUTED_TEXT_COLOR, text_anchor="middle", font_size="11")
     for tick in TICKS:
         x = place(tick * 1000)
-        yield svg.line(x, rows - 6, x, bottom, svg.GRID)
-        yield svg.text(x, bottom + 16, f"{tick:g} s", fill=svg.MUTED, text_anchor="middle", font_size="11")
+        yield svg.line(x, rows - 6, x, bottom, svg.GRID_COLOR)
+        yield svg.text(x, bottom + 16, f"{tick:g} s", fill=svg.MUTED_TEXT_COLOR, text_anchor="middle", font_size="11")
     if fault != FREEZE:
         x = place(record["injected_ms"])
-        yield svg.line(x, rows - 12, x, bottom, svg.INK, dashes="4 3")
+        yield svg.line(x, rows - 12, x, bottom, svg.TEXT_COLOR, dashes="4 3")
         yield svg.text(x, rows - 16, f"injected delays of a move {record['injected_ms'] / 1000:g} s", font_size="11")
     for number, (name, told) in enumerate(record["contenders"].items()):
         given = told["given"].get(fault, {}).get("seconds", 0)
@@ -81,7 +81,7 @@ def _row(name: str, title: str, given: float, runs: list[Run], sums: Mapping[str
     if given and outage["n"]:
         start, end = place(outage["median"]), place(outage["median"] + given * 1000)
         yield svg.rectangle(start, middle - 4, round(end - start, 1), 8, svg.GREY)
-        yield svg.text(end + 4, middle + 4, f"+ {given:g} s given", fill=svg.MUTED, font_size="11")
+        yield svg.text(end + 4, middle + 4, f"+ {given:g} s given", fill=svg.MUTED_TEXT_COLOR, font_size="11")
     for run in runs:
         if run.outage_ms is not None:
             yield svg.dot(place(run.outage_ms), middle, 4, colour, opacity=0.45)

@@ -22,7 +22,7 @@ from typing import Any, NamedTuple
 
 from lab.child import Child, ChildError, module_in
 from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
-from plugins.module_utils._traffic.record import MINIMUM_GAP, Record, read
+from plugins.module_utils._traffic.record import MIN_OUTAGE_SECONDS, Record, read
 from plugins.module_utils._traffic.server import BULK_RATE
 from plugins.module_utils._traffic.waiting import ESTABLISHED_SECONDS
 
@@ -158,7 +158,7 @@ class Traffic:
                 return
             self._check(deadline, f"data on {', '.join(waiting)}")
 
-    def stop(self, minimum_gap: float = MINIMUM_GAP) -> Record:
+    def stop(self, minimum_gap: float = MIN_OUTAGE_SECONDS) -> Record:
         """End the client and the servers; returns what the client saw. `minimum_gap` of an outage in seconds."""
         self._end_children()
         return read(self._path, minimum_gap)

@@ -9,9 +9,9 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-MODULE = "evernat.aws.host_state"
+MODULE_NAME = "evernat.aws.host_state"
 # policy_rc_d keeps apt from starting services: Debian would start Corosync as a single-node cluster.
-APT = {
+APT_OPTIONS = {
     "install_recommends": False,
     "policy_rc_d": 101,
     "update_cache": True,
@@ -26,14 +26,14 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         arguments = self._task.args
-        module_result = self._execute_module(MODULE, arguments, task_vars=task_vars)
+        module_result = self._execute_module(MODULE_NAME, arguments, task_vars=task_vars)
         missing_packages = module_result.get("missing")
         if missing_packages:
             apt_result = self._execute_module(
-                "ansible.builtin.apt", {**APT, "name": missing_packages}, task_vars=task_vars
+                "ansible.builtin.apt", {**APT_OPTIONS, "name": missing_packages}, task_vars=task_vars
             )
             if apt_result.get("failed"):
                 return {**result, **apt_result}
-            module_result = self._execute_module(MODULE, {**arguments, "packages": []}, task_vars=task_vars)
+            module_result = self._execute_module(MODULE_NAME, {**arguments, "packages": []}, task_vars=task_vars)
             module_result.update(changed=True, missing=missing_packages)
         return {**result, **module_result}

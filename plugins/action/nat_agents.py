@@ -15,7 +15,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 # The agent's source files as one JSON object. install.py prints this name to request the upload.
-PACKED = "library.json"
+BUNDLE_FILE = "library.json"
 
 
 class ActionModule(ActionBase):
@@ -25,13 +25,13 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         install_dir, bundle = self._task.args["library"], self._task.args["packed"]
         files = self._install(install_dir)
-        if PACKED in files and not self._task.check_mode:
+        if BUNDLE_FILE in files and not self._task.check_mode:
             # Pass the content as a secret, or all of it would be logged to the journal.
-            upload_args = {"files": [{"path": f"{install_dir}/{PACKED}", "secret": bundle}]}
+            upload_args = {"files": [{"path": f"{install_dir}/{BUNDLE_FILE}", "secret": bundle}]}
             upload = self._execute_module("evernat.aws.host_state", upload_args, task_vars=task_vars)
             if upload.get("failed"):
                 return {**result, **upload}
-            files = [f"{install_dir}/{PACKED}", *self._install(install_dir)]
+            files = [f"{install_dir}/{BUNDLE_FILE}", *self._install(install_dir)]
         return {**result, "changed": bool(files), "files": files}
 
     def _install(self, install_dir: str) -> list[str]:
@@ -42,4 +42,4 @@ class ActionModule(ActionBase):
         if response["rc"]:
             raise AnsibleActionFail(f"The agents were not installed: {response['stderr'] or response['stdout']}")
         # Ignore other terminal output, such as sudo's.
-        return [line for line in response["stdout"].splitlines() if line == PACKED or line.startswith("/")]
+        return [line for line in response["stdout"].splitlines() if line == BUNDLE_FILE or line.startswith("/")]

@@ -16,11 +16,11 @@ from ansible.plugins.action import ActionBase
 
 # SSH is up before the user data has run, and the user data may configure apt. Stop waiting ten minutes after boot,
 # because the user data may have started a process that never exits.
-WAIT_FOR_CLOUD_INIT = """left=$((600 - $(ps -o etimes= -p 1)))
+CLOUD_INIT_WAIT_SCRIPT = """left=$((600 - $(ps -o etimes= -p 1)))
 ! command -v cloud-init >/dev/null || [ "$left" -le 0 ] || timeout "$left" cloud-init status --wait"""
 TIMEOUT_CODE = 124  # exit code of `timeout`
 SUCCESS_CODES = (0, 2)  # cloud-init exits with 2 if it only had warnings
-ARGUMENTS = {"timeout": {"type": "int", "default": 300}}
+ARGUMENT_SPEC = {"timeout": {"type": "int", "default": 300}}
 UNREACHABLE_HINT = (
     "Does the host's security group allow SSH from the control node (provision_admin_cidrs)? Does"
     " ~/.ssh/known_hosts have another host's key for that address (ssh-keygen -R {address})?"
@@ -32,7 +32,7 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        timeout = self.validate_argument_spec(ARGUMENTS)[1]["timeout"]
+        timeout = self.validate_argument_spec(ARGUMENT_SPEC)[1]["timeout"]
         variables = task_vars or {}
         name = variables["inventory_hostname"]
         address = variables.get("ansible_host", name)
@@ -52,7 +52,7 @@ class ActionModule(ActionBase):
         """Return the exit code of the wait, or None and the last error if the host is still unreachable at `end`."""
         while True:
             try:
-                return int(self._low_level_execute_command(WAIT_FOR_CLOUD_INIT)["rc"]), ""
+                return int(self._low_level_execute_command(CLOUD_INIT_WAIT_SCRIPT)["rc"]), ""
             except AnsibleError as error:
                 if time.monotonic() >= end:
                     return None, str(error)

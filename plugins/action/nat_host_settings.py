@@ -17,15 +17,19 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule as PairParts
 from ansible_collections.evernat.aws.plugins.action.role_settings import failure, host_variable_names
 from ansible_collections.evernat.aws.plugins.plugin_utils import _applied_inventory
-from ansible_collections.evernat.aws.plugins.plugin_utils._applied_inventory import IDENTITY, PATH, InvalidInventory
+from ansible_collections.evernat.aws.plugins.plugin_utils._applied_inventory import (
+    CLUSTER_ID_VARIABLES,
+    INVENTORY_PATH,
+    InvalidInventory,
+)
 
 MISSING_FILE_HINT = (
     "An instance writes this file when it has configured itself. Wait until `terraform apply` has finished with the"
     " current module."
 )
 SOURCE_HINT = (
-    f"These settings are from {PATH} on the instance. If the cluster has changed, create your inventory again with"
-    " `terraform output -raw inventory`."
+    f"These settings are from {INVENTORY_PATH} on the instance. If the cluster has changed, create your inventory"
+    " again with `terraform output -raw inventory`."
 )
 
 
@@ -40,7 +44,7 @@ class ActionModule(PairParts):
         try:
             node_vars = self._applied(variables) if is_terraform else {}
         except InvalidInventory as error:
-            return {**result, **failure([f"{variables['inventory_hostname']}: {PATH} {error}"])}
+            return {**result, **failure([f"{variables['inventory_hostname']}: {INVENTORY_PATH} {error}"])}
         if is_terraform or not variables.get("cluster_managed_by"):
             node_vars["cluster_managed_by"] = "terraform" if is_terraform else "configure"
         derived, problems, result["warnings"] = self.derive_variables({**variables, **node_vars})
@@ -53,7 +57,7 @@ class ActionModule(PairParts):
 
         Use only the content of slurp's result. Ansible would act on other keys, such as ansible_facts.
         """
-        read = self._execute_module("ansible.builtin.slurp", {"src": PATH}, task_vars=variables)
+        read = self._execute_module("ansible.builtin.slurp", {"src": INVENTORY_PATH}, task_vars=variables)
         try:
             content = base64.b64decode(read["content"])
         except (KeyError, TypeError, ValueError) as error:
@@ -61,5 +65,5 @@ class ActionModule(PairParts):
                 f"could not be read: {read.get('msg', 'no content')}. {MISSING_FILE_HINT}"
             ) from error
         accepted = {*host_variable_names(), "verify_egress_url"}
-        expected = {name: self._templar.template(variables.get(name)) for name in IDENTITY}
+        expected = {name: self._templar.template(variables.get(name)) for name in CLUSTER_ID_VARIABLES}
         return _applied_inventory.variables(content, variables["inventory_hostname"], accepted, expected)

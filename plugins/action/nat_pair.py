@@ -27,7 +27,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, execute, preview
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
-from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import QUERY_SECONDS, AwsAction
+from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import REQUEST_TIMEOUT_SECONDS, AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import call_with_timeout
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import preflight, terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
@@ -35,16 +35,16 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory im
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, discovery_filters
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
 
-EGRESS_SECONDS = 5.0  # timeout for finding the control node's public IP
-SSH_AGENT_SECONDS = 5.0  # the SSH agent may prompt its user first
+IP_LOOKUP_TIMEOUT_SECONDS = 5.0  # timeout for finding the control node's public IP
+SSH_AGENT_TIMEOUT_SECONDS = 5.0  # the SSH agent may prompt its user first
 UNCONFIGURED_MESSAGE = "No route was changed, because this run configured none of the nodes of {0}. {1}"
 FAILURE_HINT = "Fix the errors above and run the same command again."
 LIMIT_HINT = "--limit {0} leaves them out: add them, as in --limit '{1},{2}-*'."
 DISCOVERY_ATTEMPTS = 5  # EC2 is eventually consistent, so a new resource may not be visible yet
 DISCOVERY_RETRY_SECONDS = 2.0
-OPTIONS = {
+ARGUMENT_SPEC = {
     "routes": {"choices": ["with", "without", "only"]},  # whether to change the client routes too, or only those
     "is_served": {"type": "bool", "default": True},  # whether a node is ready for client traffic
     "egress_url": {"default": ""},
@@ -63,7 +63,7 @@ class ActionModule(RoleSettings, AwsAction):
         if not validated.settings:
             return {**result, **failure(validated.problems)}
         wanted = validated.settings
-        options = self.options(OPTIONS)
+        options = self.options(ARGUMENT_SPEC)
         options["routes"] = options["routes"] or ("with" if wanted["put_routes"] else "without")
         options["asks"] = bool(wanted["public_addresses"] and options["egress_url"])
         try:
@@ -108,7 +108,7 @@ class ActionModule(RoleSettings, AwsAction):
         key, files = options["public_key"], options["key_files"]
         if os.environ.get("SSH_AUTH_SOCK") and not (key or pair.found["keys"] or wanted["public_key"]):
             key, files = ssh_agent_key(), [*files, "the ssh agent"]
-        return Account(pair, Controller(address, options["egress_url"], options["has_own_way"], key, files))
+        return Account(pair, ControlNode(address, options["egress_url"], options["has_own_way"], key, files))
 
     def _preflight(self, account: Account) -> tuple[list[str], list[str]]:
         """Return the problems that prevent provisioning, and the warnings."""
@@ -122,7 +122,7 @@ class ActionModule(RoleSettings, AwsAction):
         if pair.vpc_id or pair.wanted["network"] or not named:
             return []
         try:
-            shown = self._apis["ec2"].with_deadline(QUERY_SECONDS).route_tables({"route-table-id": named})
+            shown = self._apis["ec2"].with_deadline(REQUEST_TIMEOUT_SECONDS).route_tables({"route-table-id": named})
         except ApiError:
             return []
         found = [each["RouteTableId"] for each in shown]
@@ -237,10 +237,10 @@ def controller_public_ip(url: str) -> str:
     """Return the control node's public IP, or an empty string. Bypass HTTP proxies, as SSH does."""
 
     def query() -> str:
-        with open_url(url, timeout=EGRESS_SECONDS, use_proxy=False) as answer:
+        with open_url(url, timeout=IP_LOOKUP_TIMEOUT_SECONDS, use_proxy=False) as answer:
             return str(answer.read(100).decode(errors="replace")).strip()
 
-    found = call_with_timeout(EGRESS_SECONDS, query) or ""
+    found = call_with_timeout(IP_LOOKUP_TIMEOUT_SECONDS, query) or ""
     return found if re.fullmatch(r"[0-9]{1,3}([.][0-9]{1,3}){3}", found) else ""
 
 
@@ -249,9 +249,9 @@ def ssh_agent_key() -> str:
 
     def query() -> str:
         listed = subprocess.run(
-            ["ssh-add", "-L"], capture_output=True, text=True, timeout=SSH_AGENT_SECONDS, check=False
+            ["ssh-add", "-L"], capture_output=True, text=True, timeout=SSH_AGENT_TIMEOUT_SECONDS, check=False
         )
         return listed.stdout
 
-    lines = (call_with_timeout(SSH_AGENT_SECONDS, query) or "").splitlines()
+    lines = (call_with_timeout(SSH_AGENT_TIMEOUT_SECONDS, query) or "").splitlines()
     return next((line for line in lines if re.match("(ssh-ed25519|ssh-rsa) AAAA", line)), "")

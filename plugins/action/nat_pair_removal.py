@@ -14,7 +14,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import R
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import run
 
-OPTIONS = {
+ARGUMENT_SPEC = {
     "name": {"required": True},
     "elastic_ips": {"type": "list", "elements": "str", "default": []},  # Elastic IPs to keep
     "only_trial": {"type": "bool", "default": False},  # delete only the test resources of the `trial` playbook
@@ -25,7 +25,7 @@ OPTIONS = {
 class ActionModule(AwsAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        options, check_mode = self.options(OPTIONS), self._task.check_mode
+        options, check_mode = self.options(ARGUMENT_SPEC), self._task.check_mode
         try:
             return {**result, **self.request("", lambda apis: run(options, apis, check_mode), options["wait_timeout"])}
         except Refused as refused:

@@ -20,7 +20,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import Aws
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 
-OPTIONS = {
+ARGUMENT_SPEC = {
     # Route tables to skip: in a shared VPC, the owning account was asked to change them and has not yet.
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
     "must_be_sound": {"type": "bool", "default": True},  # whether a problem fails the task
@@ -30,7 +30,7 @@ OPTIONS = {
 class ActionModule(RoleSettings, AwsAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
-        variables, options = task_vars or {}, self.options(OPTIONS)
+        variables, options = task_vars or {}, self.options(ARGUMENT_SPEC)
         validated = self.pair_settings(variables)
         settings, problems = validated.settings, validated.problems
         result["warnings"] = validated.warnings

@@ -36,7 +36,7 @@ except ImportError:  # before ansible-core 2.19, every string is trusted as a te
         return value
 
 
-ROLES = Path(__file__).resolve().parents[2] / "roles"
+ROLES_DIR = Path(__file__).resolve().parents[2] / "roles"
 # The validator of each role that runs on a node. It takes the settings, the node's name and its facts.
 HOST_CHECKS = {"router": check_router, "cluster": check_cluster, "monitoring": check_monitoring}
 # Two clusters must not share the values of these variables.
@@ -46,8 +46,8 @@ TERRAFORM_MESSAGE = (
     " and remove it with `terraform destroy`. The playbooks verify, switchover, trial and upgrade work with this"
     " inventory."
 )
-ROLE_NAMES = {"type": "list", "elements": "str", "default": []}
-ARGUMENTS = {"role": {"type": "str"}, "roles": ROLE_NAMES, "others": ROLE_NAMES}
+ROLE_LIST_OPTION = {"type": "list", "elements": "str", "default": []}
+ARGUMENT_SPEC = {"role": {"type": "str"}, "roles": ROLE_LIST_OPTION, "others": ROLE_LIST_OPTION}
 
 
 class Converted(NamedTuple):
@@ -77,7 +77,7 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         arguments = self.validate_argument_spec(
-            ARGUMENTS, required_one_of=[("role", "roles")], mutually_exclusive=[("role", "roles")]
+            ARGUMENT_SPEC, required_one_of=[("role", "roles")], mutually_exclusive=[("role", "roles")]
         )[1]
         role, others = arguments["role"], arguments["others"]
         if role:
@@ -113,7 +113,7 @@ class ActionModule(ActionBase):
             return Validated({}, [TERRAFORM_MESSAGE], [])
         roles = {each: _options(each) for each in (role, *others)}
         known = {name: option for options in roles.values() for name, option in options.items()}
-        known.update({name: {} for name in (*_typos.PLAYBOOKS, *_typos.GROUPS)} if others else {})
+        known.update({name: {} for name in (*_typos.PLAYBOOK_VARIABLES, *_typos.INVENTORY_GROUPS)} if others else {})
         typos, warnings = _typos.check_names(variables, known, _assigned_names(variables, role, others))
         corrected = {**variables, **{name: variables[typo] for typo, name in typos.items()}}
         corrected.update(_defaults_for_blanks(corrected, roles))
@@ -246,13 +246,13 @@ def _spec_defaults(options: Mapping[str, Any]) -> dict[str, Any]:
 @functools.cache
 def _options(role: str) -> Mapping[str, Any]:
     """Return the argument specs of a role's variables, across all entry points."""
-    specs = yaml_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
+    specs = yaml_load((ROLES_DIR / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
     return {name: option for entry in specs["argument_specs"].values() for name, option in entry["options"].items()}
 
 
 def _role_defaults(role: str) -> dict[str, Any]:
     """Return the role's defaults/main.yml. Many of its values are templates that use other variables."""
-    found = yaml_load((ROLES / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
+    found = yaml_load((ROLES_DIR / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
     return {name: trust_as_template(value) if isinstance(value, str) else value for name, value in found.items()}
 
 

@@ -37,15 +37,18 @@ _value:
   type: dict
 """
 
-ROOT = Path(__file__).resolve().parents[2]
-SOURCES = ((ROOT / "agent", "**/*.py"), (ROOT / "plugins" / "module_utils", "_evernat_core/*.py"))
+COLLECTION_ROOT = Path(__file__).resolve().parents[2]
+SOURCE_GLOBS = (
+    (COLLECTION_ROOT / "agent", "**/*.py"),
+    (COLLECTION_ROOT / "plugins" / "module_utils", "_evernat_core/*.py"),
+)
 
 
 def agent_files(others: Mapping[str, str]) -> dict[str, str]:
     """Return the files in a fixed order, because their hash names the library's version."""
     sources = {
         file.relative_to(directory).as_posix(): file.read_text("utf-8")
-        for directory, pattern in SOURCES
+        for directory, pattern in SOURCE_GLOBS
         for file in sorted(directory.glob(pattern))
     }
     return {**sources, **others}

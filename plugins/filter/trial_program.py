@@ -40,16 +40,16 @@ _value:
   type: str
 """
 
-PACKAGE = Path(__file__).resolve().parent.parent / "module_utils" / "_traffic"
-SHARED = ("__init__", "protocol")
+TRAFFIC_PACKAGE_DIR = Path(__file__).resolve().parent.parent / "module_utils" / "_traffic"
+SHARED_MODULES = ("__init__", "protocol")
 
 
 def trial_program(name: str) -> str:
     """Return a reproducible archive, because different user data would mean a different instance."""
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
-        for module in (*SHARED, name):
-            source = (PACKAGE / f"{module}.py").read_text()
+        for module in (*SHARED_MODULES, name):
+            source = (TRAFFIC_PACKAGE_DIR / f"{module}.py").read_text()
             archive.writestr(zipfile.ZipInfo(f"traffic/{module}.py"), source, zipfile.ZIP_DEFLATED)
     return base64.encodebytes(packed.getvalue()).decode()
 

@@ -153,10 +153,10 @@ from typing import Any, NamedTuple
 from ansible.module_utils.basic import AnsibleModule
 
 # Matches a unit file or its drop-in. Template units are excluded: systemd reads them when an instance starts.
-UNIT = re.compile(r"/etc/systemd/system/([^/@]+\.[a-z]+)(\.d/.*)?")
-PROPERTIES = "ActiveState,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp"
+UNIT_PATH_PATTERN = re.compile(r"/etc/systemd/system/([^/@]+\.[a-z]+)(\.d/.*)?")
+UNIT_PROPERTIES = "ActiveState,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp"
 TIMESTAMP_FORMAT = "%Y-%m-%d %H:%M:%S.%f %Z"  # follows the day of the week
-NEVER = "Thu 1970-01-01 00:00:00.0 UTC"
+EPOCH_TIMESTAMP = "Thu 1970-01-01 00:00:00.0 UTC"
 
 
 class State(NamedTuple):
@@ -216,7 +216,7 @@ def difference(path: str, before: State, after: State, is_secret: bool) -> dict[
     return diff
 
 
-def put(path: str, state: State) -> None:
+def apply_state(path: str, state: State) -> None:
     """Bring a path into the given state. A file appears atomically with its content, owner and mode."""
     if state.kind == "absent":
         if os.path.isdir(path) and not os.path.islink(path):
@@ -225,12 +225,12 @@ def put(path: str, state: State) -> None:
             os.unlink(path)
     elif state.kind == "directory":
         make_directories(path)
-        give(path, state.access)
+        set_access(path, state.access)
     else:
         make_directories(os.path.dirname(path))
         temporary = write_text(os.path.dirname(path), state.text)
         try:
-            give(temporary, state.access)
+            set_access(temporary, state.access)
             os.replace(temporary, path)
         except BaseException:
             os.unlink(temporary)
@@ -245,7 +245,7 @@ def write_text(folder: str, text: str) -> str:
     return path
 
 
-def give(path: str, access: str) -> None:
+def set_access(path: str, access: str) -> None:
     """Set the owner, group and mode of a path."""
     owner, mode = access.split()
     shutil.chown(path, *owner.split(":"))
@@ -265,7 +265,7 @@ def read_units(output: str, names: Iterable[str]) -> dict[str, Unit]:
     units = {}
     for name, block in zip(names, output.split("\n\n")):
         properties = dict(line.split("=", 1) for line in block.strip().splitlines())
-        since = (properties["ActiveEnterTimestamp"] or NEVER).partition(" ")[2]
+        since = (properties["ActiveEnterTimestamp"] or EPOCH_TIMESTAMP).partition(" ")[2]
         units[name] = Unit(
             properties["ActiveState"] in ("active", "activating", "reloading"),
             properties["UnitFileState"].startswith("enabled"),
@@ -275,7 +275,7 @@ def read_units(output: str, names: Iterable[str]) -> dict[str, Unit]:
     return units
 
 
-def verbs(unit: Unit, started: bool, newest: float) -> list[str]:
+def systemctl_commands(unit: Unit, started: bool, newest: float) -> list[str]:
     """Return the systemctl commands that a unit needs. `newest` is the latest mtime of the files that it reads."""
     if not started:
         return ["disable"] * unit.is_enabled + ["stop"] * unit.runs
@@ -313,7 +313,7 @@ class Host:
         if self._module.check_mode:
             return
         for path, after, _unused in changes:
-            put(path, after)
+            apply_state(path, after)
         for command in dict.fromkeys(then for _path, _state, then in changes if then):
             self._module.run_command(shlex.split(command), check_rc=True)
 
@@ -331,7 +331,7 @@ class Host:
 
     def reload_units(self, services: list[dict[str, Any]], paths: list[str]) -> None:
         """Reload systemd if unit files were changed by this run or by an interrupted one."""
-        found = (UNIT.fullmatch(path) for path in paths)
+        found = (UNIT_PATH_PATTERN.fullmatch(path) for path in paths)
         names = {match[1] for match in found if match} | {service["name"] for service in services}
         if any(unit.is_outdated for unit in self._units(sorted(names)).values()):
             self._systemctl("daemon-reload")
@@ -343,7 +343,7 @@ class Host:
             newest = max((self._mtime(path) for path in item["restart_for"]), default=0.0)
             if unit.runs and newest <= unit.since and item["check"] and not self._check_passes(item["check"]):
                 newest = float("inf")
-            for verb in verbs(unit, item["started"], newest):
+            for verb in systemctl_commands(unit, item["started"], newest):
                 self._systemctl(verb, item["name"])
                 if item["name"] not in self.services:
                     self.services.append(item["name"])
@@ -362,7 +362,7 @@ class Host:
     def _units(self, names: list[str]) -> dict[str, Unit]:
         if not names:
             return {}
-        show = ["systemctl", "show", "--timestamp=us+utc", f"--property={PROPERTIES}", *names]
+        show = ["systemctl", "show", "--timestamp=us+utc", f"--property={UNIT_PROPERTIES}", *names]
         return read_units(self._module.run_command(show, check_rc=True)[1], names)
 
     def _systemctl(self, *arguments: str) -> None:
@@ -377,9 +377,9 @@ def _name(find: Any, number: int) -> str:
         return str(number)
 
 
-ITEM = {"if_exists": {"type": "path"}, "when": {"type": "bool", "default": True}}
-FILE = {
-    **ITEM,
+CONDITION_OPTIONS = {"if_exists": {"type": "path"}, "when": {"type": "bool", "default": True}}
+FILE_OPTIONS = {
+    **CONDITION_OPTIONS,
     "path": {"type": "path", "required": True},
     "state": {"type": "str", "choices": ["file", "directory", "absent"], "default": "file"},
     "content": {"type": "str", "default": ""},
@@ -390,8 +390,8 @@ FILE = {
     "validate": {"type": "str"},
     "then": {"type": "str"},
 }
-SERVICE = {
-    **ITEM,
+SERVICE_OPTIONS = {
+    **CONDITION_OPTIONS,
     "name": {"type": "str", "required": True},
     "started": {"type": "bool", "default": True},
     "restart_for": {"type": "list", "elements": "path", "default": []},
@@ -403,8 +403,8 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "packages": {"type": "list", "elements": "str", "default": []},
-            "files": {"type": "list", "elements": "dict", "default": [], "options": FILE},
-            "services": {"type": "list", "elements": "dict", "default": [], "options": SERVICE},
+            "files": {"type": "list", "elements": "dict", "default": [], "options": FILE_OPTIONS},
+            "services": {"type": "list", "elements": "dict", "default": [], "options": SERVICE_OPTIONS},
         },
         supports_check_mode=True,
         no_log=True,  # or the file contents would be logged to the journal

@@ -74,9 +74,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify impo
 
 POLL_SECONDS = 0.5  # between polls
 # Exit codes of the script in the option `patch`.
-SAME = 0
-DIFFERENT = 1
-ELECTED = " dc-uuid="  # appears in the CIB once a Designated Controller (DC) is elected
+CIB_SAME_EXIT_CODE = 0
+CIB_DIFFERS_EXIT_CODE = 1
+DC_ELECTED_MARKER = " dc-uuid="  # appears in the CIB once a Designated Controller (DC) is elected
 
 
 class CommandResult(NamedTuple):
@@ -123,8 +123,8 @@ class Cluster:
 
     def wait_for_election(self) -> None:
         """Wait until the CIB names a DC. Until then, a node that joins still has its own CIB, not the cluster's."""
-        result = self._wait(["cibadmin", "--query"], lambda result: ELECTED in result.output)
-        if ELECTED not in result.output:
+        result = self._wait(["cibadmin", "--query"], lambda result: DC_ELECTED_MARKER in result.output)
+        if DC_ELECTED_MARKER not in result.output:
             self._fail(f"Pacemaker did not elect a DC within {self._timeout} s", "see crm_mon -1")
 
     def compare(self, program: str) -> str:
@@ -132,7 +132,7 @@ class Cluster:
         result = self._wait(["sh", "-c", program], _is_comparison)
         if not _is_comparison(result):
             self._fail(f"The CIB could not be compared within {self._timeout} s", _output(result))
-        return result.output if result.code == DIFFERENT else ""
+        return result.output if result.code == CIB_DIFFERS_EXIT_CODE else ""
 
     def upgrade_schema(self) -> None:
         """Upgrade the CIB to the newest schema that all nodes support.
@@ -182,7 +182,7 @@ class Cluster:
 
 def _is_comparison(result: CommandResult) -> bool:
     """Return whether the program finished. A command that fails in it may also exit with 1, but prints no patch."""
-    return result.code == SAME or (result.code == DIFFERENT and bool(result.output.strip()))
+    return result.code == CIB_SAME_EXIT_CODE or (result.code == CIB_DIFFERS_EXIT_CODE and bool(result.output.strip()))
 
 
 def _output(result: CommandResult) -> str:

@@ -39,12 +39,12 @@ from xml.etree.ElementTree import ParseError
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision
 
-PACKAGES = ["dpkg-query", "--show", "--showformat", "${db:Status-Status} ${binary:Package} ${Version}\\n"]
+LIST_PACKAGES_COMMAND = ["dpkg-query", "--show", "--showformat", "${db:Status-Status} ${binary:Package} ${Version}\\n"]
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    packages = module.run_command(PACKAGES, check_rc=True)[1].splitlines()
+    packages = module.run_command(LIST_PACKAGES_COMMAND, check_rc=True)[1].splitlines()
     cib = module.run_command(["cibadmin", "--query", "--local"], check_rc=True)[1]
     try:
         config_hash = revision((line for line in packages if line.startswith("installed ")), files(), cib)

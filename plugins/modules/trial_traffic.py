@@ -104,7 +104,7 @@ from ansible.module_utils.urls import open_url
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
 from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import run
 
-READ_SECONDS = 10
+HTTP_TIMEOUT_SECONDS = 10
 
 
 def main() -> None:
@@ -120,7 +120,7 @@ def main() -> None:
 
     def read() -> str:
         try:
-            return open_url(url, timeout=READ_SECONDS, use_proxy=False).read().decode()
+            return open_url(url, timeout=HTTP_TIMEOUT_SECONDS, use_proxy=False).read().decode()
         except (URLError, OSError):  # the client has not booted yet
             return ""
 

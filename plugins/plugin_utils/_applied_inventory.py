@@ -13,9 +13,9 @@ import json
 from collections.abc import Collection, Mapping
 from typing import Any
 
-PATH = "/etc/evernat/inventory.json"
+INVENTORY_PATH = "/etc/evernat/inventory.json"
 # These variables must match the control node's inventory, or the file describes another cluster.
-IDENTITY = ("cluster_name", "cluster_region")
+CLUSTER_ID_VARIABLES = ("cluster_name", "cluster_region")
 TEMPLATE_MARKERS = ("{{", "{%", "{#", "#jinja2:")  # ansible-core 2.18 renders any string that is not marked unsafe
 
 
@@ -26,7 +26,7 @@ class InvalidInventory(ValueError):
 def variables(content: bytes, host: str, accepted: Collection[str], expected: Mapping[str, Any]) -> dict[str, Any]:
     """Return the accepted variables of a host, and ignore all others.
 
-    expected: the values of IDENTITY in the control node's inventory.
+    expected: the values of CLUSTER_ID_VARIABLES in the control node's inventory.
     """
     try:
         inventory_group = json.loads(content)["evernat_hosts"]
@@ -40,7 +40,7 @@ def variables(content: bytes, host: str, accepted: Collection[str], expected: Ma
             f"has a Jinja template in {', '.join(templates)}. Templates from an instance are never rendered on the"
             " control node: use a plain value in the module's settings."
         )
-    for name in IDENTITY:
+    for name in CLUSTER_ID_VARIABLES:
         if kept.get(name) != expected.get(name):
             raise InvalidInventory(
                 f"has {name} {kept.get(name)!r}, but your inventory has {expected.get(name)!r}. Create your inventory"

@@ -26,14 +26,14 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils import _credentials
 
-Result = TypeVar("Answer")
-MAX_SECONDS = 24 * 3600.0  # effectively unlimited: each call has its own deadline
-QUERY_SECONDS = 60.0  # default timeout of AwsAction.request()
+Result = TypeVar("Result")
+OVERALL_TIMEOUT_SECONDS = 24 * 3600.0  # effectively unlimited: each call has its own deadline
+REQUEST_TIMEOUT_SECONDS = 60.0  # default timeout of AwsAction.request()
 FALLBACK_REGION = "us-east-1"  # lets STS check the credentials even if no region is set
-NO_BOTO3 = f"Ansible's Python has no boto3. Install it there: {sys.executable} -m pip install boto3"
+NO_BOTO3_MESSAGE = f"Ansible's Python has no boto3. Install it there: {sys.executable} -m pip install boto3"
 # Run in a subprocess on macOS, where a forked process cannot read the system's proxy settings.
 PROXIES_SCRIPT = "import json, urllib.request; print(json.dumps(urllib.request.getproxies()))"
-PROXIES_SECONDS = 10.0
+PROXIES_TIMEOUT_SECONDS = 10.0
 
 
 class Clients(AWSPluginBase):
@@ -80,7 +80,7 @@ class AwsAction(ActionBase):
         return self._apis
 
     def request(
-        self, region: str, query: Callable[[Mapping[str, Any]], Result], seconds: float = QUERY_SECONDS
+        self, region: str, query: Callable[[Mapping[str, Any]], Result], seconds: float = REQUEST_TIMEOUT_SECONDS
     ) -> Result:
         """Return the result of `query`, called with clients that time out after `seconds`. Raise NoPair or Refused."""
         try:
@@ -103,8 +103,8 @@ def connect(options: Mapping[str, Any]) -> dict[str, Api]:
     try:
         clients.require_aws_sdk()
     except AnsibleBotocoreError as error:
-        raise Refused(NO_BOTO3) from error
-    return services(clients, MAX_SECONDS)
+        raise Refused(NO_BOTO3_MESSAGE) from error
+    return services(clients, OVERALL_TIMEOUT_SECONDS)
 
 
 def _detach_terminal() -> None:
@@ -121,6 +121,8 @@ def _export_system_proxies() -> None:
     """
     if sys.platform == "darwin" and not urllib.request.getproxies_environment():
         command = [sys.executable, "-c", PROXIES_SCRIPT]
-        output = subprocess.run(command, capture_output=True, text=True, timeout=PROXIES_SECONDS, check=False).stdout
+        output = subprocess.run(
+            command, capture_output=True, text=True, timeout=PROXIES_TIMEOUT_SECONDS, check=False
+        ).stdout
         found = {f"{kind}_proxy": url for kind, url in json.loads(output or "{}").items()}
         os.environ.update(found or {"no_proxy": "*"})

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DETOUR_NET
+from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DETOUR_IP_PREFIX
 
 Settings = Mapping[str, Any]
 
@@ -68,7 +68,7 @@ def _node_ids(nodes: Sequence[Settings]) -> list[int]:
 
 def _second_addresses(nodes: Sequence[Settings]) -> list[str]:
     given = [node["second_address"] for node in nodes if node.get("second_address")]
-    return given or [f"{DETOUR_NET}{node_id}" for node_id in _node_ids(nodes) if len(nodes) > 2]
+    return given or [f"{DETOUR_IP_PREFIX}{node_id}" for node_id in _node_ids(nodes) if len(nodes) > 2]
 
 
 def _dry_runs(resources: list[dict[str, Any]], host: str) -> list[dict[str, Any]]:

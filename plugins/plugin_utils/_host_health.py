@@ -14,15 +14,20 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import Answer, faults, parse_status, serves
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import (
+    CommandResult,
+    fatal_troubles,
+    is_active_node,
+    parse_status,
+)
 
-HOST_LOST = "host-lost"  # a trouble kind that the affected node may be unable to report itself
-TRACE_SKIPPED = 3  # `evernat trace` could not test, or an earlier release lacks the subcommand
+HOST_LOST_KIND = "host-lost"  # a trouble kind that the affected node may be unable to report itself
+TRACE_SKIPPED_EXIT_CODE = 3  # `evernat trace` could not test, or an earlier release lacks the subcommand
 # Problems of a Terraform cluster's nodes in applying a new configuration. They are only warnings, because the run that
 # fixes them includes a verification.
-ROLLOUT_TROUBLES = ("change-failed", "not-syncing")
+ROLLOUT_KINDS = ("change-failed", "not-syncing")
 # How to restore a missing file, by the tool that manages the cluster (cluster_managed_by).
-RESTORE = {
+RESTORE_HINTS = {
     "site": "Run the playbook site to restore it.",
     "configure": "Run the playbook configure to restore it.",
     "terraform": "Terminate this instance while it is a standby: its Auto Scaling group replaces it.",
@@ -51,13 +56,15 @@ def dry_run_command(agent: Mapping[str, Any], ocf: str) -> dict[str, Any]:
     return {"argv": argv, "environment": {**parameter_env, **pacemaker_env}}
 
 
-def evaluate(questions: Mapping[str, Any], answers: Mapping[str, Answer], others: Collection[str]) -> Verdict:
+def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult], others: Collection[str]) -> Verdict:
     """Evaluate all checks. Skip the problems of `others`, the nodes that report their own in more detail."""
     verdict, pair = Verdict(), parse_status(answers.get("status", {}))
-    for trouble in faults(pair):
-        if trouble["kind"] not in ROLLOUT_TROUBLES and (trouble["host"] not in others or trouble["kind"] == HOST_LOST):
+    for trouble in fatal_troubles(pair):
+        if trouble["kind"] not in ROLLOUT_KINDS and (
+            trouble["host"] not in others or trouble["kind"] == HOST_LOST_KIND
+        ):
             verdict.findings.append(_with_fix(trouble))
-    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in ROLLOUT_TROUBLES]
+    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in ROLLOUT_KINDS]
     results = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
     for has_passed, success, trouble in results:
         (verdict.passed if has_passed else verdict.findings).append(success if has_passed else trouble)
@@ -72,7 +79,9 @@ def _with_fix(trouble: Mapping[str, Any]) -> str:
 CheckResults = Iterator[tuple[bool, str, str]]  # whether the check passed, its success message, its failure message
 
 
-def _status(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> CheckResults:
+def _status(
+    questions: Mapping[str, Any], answers: Mapping[str, CommandResult], pair: Mapping[str, Any]
+) -> CheckResults:
     if "status" in answers:
         unknown = f"`evernat status` could not read the cluster state. {answers['status']['stderr']}"
         yield len(pair.get("hosts") or ()) > 1, _node_role(pair, questions["host"]), unknown
@@ -87,7 +96,7 @@ def _node_role(pair: Mapping[str, Any], host: str) -> str:
     return "is active." if holder == host else f"is the standby for {holder}."
 
 
-def _agents(questions: Mapping[str, Any], answers: Mapping[str, Answer]) -> CheckResults:
+def _agents(questions: Mapping[str, Any], answers: Mapping[str, CommandResult]) -> CheckResults:
     """Evaluate the agents' dry runs. With several egress IPs, report only the first failure."""
     for what, operation in (("move", "attach and detach the ENI"), ("check", "check the ENI in EC2")):
         dry_runs = [answers[agent["instance"]] for agent in questions.get("agents", ()) if agent["what"] == what]
@@ -102,18 +111,20 @@ def _agents(questions: Mapping[str, Any], answers: Mapping[str, Answer]) -> Chec
             )
 
 
-def _others(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> CheckResults:
+def _others(
+    questions: Mapping[str, Any], answers: Mapping[str, CommandResult], pair: Mapping[str, Any]
+) -> CheckResults:
     if "fencing" in answers:
         trouble = "is not permitted or not able to fence the other node, so a failover from it would never finish"
         yield answers["fencing"]["rc"] == 0, "may fence the other node.", f"{trouble}: {_output(answers['fencing'])}"
     if "data_path" in answers:
         answer = answers["data_path"]
-        lost = f"{answer['stderr']}. {RESTORE[questions.get('managed_by', 'site')]}"
+        lost = f"{answer['stderr']}. {RESTORE_HINTS[questions.get('managed_by', 'site')]}"
         details = "; ".join(answer["stdout"].splitlines()) or (lost if answer["rc"] == 127 else answer["stderr"])
         yield answer["rc"] == 0, "rules, routes and sysctl settings match their files.", f"the data path: {details}"
     traced = _traced(answers)
     # Avoid a duplicate if `evernat status` already reports the forwarding failure.
-    if traced and "not-forwarding" not in [each["kind"] for each in faults(pair)]:
+    if traced and "not-forwarding" not in [each["kind"] for each in fatal_troubles(pair)]:
         blocked = [each for each in traced if not each["passes"]]
         texts, remedies = ("; ".join(dict.fromkeys(each[key] for each in blocked)) for key in ("text", "remedy"))
         yield not blocked, "forwards client traffic in both directions.", f"{texts}. Fix: {remedies}."
@@ -127,18 +138,20 @@ def _others(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: M
         )
 
 
-def _traced(answers: Mapping[str, Answer]) -> list[dict[str, Any]]:
+def _traced(answers: Mapping[str, CommandResult]) -> list[dict[str, Any]]:
     """Return the result of `evernat trace`, a simulated client connection, for each egress IP on this node."""
     output = answers.get("clients", {}).get("stdout", "")
     return list(json.loads(output)) if output.startswith("[") else []
 
 
-def _unverified(questions: Mapping[str, Any], answers: Mapping[str, Answer], pair: Mapping[str, Any]) -> Iterator[str]:
+def _unverified(
+    questions: Mapping[str, Any], answers: Mapping[str, CommandResult], pair: Mapping[str, Any]
+) -> Iterator[str]:
     clients = answers.get("clients", {})
-    if clients.get("rc") == TRACE_SKIPPED:
+    if clients.get("rc") == TRACE_SKIPPED_EXIT_CODE:
         why = next(iter(clients["stderr"].splitlines()), "")
         yield f"whether this node forwards client traffic was NOT verified: {why}"
-    if "status" in answers and not questions.get("egress") and serves(pair, questions["host"]):
+    if "status" in answers and not questions.get("egress") and is_active_node(pair, questions["host"]):
         yield "verify_egress_url is empty: whether the internet sees the Elastic IP was NOT verified."
 
 
@@ -159,5 +172,5 @@ def _login(host: Mapping[str, Any]) -> str:
     return f"ssh {f'-p {port} ' if port != 22 else ''}{host.get('ansible_user', 'admin')}@{host.get('ansible_host')}"
 
 
-def _output(answer: Answer) -> str:
+def _output(answer: CommandResult) -> str:
     return str(answer["stderr"] or answer["stdout"])

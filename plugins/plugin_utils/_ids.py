@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-KINDS = {
+TYPES_BY_PREFIX = {
     "acl": "a network ACL",
     "ami": "an AMI",
     "eipalloc": "an Elastic IP",
@@ -20,17 +20,17 @@ KINDS = {
     "subnet": "a subnet",
     "vpc": "a VPC",
 }
-ID = rf"(?:{'|'.join(KINDS)})-(?:[0-9a-f]{{17}}|[0-9a-f]{{8}})"
+ID = rf"(?:{'|'.join(TYPES_BY_PREFIX)})-(?:[0-9a-f]{{17}}|[0-9a-f]{{8}})"
 # An ID, alone, in an ARN, or followed by its name as in the AWS console.
-COPIED = re.compile(rf"(?:arn:\S+/)?({ID})(?:\s*[\s(|/].*)?", re.IGNORECASE)
+PASTED_ID_PATTERN = re.compile(rf"(?:arn:\S+/)?({ID})(?:\s*[\s(|/].*)?", re.IGNORECASE)
 # Whitespace, and the invisible characters in text copied from a web page.
-INVISIBLE = re.compile(r"[\s\u200b-\u200f\u2060\ufeff]+")
+INVISIBLE_PATTERN = re.compile(r"[\s\u200b-\u200f\u2060\ufeff]+")
 
 
 def normalize(text: str) -> str:
     """Extract the ID in its canonical form. Return the trimmed text if it contains no ID."""
-    visible = re.sub(INVISIBLE, " ", text).strip()
-    match = COPIED.fullmatch(visible) or COPIED.fullmatch(visible.replace(" ", ""))
+    visible = re.sub(INVISIBLE_PATTERN, " ", text).strip()
+    match = PASTED_ID_PATTERN.fullmatch(visible) or PASTED_ID_PATTERN.fullmatch(visible.replace(" ", ""))
     return match[1].lower() if match else visible
 
 
@@ -38,6 +38,10 @@ def problem(name: str, text: str, kind: str) -> str:
     """Return an error message if the variable `name` does not hold an ID of this kind, or an empty string."""
     if text.startswith(f"{kind}-"):
         return ""
-    actual_type = KINDS[text.partition("-")[0]] if re.fullmatch(ID, text) else ""
-    reason = f": that is {actual_type}, not {KINDS[kind]}" if actual_type else f", which is not the ID of {KINDS[kind]}"
+    actual_type = TYPES_BY_PREFIX[text.partition("-")[0]] if re.fullmatch(ID, text) else ""
+    reason = (
+        f": that is {actual_type}, not {TYPES_BY_PREFIX[kind]}"
+        if actual_type
+        else f", which is not the ID of {TYPES_BY_PREFIX[kind]}"
+    )
     return f"{name} is {text}{reason}. Expected an ID like {kind}-0123456789abcdef0."

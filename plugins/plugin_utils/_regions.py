@@ -36,7 +36,7 @@ def known_regions() -> dict[str, str]:
         return {}
 
 
-def chosen(region: str) -> tuple[str, str]:
+def effective_region(region: str) -> tuple[str, str]:
     """Return the source and the name of the region that boto3 will use. `region` is the role's setting, if any."""
     if region:
         return "provision_region", region
@@ -69,7 +69,7 @@ def nearest(text: str, regions: Mapping[str, str]) -> str:
 
 def validate(region: str) -> tuple[str | None, str]:
     """Return the region and an empty string, or for an unknown region its closest match (or None) and an error."""
-    name, text = chosen(region)
+    name, text = effective_region(region)
     regions = known_regions()
     message = problem(name, text, regions, has_endpoint)
     return (nearest(text, regions) or None) if message else region, message

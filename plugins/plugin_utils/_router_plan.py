@@ -16,11 +16,11 @@ Settings = Mapping[str, Any]
 NODE_IDS = range(1, 33)  # the valid values of node_id in cluster_nodes
 # A tunnel carries client packets to the node that is active for them. It is VXLAN between the primary addresses,
 # because Availability Zones share no subnet. A node's ID is the last byte of its IP and MAC address in the tunnel.
-TUNNEL_NET = "169.254.69."
-TUNNEL_MAC = "02:45:00:00:00:%02x"
+TUNNEL_IP_PREFIX = "169.254.69."
+TUNNEL_MAC_FORMAT = "02:45:00:00:00:%02x"
 # Two nodes may lose contact while both still reach the others. Corosync's second link therefore takes a detour through
 # a third node, which forwards the packets directly.
-DETOUR_NET = "169.254.70."
+DETOUR_IP_PREFIX = "169.254.70."
 
 
 def plan(settings: Settings) -> dict[str, Any]:
@@ -42,7 +42,12 @@ def plan(settings: Settings) -> dict[str, Any]:
     hosts = settings["hosts"] or sorted([settings["sync_address"], settings["sync_peer"]])
     node_ids = dict(zip(hosts, settings.get("node_ids") or range(1, len(hosts) + 1)))
     node_id = node_ids[settings["sync_address"]]
-    tunnel = {"mac": TUNNEL_MAC % node_id, "mac_format": TUNNEL_MAC, "net": TUNNEL_NET, "detour_net": DETOUR_NET}
+    tunnel = {
+        "mac": TUNNEL_MAC_FORMAT % node_id,
+        "mac_format": TUNNEL_MAC_FORMAT,
+        "net": TUNNEL_IP_PREFIX,
+        "detour_net": DETOUR_IP_PREFIX,
+    }
     services = settings["services"] or [{"client_cidrs": settings["client_cidrs"], "address": settings["eni_ip"]}]
     routing = {
         # Only nftables can rewrite addresses statelessly, outside connection tracking.
@@ -83,7 +88,7 @@ def _routing_rules(settings: Settings, routing: Settings) -> list[tuple[int, str
     for neighbour in routing["neighbours"]:
         rules += [(first + 2, f"fwmark {_fwmark(service)}", neighbour["table"]) for service in neighbour["services"]]
     if routing["detours"]:
-        rules.append((first, f"from {DETOUR_NET}{routing['node_id']}", _detour_table(settings)))
+        rules.append((first, f"from {DETOUR_IP_PREFIX}{routing['node_id']}", _detour_table(settings)))
     return rules
 
 
@@ -115,7 +120,7 @@ def _neighbour(
         "daemon": "conntrackd" if link == 1 else f"conntrackd-{link}",
         "port": settings["sync_port"] + first.get("port_offset", 0),
         "table": settings["table"] + link,
-        "gateway": f"{TUNNEL_NET}{node_ids[address]}",
+        "gateway": f"{TUNNEL_IP_PREFIX}{node_ids[address]}",
     }
 
 
@@ -125,6 +130,6 @@ def _detours(table: int, own: int, node_ids: Sequence[int]) -> list[tuple[int | 
         if other != own:
             between = [each for each in node_ids if each not in (own, other)]
             relay = between[(own + other) % len(between)]
-            routes.append(("main", f"{DETOUR_NET}{other}", f"{TUNNEL_NET}{other}"))
-            routes.append((table, f"{DETOUR_NET}{other}", f"{TUNNEL_NET}{relay}"))
+            routes.append(("main", f"{DETOUR_IP_PREFIX}{other}", f"{TUNNEL_IP_PREFIX}{other}"))
+            routes.append((table, f"{DETOUR_IP_PREFIX}{other}", f"{TUNNEL_IP_PREFIX}{relay}"))
     return routes

@@ -25,30 +25,30 @@ AUTHKEY_LENGTH = 256  # characters in Corosync's shared key
 MIN_TOKEN_MS = MIN_CONSENSUS_MS = 200
 SAFE_TOKEN_MS = 1000  # from this token timeout up, Corosync derives a stable link heartbeat
 LINK_CHECK_MS = 200  # the interval at which Corosync checks a link
-DAY = 86400
+DAY_SECONDS = 86400
 # Inclusive limits for the `cluster` role. The resource agents enforce the same limits, but only on the nodes.
-RANGES = {
+VALID_RANGES = {
     "device_index": (1, 31),
     "detach_grace": (0, 600),
     "holddown": (0, 3600),
-    "home_after": (0, DAY),  # delay before a failback
-    "path_holddown": (0, DAY),
+    "home_after": (0, DAY_SECONDS),  # delay before a failback
+    "path_holddown": (0, DAY_SECONDS),
     "route_table": (1, 2**31 - 1),
     "rule_priority": (1, 32765),
 }
 MAC = re.compile(r"([0-9a-fA-F]{2}:){5}[0-9a-fA-F]{2}\Z")
-INSTANCE = re.compile(r"i-[0-9a-f]{8,17}\Z")
-TARGET = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*:[1-9][0-9]{0,4}\Z")
+INSTANCE_ID_PATTERN = re.compile(r"i-[0-9a-f]{8,17}\Z")
+HOST_PORT_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*:[1-9][0-9]{0,4}\Z")
 URL = re.compile(r"https?://[^\s/]+.*\Z", re.IGNORECASE)
 # A URL whose requests leave the node unencrypted.
-CLEAR_TEXT = re.compile(r"http://(?!(localhost|127(\.[0-9]+){3}|\[::1\])([:/]|\Z))", re.IGNORECASE)
+CLEAR_TEXT_URL_PATTERN = re.compile(r"http://(?!(localhost|127(\.[0-9]+){3}|\[::1\])([:/]|\Z))", re.IGNORECASE)
 # Free text, except for characters that are unsafe in corosync.conf or on a command line.
-CLUSTER_NAME = re.compile(r"[^\s\x00-\x1f'\"$`{}\\#][^\x00-\x1f'\"$`{}\\]*\Z")
+CLUSTER_NAME_PATTERN = re.compile(r"[^\s\x00-\x1f'\"$`{}\\#][^\x00-\x1f'\"$`{}\\]*\Z")
 # Linux routing table numbers.
 DEFAULT_TABLE = 100
 RESERVED_TABLES = (253, 254, 255)
-NAMESPACE = re.compile(r"(?!AWS/)[A-Za-z0-9_./#-][A-Za-z0-9_./#:-]{0,254}\Z")
-TOPIC = re.compile(r"arn:[a-z-]+:sns:[a-z0-9-]+:[0-9]{12}:[A-Za-z0-9_.-]+\Z")
+CLOUDWATCH_NAMESPACE_PATTERN = re.compile(r"(?!AWS/)[A-Za-z0-9_./#-][A-Za-z0-9_./#:-]{0,254}\Z")
+SNS_TOPIC_PATTERN = re.compile(r"arn:[a-z-]+:sns:[a-z0-9-]+:[0-9]{12}:[A-Za-z0-9_.-]+\Z")
 
 
 def check_without_host(role: str, settings: Settings) -> list[str]:
@@ -123,7 +123,7 @@ def check_across_roles(settings: Mapping[str, Settings]) -> Iterable[str]:
 
 def monitoring_warnings(settings: Settings) -> list[str]:
     """Warn about a token sent in clear text. It is not an error, so clusters of earlier releases keep working."""
-    if settings.get("webhook_token") and CLEAR_TEXT.match((settings.get("webhook") or "").strip()):
+    if settings.get("webhook_token") and CLEAR_TEXT_URL_PATTERN.match((settings.get("webhook") or "").strip()):
         return [
             "monitoring_webhook begins with http://, so anyone on the network path can read monitoring_webhook_token."
             " Use https://, or leave the token out."
@@ -136,9 +136,9 @@ def check_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) ->
     webhook = settings["webhook"].strip()  # often a secret, so never include it in a message
     if webhook and not URL.match(webhook):
         problems.append("monitoring_webhook is not a URL: it must begin with https://.")
-    if settings["topic_arn"] and not TOPIC.match(settings["topic_arn"]):
+    if settings["topic_arn"] and not SNS_TOPIC_PATTERN.match(settings["topic_arn"]):
         problems.append(f"monitoring_topic_arn: {settings['topic_arn']} is not the ARN of an SNS topic.")
-    if settings["cloudwatch_namespace"] and not NAMESPACE.match(settings["cloudwatch_namespace"]):
+    if settings["cloudwatch_namespace"] and not CLOUDWATCH_NAMESPACE_PATTERN.match(settings["cloudwatch_namespace"]):
         problems.append(
             f"monitoring_cloudwatch_namespace: {settings['cloudwatch_namespace']} is not valid. It must have"
             " up to 255 letters, digits and ._/#-, and must not begin with AWS/."
@@ -154,7 +154,7 @@ def check_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) ->
 def check_cluster(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
     """Check the `cluster` role. The nodes are checked only if they are defined, which is after provisioning."""
     problems = [*_authkey(settings["authkey"]), *_timers(settings), *_resource_settings(settings)]
-    if not CLUSTER_NAME.match(settings.get("name", "nat")):
+    if not CLUSTER_NAME_PATTERN.match(settings.get("name", "nat")):
         problems.append(
             f"cluster_name is {settings['name']}: it must be one line, without quotes, braces and"
             " the characters # $ ` \\ in it."
@@ -207,12 +207,12 @@ def _timers(settings: Settings) -> Iterable[str]:
 
 def _resource_settings(settings: Settings) -> Iterable[str]:
     check = settings["check_interval"]
-    invalid = [target for target in settings["path_targets"] if not TARGET.match(target)]
-    if check != 0 and not 10 <= check <= DAY:
-        yield f"cluster_check_interval is {check}: it must be 0 (never), or from 10 s to a day ({DAY})."
+    invalid = [target for target in settings["path_targets"] if not HOST_PORT_PATTERN.match(target)]
+    if check != 0 and not 10 <= check <= DAY_SECONDS:
+        yield f"cluster_check_interval is {check}: it must be 0 (never), or from 10 s to a day ({DAY_SECONDS})."
     if invalid:
         yield f"cluster_path_targets: each must be NAME:PORT, and {', '.join(invalid)} is not."
-    for name, (minimum, maximum) in RANGES.items():
+    for name, (minimum, maximum) in VALID_RANGES.items():
         if not minimum <= settings.get(name, minimum) <= maximum:
             yield f"cluster_{name} is {settings[name]}: it must be from {minimum} to {maximum}."
     if settings["stickiness"] <= 0:
@@ -266,7 +266,11 @@ def _nodes(settings: Settings, host: str, own_addresses: list[str]) -> Iterable[
     if not cidr_problem(subnet):
         yield address_problem(settings["eni_ip"], subnet)
     ids = [node.get("instance_id") or "" for node in nodes]
-    if settings["fencing"] != "none" and not is_ring and len({each for each in ids if INSTANCE.match(each)}) != 2:
+    if (
+        settings["fencing"] != "none"
+        and not is_ring
+        and len({each for each in ids if INSTANCE_ID_PATTERN.match(each)}) != 2
+    ):
         yield (
             f"cluster_fencing is {settings['fencing']}, so both of cluster_nodes need an instance_id (i-...) of their"
             f" own, and they have {' and '.join(each or 'none' for each in ids)}. The role provision sets it."

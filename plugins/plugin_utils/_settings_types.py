@@ -18,12 +18,12 @@ from typing import Any
 import yaml
 from ansible.module_utils.parsing.convert_bool import boolean
 
-Option = Mapping[str, Any]
+OptionSpec = Mapping[str, Any]
 
 # Split a string into list items. No valid item of the roles' lists contains these characters.
-SEPARATORS = re.compile(r"[\s,;]+")
+LIST_SEPARATORS = re.compile(r"[\s,;]+")
 # An INI inventory includes a trailing comment in the value.
-COMMENT = re.compile(r"\s+#\s.*$")
+TRAILING_COMMENT = re.compile(r"\s+#\s.*$")
 # Invisible characters and typographic quotes around text pasted from a web page or a word processor.
 PASTED_CHARACTERS = "\u200b\u200c\u200d\u2060\ufeff\u201c\u201d\u201e\u2018\u2019\u201a"
 
@@ -41,7 +41,7 @@ class InvalidValue(Exception):
         self.valid_part = valid_part
 
 
-def convert_all(given: Mapping[str, Any], options: Mapping[str, Option]) -> tuple[dict[str, Any], list[str]]:
+def convert_all(given: Mapping[str, Any], options: Mapping[str, OptionSpec]) -> tuple[dict[str, Any], list[str]]:
     """Return the converted values of the `given` options, and a message for each invalid one."""
     values: dict[str, Any] = {}
     problems: list[str] = []
@@ -55,7 +55,7 @@ def convert_all(given: Mapping[str, Any], options: Mapping[str, Option]) -> tupl
     return values, problems
 
 
-def fallback_value(value: Any, option: Option) -> Any:
+def fallback_value(value: Any, option: OptionSpec) -> Any:
     """Return the usable part of a value, or else the option's default, or else the empty value of its type."""
     try:
         return convert(value, option)
@@ -64,13 +64,13 @@ def fallback_value(value: Any, option: Option) -> Any:
         return error.valid_part if error.valid_part is not None else option.get("default", EMPTY_VALUES[kind])
 
 
-def convert(value: Any, option: Option) -> Any:
+def convert(value: Any, option: OptionSpec) -> Any:
     """Convert a value to the option's type. An empty value becomes the default, and secrets are left unchanged."""
     kind = option.get("type", "str")
     if isinstance(value, str) and option.get("no_log"):
         return value
     if isinstance(value, str) and "\n" not in value.strip() and kind != "dict":
-        value = COMMENT.sub("", value)
+        value = TRAILING_COMMENT.sub("", value)
     may_be_empty = kind == "str" and "choices" not in option
     if value is None or (isinstance(value, str) and not value.strip() and not may_be_empty):
         if "default" not in option:
@@ -85,7 +85,7 @@ def _plain(value: Any) -> Any:
     return value if isinstance(value, known) else str(value)
 
 
-def _text(value: Any, option: Option) -> str:
+def _text(value: Any, option: OptionSpec) -> str:
     if isinstance(value, bool) and "choices" not in option:
         raise InvalidValue(
             f" is {value}, because YAML reads yes, no, on and off as true or false. Put the text in quotes."
@@ -120,7 +120,7 @@ def _choice(text: str, choices: Iterable[str]) -> str:
     return found
 
 
-def _number(value: Any, option: Option) -> int:
+def _number(value: Any, option: OptionSpec) -> int:
     if isinstance(value, float) and value.is_integer():
         return int(value)
     for base in (0, 10):  # 0x45, and 007
@@ -133,7 +133,7 @@ def _number(value: Any, option: Option) -> int:
     raise InvalidValue(f" is {_describe(value)}: it must be a whole number, without a unit.")
 
 
-def _boolean(value: Any, option: Option) -> bool:
+def _boolean(value: Any, option: OptionSpec) -> bool:
     found = _parse_boolean(value)
     if found is None:
         raise InvalidValue(f" is {_describe(value)}: it must be true or false.")
@@ -147,14 +147,14 @@ def _parse_boolean(value: Any) -> bool | None:
         return None
 
 
-def _list(value: Any, option: Option) -> list[Any]:
+def _list(value: Any, option: OptionSpec) -> list[Any]:
     element = {"type": option.get("elements", "str")}
     element.update({key: option[key] for key in ("options", "choices") if key in option})
     if isinstance(value, str):
         value = (
             _flow(value)
             if value.lstrip()[:1] in ("[", "{")
-            else [word.strip("'\"") for word in SEPARATORS.split(value)]
+            else [word.strip("'\"") for word in LIST_SEPARATORS.split(value)]
         )
     if isinstance(value, Mapping) and element["type"] != "dict":
         raise InvalidValue(" is a dictionary, and must be a list.")
@@ -174,7 +174,7 @@ def _list(value: Any, option: Option) -> list[Any]:
     return values
 
 
-def _dictionary(value: Any, option: Option) -> dict[str, Any]:
+def _dictionary(value: Any, option: OptionSpec) -> dict[str, Any]:
     suboptions = option.get("options", {})
     if isinstance(value, str):
         value = _flow(value) if value.lstrip().startswith("{") else _pairs(value, suboptions)
@@ -219,7 +219,7 @@ def _tags(value: Any) -> Any:
     return {key: each for entry in entries for key, each in entry.items()}
 
 
-def _suboption(key: str, value: Any, suboptions: Mapping[str, Option]) -> tuple[str, Any]:
+def _suboption(key: str, value: Any, suboptions: Mapping[str, OptionSpec]) -> tuple[str, Any]:
     """Normalize a suboption's key. Also split `key:value`, which YAML reads as one key without a space."""
     first, colon, rest = key.partition(":")
     if value is None and colon and first.strip() in suboptions:
@@ -228,7 +228,7 @@ def _suboption(key: str, value: Any, suboptions: Mapping[str, Option]) -> tuple[
     return (normalized if normalized in suboptions else key), value
 
 
-def _pairs(text: str, suboptions: Mapping[str, Option]) -> dict[str, str]:
+def _pairs(text: str, suboptions: Mapping[str, OptionSpec]) -> dict[str, str]:
     """Parse `a=1,b=2`. A bare value sets the only required key, such as `name` in provision_hosts."""
     needed = [key for key, part in suboptions.items() if part.get("required")]
     if "=" not in text and len(needed) == 1:
@@ -255,7 +255,7 @@ def _describe(value: Any) -> str:
     return "a dictionary" if isinstance(value, Mapping) else str(value)
 
 
-_CONVERTERS: dict[str, Callable[[Any, Option], Any]] = {
+_CONVERTERS: dict[str, Callable[[Any, OptionSpec], Any]] = {
     "str": _text,
     "int": _number,
     "bool": _boolean,

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
-    Raw,
+    AwsObject,
     default_route,
     internet_route_problem,
     table_of,
@@ -71,7 +71,7 @@ def _range_problem(network: ipaddress.IPv4Network, within: str, apart_from: Iter
 
 
 def cidrs_behind(
-    subnets: Iterable[Mapping[str, Any]], route_tables: Sequence[Raw], table_ids: Iterable[str]
+    subnets: Iterable[Mapping[str, Any]], route_tables: Sequence[AwsObject], table_ids: Iterable[str]
 ) -> list[str]:
     """Return the CIDRs of the subnets that use one of the tables in `table_ids`."""
     vpcs = {table.get("vpc_id") for table in route_tables}
@@ -87,7 +87,7 @@ def cidrs_behind(
 
 def client_subnet_problem(
     subnet: Mapping[str, Any],
-    route_tables: Sequence[Raw],
+    route_tables: Sequence[AwsObject],
     client_table_ids: Iterable[str],
     client_cidrs: Iterable[str],
 ) -> str:
@@ -122,7 +122,7 @@ def _without(network: Network, cidr: Network) -> Iterable[Network]:
 
 
 def default_route_problem(
-    table: Raw, interface_id: str = "", pairs_interfaces: Iterable[Mapping[str, Any]] = ()
+    table: AwsObject, interface_id: str = "", pairs_interfaces: Iterable[Mapping[str, Any]] = ()
 ) -> str:
     """Return an error message if the table's default route has a live target other than `interface_id`, or ''."""
     route = default_route(table["routes"])
@@ -134,7 +134,9 @@ def default_route_problem(
     return f"Route table {table['id']} sends 0.0.0.0/0 to {target(route) or 'another target'}{whose}."
 
 
-def public_subnet_problem(subnet_id: str, route_tables: Sequence[Raw], client_table_ids: Iterable[str] = ()) -> str:
+def public_subnet_problem(
+    subnet_id: str, route_tables: Sequence[AwsObject], client_table_ids: Iterable[str] = ()
+) -> str:
     """Return an error message if a NAT instance in this subnet could not reach the internet, or ''."""
     table = table_of(subnet_id, route_tables)
     if not table:

@@ -16,11 +16,11 @@ from ansible_collections.evernat.aws.plugins.module_utils._traffic.timeline impo
 
 # The failover phases that wait for EC2: first for a floating ENI, then for an Elastic IP and its routes.
 EC2_PHASES = ("describe", "detach", "attach", "link", "disassociate", "associate", "routes")
-OTHER_AZ = "other zone"  # labels the clients in an AZ that the fault should not affect
+OTHER_AZ_LABEL = "other zone"  # labels the clients in an AZ that the fault should not affect
 READ_LAG_HEADER = ("changed in EC2", "n", "shown after, at the longest", "oldest answer after a newer one")
 FAULTS_HEADER = ("fault", "n", "median", "worst", "EC2's part", "connections alive", "longest pause", "address seen")
-UNEXPLAINED = "The cluster reports no problem. Check the journal on its nodes: journalctl -t 'eni(eni)'."
-DEVELOPERS = "For the developers of evernat.aws:"
+NO_CAUSE_HINT = "The cluster reports no problem. Check the journal on its nodes: journalctl -t 'eni(eni)'."
+DIAGNOSTICS_HEADING = "For the developers of evernat.aws:"
 LEAD_SECONDS, TAIL_SECONDS = 1.0, 1.0  # the chart's margins before and after the outage
 
 Run = Mapping[str, Any]
@@ -33,16 +33,16 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
     multi-AZ cluster, it also has the client's preferred node and Elastic IP, and whether the fault hit another node.
     pair: the cluster's name, Elastic IPs and known problems, and EC2's timings, probe results and read lag.
     """
-    runs_by_fault = {row_of(run): [each for each in runs if row_of(each) == row_of(run)] for run in runs}
+    runs_by_fault = {row_label(run): [each for each in runs if row_label(each) == row_label(run)] for run in runs}
     summaries = {fault: summary(group) for fault, group in runs_by_fault.items()}
-    failures = [line for run in runs for line in harm_of(run, pair["elastic_ips"])]
+    failures = [line for run in runs for line in client_failures(run, pair["elastic_ips"])]
     lines = table([FAULTS_HEADER, *(row(fault, each) for fault, each in summaries.items())])
     if failures:
         lines += ["", "What went wrong:", *(f"  {line}" for line in failures)]
-        lines += ["What to do:", *(f"  {cause}" for cause in pair["causes"] or [UNEXPLAINED])]
-    lines += ["", DEVELOPERS, *ec2_lines(pair["ec2"])]
+        lines += ["What to do:", *(f"  {cause}" for cause in pair["causes"] or [NO_CAUSE_HINT])]
+    lines += ["", DIAGNOSTICS_HEADING, *ec2_lines(pair["ec2"])]
     if pair.get("ages"):
-        lines += ["", *table([READ_LAG_HEADER, *map(age_row, pair["ages"])])]
+        lines += ["", *table([READ_LAG_HEADER, *map(read_lag_row, pair["ages"])])]
     lines += ["", "What EC2 does:", *(f"  {each['question']} {each['seen']}" for each in pair["answers"])]
     return {
         "lines": lines,
@@ -52,9 +52,9 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def row_of(run: Run) -> str:
+def row_label(run: Run) -> str:
     """Return the label of the table row that a run is grouped into."""
-    return f"{run['fault']}, {OTHER_AZ}" if run.get("is_other") else str(run["fault"])
+    return f"{run['fault']}, {OTHER_AZ_LABEL}" if run.get("is_other") else str(run["fault"])
 
 
 def summary(runs: Sequence[Run]) -> dict[str, Any]:
@@ -94,9 +94,12 @@ def row(fault: str, figures: Mapping[str, Any]) -> tuple[str, ...]:
     )
 
 
-def harm_of(run: Run, elastic_ips: Sequence[str]) -> list[str]:
+def client_failures(run: Run, elastic_ips: Sequence[str]) -> list[str]:
     """Return the client's failures that an outage of a few seconds does not explain."""
-    traffic, name = run["traffic"], f"{run['fault']} of {run['from']}{f', {OTHER_AZ}' if run.get('is_other') else ''}"
+    traffic, name = (
+        run["traffic"],
+        f"{run['fault']} of {run['from']}{f', {OTHER_AZ_LABEL}' if run.get('is_other') else ''}",
+    )
     elastic_ips = run.get("elastic_ips", elastic_ips)
     found = []
     if not traffic["addresses"] or traffic["outage_ms"] is None:
@@ -122,7 +125,7 @@ def ec2_lines(measured: Mapping[str, Any]) -> list[str]:
     return [f"EC2 itself, medians of {len(runs)}: {medians} ({note})."]
 
 
-def age_row(age: Mapping[str, Any]) -> tuple[str, ...]:
+def read_lag_row(age: Mapping[str, Any]) -> tuple[str, ...]:
     """Format the worst read lag after one kind of change."""
     shown, old = age["longest_until_shown_s"], age["longest_old_after_new_s"]
     return (
@@ -147,7 +150,7 @@ def picture(runs: Sequence[Run], pair: Mapping[str, Any]) -> str:
     """Draw an SVG timeline with one lane of packets per run, starting a second before the outage."""
     lanes = [
         Lane(
-            OTHER_AZ if run.get("is_other") else f"{run['fault']}, to {run['to']}",
+            OTHER_AZ_LABEL if run.get("is_other") else f"{run['fault']}, to {run['to']}",
             _dots(run["traffic"]["answers"]),
             note=_caption(run["traffic"]),
         )

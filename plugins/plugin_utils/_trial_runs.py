@@ -13,13 +13,16 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-Raw = Mapping[str, Any]
+JsonObject = Mapping[str, Any]
 # Keys that Ansible adds to a loop result. They stay out of the report: `item` contains the client's private address.
 ANSIBLE_KEYS = ("item", "ansible_loop_var", "invocation", "changed", "failed")
 
 
 def places(
-    subnets: Sequence[Raw], route_tables: Sequence[Raw], clients: Mapping[str, Sequence[str]], subnet_id: str
+    subnets: Sequence[JsonObject],
+    route_tables: Sequence[JsonObject],
+    clients: Mapping[str, Sequence[str]],
+    subnet_id: str,
 ) -> list[dict[str, str]]:
     """Choose a subnet for each home: the user's `subnet_id`, or the first subnet that uses the home's route tables."""
     associated = {each.get("subnet_id") for table in route_tables for each in table["associations"]}
@@ -35,7 +38,9 @@ def places(
     return placements
 
 
-def runs(places: Sequence[Raw], answers: Sequence[Raw], services: Sequence[Raw], fault: Raw) -> list[dict[str, Any]]:
+def runs(
+    places: Sequence[JsonObject], answers: Sequence[JsonObject], services: Sequence[JsonObject], fault: JsonObject
+) -> list[dict[str, Any]]:
     """Return one record per client. Clients of the failed node come first, and only they have the failover phases."""
     affected, unaffected = [], []
     for place, answer in zip(places, answers):

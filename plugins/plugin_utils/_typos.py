@@ -15,14 +15,14 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 
-Option = Mapping[str, Any]
+OptionSpec = Mapping[str, Any]
 
 # The variables and inventory groups that the playbooks use, in addition to the role variables.
-PLAYBOOKS = (
+PLAYBOOK_VARIABLES = (
     "verify_egress_url", "teardown_wait", "switchover_from", "switchover_service", "evernat_instance_id",
     "evernat_public_ip", "evernat_owner",
 )  # fmt: skip
-GROUPS = (
+INVENTORY_GROUPS = (
     "evernat_pairs",
     "evernat_hosts",
     "evernat_standbys",
@@ -35,14 +35,14 @@ GROUPS = (
 DERIVED_VARIABLES = frozenset(host_vars.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))
 # The difflib similarity from which a name counts as a typo, such as cluster_fencng or provision_instance_typ. The
 # strict limit applies to prefixes that other projects use too, such as `cluster_` and `router_`.
-SIMILARITY = 0.75
-STRICT_SIMILARITY = 0.85
-OWN_PREFIXES = ("provision", "evernat")  # variable prefixes that are assumed to be this collection's
-VARIABLE = re.compile(r"\b(?:provision|router|cluster|monitoring|trial)_\w+(?:\.\w+)?")
+TYPO_SIMILARITY = 0.75
+STRICT_TYPO_SIMILARITY = 0.85
+EXCLUSIVE_PREFIXES = ("provision", "evernat")  # variable prefixes that are assumed to be this collection's
+ROLE_VARIABLE_PATTERN = re.compile(r"\b(?:provision|router|cluster|monitoring|trial)_\w+(?:\.\w+)?")
 
 
 def check_names(
-    given: Mapping[str, Any], options: Mapping[str, Option], assigned: Iterable[str] = ()
+    given: Mapping[str, Any], options: Mapping[str, OptionSpec], assigned: Iterable[str] = ()
 ) -> tuple[dict[str, str], list[str]]:
     """Return the typos in `given` with their corrections, and warnings for other unknown names with our prefixes.
 
@@ -71,8 +71,8 @@ def typo_message(typo: str, intended: str) -> str:
 
 def check_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str) -> list[str]:
     """Return a message for each group that was passed as a variable, and for each misspelling of evernat_pairs."""
-    pairs = GROUPS[0]
-    given = [name for name in GROUPS if name in variables]
+    pairs = INVENTORY_GROUPS[0]
+    given = [name for name in INVENTORY_GROUPS if name in variables]
     typos = [name for name in groups if name not in (pairs, f"evernat_{pair}") and misspelled(name, [pairs])]
     return [
         *(f"{name} is a group, not a variable. Define it in an inventory, and pass that with -i." for name in given),
@@ -82,7 +82,7 @@ def check_groups(variables: Iterable[str], groups: Mapping[str, Any], pair: str)
 
 def invalid_variables(problems: Iterable[str]) -> set[str]:
     """Return the variables or suboptions that the messages are about. Each message starts with that name."""
-    return {found[0] for each in problems if (found := VARIABLE.match(each))}
+    return {found[0] for each in problems if (found := ROLE_VARIABLE_PATTERN.match(each))}
 
 
 def additional_problems(problems: Iterable[str], more: Iterable[str]) -> list[str]:
@@ -94,7 +94,7 @@ def additional_problems(problems: Iterable[str], more: Iterable[str]) -> list[st
     return [
         each
         for each in dict.fromkeys(more)
-        if each and (each.startswith("There is no ") or not known & {*VARIABLE.findall(each)})
+        if each and (each.startswith("There is no ") or not known & {*ROLE_VARIABLE_PATTERN.findall(each)})
     ]
 
 
@@ -102,7 +102,9 @@ def misspelled(name: str, known: Iterable[str]) -> str:
     """Return the known name that `name` is a misspelling of, or an empty string."""
     prefix, _unused, end = _normalize(name).partition("_")  # the prefixes are equal, so compare only the rest
     ends = [other.partition("_")[2] for other in known if other.startswith(f"{prefix}_")]
-    near = difflib.get_close_matches(end, ends, n=1, cutoff=SIMILARITY if prefix in OWN_PREFIXES else STRICT_SIMILARITY)
+    near = difflib.get_close_matches(
+        end, ends, n=1, cutoff=TYPO_SIMILARITY if prefix in EXCLUSIVE_PREFIXES else STRICT_TYPO_SIMILARITY
+    )
     return f"{prefix}_{near[0]}" if near else ""
 
 
@@ -111,7 +113,9 @@ def _misspelled_prefix(name: str, known: Iterable[str]) -> str:
     first, _unused, end = _normalize(name).partition("_")
     words = [other.partition("_")[0] for other in known if end and other.partition("_")[2] == end]
     near = [word for word in words if abs(len(word) - len(first)) <= 1]
-    return "".join(f"{word}_{end}" for word in difflib.get_close_matches(first, near, n=1, cutoff=STRICT_SIMILARITY))
+    return "".join(
+        f"{word}_{end}" for word in difflib.get_close_matches(first, near, n=1, cutoff=STRICT_TYPO_SIMILARITY)
+    )
 
 
 def _normalize(name: str) -> str:
@@ -119,9 +123,9 @@ def _normalize(name: str) -> str:
     return str(name).lower().replace("-", "_")
 
 
-def _is_typo(name: str, value: Any, option: Option, intended: str) -> bool:
+def _is_typo(name: str, value: Any, option: OptionSpec, intended: str) -> bool:
     """Return whether the name is certainly a typo. With another type or prefix, it may be the user's own variable."""
-    if intended.startswith(OWN_PREFIXES):
+    if intended.startswith(EXCLUSIVE_PREFIXES):
         return True
     kind, has_parts = option.get("type", "str"), "dict" in (option.get("type"), option.get("elements"))
     if not _normalize(name).startswith(intended.partition("_")[0]):

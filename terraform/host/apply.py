@@ -13,9 +13,9 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+COLLECTION_ROOT = Path(__file__).resolve().parents[2]
 # Make signature.py and the packages evernat, _evernat_core and plugin_utils importable.
-sys.path += [str(ROOT / each) for each in ("agent/evernat/aws", "agent", "plugins/module_utils", "plugins")]
+sys.path += [str(COLLECTION_ROOT / each) for each in ("agent/evernat/aws", "agent", "plugins/module_utils", "plugins")]
 
 if __name__ == "__main__":
     from rollout import loop

@@ -43,7 +43,7 @@ from evernat.kernel import netconfig
 from evernat.pacemaker import cluster
 cib = snapshot._read_stored()
 (kept,) = cluster.services(cib)
-netconfig.configure(snapshot._settings(snapshot.in_stored(cib, kept, [])[2], kept).link_config())
+netconfig.configure(snapshot._settings(snapshot.parse_saved_cib(cib, kept, [])[2], kept).link_config())
 """
 FORWARDING = "sysctl -qw net.ipv4.conf.eni.forwarding"
 

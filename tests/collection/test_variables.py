@@ -56,7 +56,7 @@ def names(text: str, use: str) -> set[str]:
 
 
 def test_each_variable_that_is_read_is_set_somewhere() -> None:
-    known, texts = set(_typos.PLAYBOOKS), [(path, path.read_text()) for path in TEMPLATES]
+    known, texts = set(_typos.PLAYBOOK_VARIABLES), [(path, path.read_text()) for path in TEMPLATES]
     for path in FILES:
         for key, value in entries(yaml.safe_load(path.read_text())):
             known.add(value if key in ("register", "loop_var", "index_var") else key)

@@ -147,7 +147,7 @@ def picture(result: Result) -> str:
         return svg.rectangle(x(start), y, max(round(right - x(start), 1), 1), BAR, colour, opacity)
 
     def label(moment: float, **style: str) -> str:
-        return svg.text(x(moment), SCALE, f"{moment:.0f} s", fill=svg.MUTED, font_size="10", **style)
+        return svg.text(x(moment), SCALE, f"{moment:.0f} s", fill=svg.MUTED_TEXT_COLOR, font_size="10", **style)
 
     shapes = [label(0.0), label(last, text_anchor="end")]
     if result.outage is not None:

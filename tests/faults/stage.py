@@ -27,7 +27,7 @@ from lab.hosts.errors import HostError, HostTimeout
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import SOUND_FOR, Pair
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
-from plugins.module_utils._traffic.waiting import FLOWS_SECONDS, recovery_timeout
+from plugins.module_utils._traffic.waiting import RESUME_MARGIN_SECONDS, recovery_timeout
 
 START_SECONDS = 30.0
 TRAFFIC_SECONDS = 3600.0  # the client ends by itself then, if nobody does it; playbooks take their time
@@ -213,8 +213,8 @@ class Stage:
         if traffic is not None and sound is not None:
             with contextlib.suppress(TrafficError):  # a connection that never goes on is told by the record
                 now = time.monotonic()
-                flowing = traffic.wait_until_flowing(now + FLOWS_SECONDS, since=began)
-                until = max(now + FLOWS_SECONDS, flowing + recovery_timeout(flowing - began))
+                flowing = traffic.wait_until_flowing(now + RESUME_MARGIN_SECONDS, since=began)
+                until = max(now + RESUME_MARGIN_SECONDS, flowing + recovery_timeout(flowing - began))
                 traffic.wait_for_flows(until, since=sound)
 
     def _wait_sound(self, seconds: float) -> None:

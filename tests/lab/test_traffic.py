@@ -27,9 +27,9 @@ from lab.vpc.fabric import Fabric
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
 from plugins.module_utils._traffic import client, server
 from plugins.module_utils._traffic.client import BulkFlow, Log
-from plugins.module_utils._traffic.protocol import BLOCK, content
+from plugins.module_utils._traffic.protocol import BLOCK_BYTES, content
 from plugins.module_utils._traffic.record import Outage, Probe, Record, from_moment, outages, parse, read, summarise
-from plugins.module_utils._traffic.waiting import is_established, is_over, recovery_timeout
+from plugins.module_utils._traffic.waiting import has_recovered, is_established, recovery_timeout
 
 NAME = f"traffictest{os.getpid()}"
 
@@ -223,14 +223,14 @@ def test_traffic_is_established_after_three_seconds_without_a_loss_or_a_young_or
 
 def test_a_fault_is_over_when_the_last_outage_is_and_packets_are_answered() -> None:
     record = a_takeover()
-    assert [is_over(record, now) for now in (9.9, 10.0)] == [False, True]
-    assert not is_over(replace(record, outages=(*record.outages, Outage(4.0, 4.9, 90))), 10.0)
-    assert not is_over(replace(record, probes=tuple(probes("++-"))), 10.0)
-    assert [is_over(replace(record, outages=()), now) for now in (5.9, 6.0)] == [False, True]
+    assert [has_recovered(record, now) for now in (9.9, 10.0)] == [False, True]
+    assert not has_recovered(replace(record, outages=(*record.outages, Outage(4.0, 4.9, 90))), 10.0)
+    assert not has_recovered(replace(record, probes=tuple(probes("++-"))), 10.0)
+    assert [has_recovered(replace(record, outages=()), now) for now in (5.9, 6.0)] == [False, True]
 
 
-@pytest.mark.parametrize("offset", [0, 1, BLOCK - 1, BLOCK, 5 * BLOCK + 3])
-@pytest.mark.parametrize("length", [0, 1, BLOCK, 3 * BLOCK + 5])
+@pytest.mark.parametrize("offset", [0, 1, BLOCK_BYTES - 1, BLOCK_BYTES, 5 * BLOCK_BYTES + 3])
+@pytest.mark.parametrize("length", [0, 1, BLOCK_BYTES, 3 * BLOCK_BYTES + 5])
 def test_the_content_of_a_download_follows_from_the_offset(offset: int, length: int) -> None:
     assert content(offset, length) == content(0, offset + length)[offset:]
 
@@ -238,9 +238,9 @@ def test_the_content_of_a_download_follows_from_the_offset(offset: int, length: 
 @pytest.mark.parametrize(
     "second",
     [
-        pytest.param(content(2 * BLOCK, BLOCK), id="a block is missing"),
-        pytest.param(content(0, BLOCK), id="a block comes twice"),
-        pytest.param(content(BLOCK, BLOCK - 1) + b"!", id="a byte is wrong"),
+        pytest.param(content(2 * BLOCK_BYTES, BLOCK_BYTES), id="a block is missing"),
+        pytest.param(content(0, BLOCK_BYTES), id="a block comes twice"),
+        pytest.param(content(BLOCK_BYTES, BLOCK_BYTES - 1) + b"!", id="a byte is wrong"),
     ],
 )
 def test_wrong_bytes_end_a_download(tmp_path: Path, second: bytes) -> None:
@@ -248,12 +248,12 @@ def test_wrong_bytes_end_a_download(tmp_path: Path, second: bytes) -> None:
     flow = BulkFlow("bulk", log)
     transport = Mock(spec=asyncio.Transport)
     flow.connection_made(transport)
-    flow.data_received(content(0, BLOCK))
+    flow.data_received(content(0, BLOCK_BYTES))
     flow.data_received(second)
     log.flush()
     transport.abort.assert_called_once_with()
     (told,) = read(tmp_path / "record.jsonl").flows
-    assert (told.alive, told.error) == (False, f"ValueError: wrong data from byte {BLOCK} on")
+    assert (told.alive, told.error) == (False, f"ValueError: wrong data from byte {BLOCK_BYTES} on")
 
 
 # --- client and servers, in memory ------------------------------------------------------------------------------------
@@ -321,7 +321,9 @@ def test_a_break_is_an_outage_and_a_pause_of_each_flow(play: Play) -> None:
     assert (record.survived(), record.connects_failed) == ((22, 22), 25)
     assert [each["t"] - each["sent"] for each in events if each["kind"] == "lost"][:9] == pytest.approx([2] * 9, 0.01)
     passing = next(each["t"] for each in events if each["kind"] == "end") - 100 - 2.5
-    assert record.flows[-2].summary()["bytes"] < passing * 2e6 / 8 + 2 * server.UNREAD_LIMIT  # it is not made up for
+    assert (
+        record.flows[-2].summary()["bytes"] < passing * 2e6 / 8 + 2 * server.MAX_BUFFER_BYTES
+    )  # it is not made up for
 
 
 def test_what_has_no_answer_at_the_end_is_lost(play: Play) -> None:

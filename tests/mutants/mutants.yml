@@ -44,7 +44,7 @@
 
 - mutant: a move polls EC2 without any delay
   file: plugins/module_utils/_evernat_core/eni_move.py
-  old: interval = min(POLL_MAX, max(POLL_MIN, waited * POLL_SHARE))
+  old: interval = min(MAX_POLL_SECONDS, max(MIN_POLL_SECONDS, waited * POLL_FRACTION))
   new: interval = 0.0 * waited
   test: tests/unit/plugins/module_utils/_evernat_core/test_eni_move.py::test_reads_are_as_dense_as_the_wait_is_short
 
@@ -184,7 +184,7 @@
 
 - mutant: the wait for a process that survives SIGKILL uses the whole deadline, even one of days
   file: agent/evernat/watcher/agent.py
-  old: deadline = deadline.part(END_SECONDS)
+  old: deadline = deadline.part(KILL_WAIT_SECONDS)
   new: pass
   test: tests/unit/agent/watcher/test_agent.py::test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_end
 

@@ -14,7 +14,7 @@ import apply  # noqa: F401  it puts the agents' library on the path
 import bucket as store
 import pytest
 from bucket import Bucket
-from rollout.store import TURN_SECONDS, Store
+from rollout.store import LOCK_TTL_SECONDS, Store
 
 from lab.aws import DEBIAN_13_AMI, Aws
 from lab.aws.access import client
@@ -118,7 +118,7 @@ def test_one_instance_at_a_time_has_its_turn(bucket: Bucket) -> None:
     assert first.take_turn(now=1000)
     second.end_turn()
     assert not second.take_turn(now=1001)
-    assert second.take_turn(now=1001 + TURN_SECONDS), "the instance that had it is lost"
+    assert second.take_turn(now=1001 + LOCK_TTL_SECONDS), "the instance that had it is lost"
     second.end_turn()
     assert first.take_turn(now=1002)
 

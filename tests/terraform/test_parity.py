@@ -99,7 +99,7 @@ def test_security_groups_have_the_rules_of_site(root: Deployment, label: str, mo
     expected = {
         hosts: [
             *security_groups.host_rules(wanted, ADMINS),
-            *([security_groups.TUNNEL] if len(case.zones) > 1 else []),
+            *([security_groups.TUNNEL_RULE] if len(case.zones) > 1 else []),
         ],
         nat: security_groups.interface_rules(wanted, hosts, [VPC_CIDR, SECONDARY_CIDR], []),
     }

@@ -11,10 +11,10 @@ import apply  # noqa: F401  it puts the agents' library on the path
 import pytest
 import yaml
 from rollout import clients, decisions, launch, layout, node, readiness
-from rollout.commands import reason_in
-from rollout.decisions import Step, View
-from rollout.loop import complete
-from rollout.model import CHECKED, PREPARED, Config, Failure, LastGood, Report, Wait, load, parse_config
+from rollout.commands import failure_reason
+from rollout.decisions import ClusterView, Step
+from rollout.loop import build_target
+from rollout.model import CHECKED, PREPARED, Config, Failure, LastGood, Report, WaitCondition, load, parse_config
 
 from lab import ROOT
 
@@ -53,7 +53,7 @@ def config(keys, revision="new", **variables):
 
 
 def target(keys, revision="new", after=None, **variables):
-    return complete(config(keys, revision, **variables), LastGood(layout=after.layout if after else []), NO_VPC)
+    return build_target(config(keys, revision, **variables), LastGood(layout=after.layout if after else []), NO_VPC)
 
 
 def status(*ready, away=""):
@@ -77,7 +77,7 @@ def running(applied, role="active", **fields):
 def steps(wanted, known, **reports):
     """Return each live instance's next step, by its key."""
     named = {f"nat-{key}": report for key, report in reports.items()}
-    views = {key: View(f"nat-{key}", named, wanted, layout.names(known.layout), []) for key in reports}
+    views = {key: ClusterView(f"nat-{key}", named, wanted, layout.names(known.layout), []) for key in reports}
     return {key: decisions.next_step(view).step for key, view in views.items()}
 
 
@@ -305,7 +305,7 @@ def test_a_change_of_members_is_not_rolled_back_halfway():
 
 def test_another_apply_retries_a_failed_revision():
     failure = Failure("new", "stack-1")
-    waits = (None, Wait("stack-1", True, False, "", 0), Wait("stack-2", True, False, "", 0))
+    waits = (None, WaitCondition("stack-1", True, False, "", 0), WaitCondition("stack-2", True, False, "", 0))
     assert [decisions.is_rejected(CHANGED.config, failure, wait) for wait in waits] == [True, True, False]
     assert not decisions.is_rejected(OLD.config, failure, None)
 
@@ -330,7 +330,7 @@ def wanting(types=("t4g.small",), is_pinned=False, **values):
     ],
 )
 def test_which_inputs_outdate_an_instance(wanted, expected):
-    assert launch.differences(SMALL, LAUNCH, wanted) == expected
+    assert launch.changed_inputs(SMALL, LAUNCH, wanted) == expected
 
 
 @pytest.mark.parametrize(
@@ -342,7 +342,7 @@ def test_which_inputs_outdate_an_instance(wanted, expected):
     ],
 )
 def test_upgrading_the_module_replaces_an_instance_only_for_changed_inputs(wanted, expected):
-    assert launch.differences(SMALL, launch.adopt(SMALL, wanted), wanted) == expected
+    assert launch.changed_inputs(SMALL, launch.infer_launch_values(SMALL, wanted), wanted) == expected
 
 
 @pytest.mark.parametrize(("version", "expected"), [("2", True), ("3", False)])
@@ -370,7 +370,8 @@ def test_a_damaged_report_counts_as_none(text):
 def test_the_reason_of_a_failure_is_ansibles_message():
     result = json.dumps({"changed": False, "msg": "cluster_token is 5.\nSet more."})
     assert (
-        reason_in(f"TASK [x]\nfatal: [nat-a]: FAILED! => {result}\n\nPLAY RECAP\n") == "cluster_token is 5. Set more."
+        failure_reason(f"TASK [x]\nfatal: [nat-a]: FAILED! => {result}\n\nPLAY RECAP\n")
+        == "cluster_token is 5. Set more."
     )
 
 
@@ -379,4 +380,4 @@ def test_every_secret_setting_stays_out_of_the_inventory():
         (ROOT / f"roles/{role}/meta/argument_specs.yml").read_text() for role in ("router", "cluster", "monitoring")
     ]
     options = [item for text in specs for item in yaml.safe_load(text)["argument_specs"]["main"]["options"].items()]
-    assert {name for name, option in options if option.get("no_log")} == {*node.SECRETS}
+    assert {name for name, option in options if option.get("no_log")} == {*node.SECRET_VARIABLES}

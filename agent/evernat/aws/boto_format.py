@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 # XML name: boto3 name. All other names only get a capital first letter.
-NAMES = {
+BOTO_NAMES = {
     "associationSet": "Associations",
     "entrySet": "Entries",
     "groups": "UserIdGroupPairs",
@@ -29,14 +29,14 @@ def from_xml(element: Element) -> Any:
     children = [*element]
     if not children:
         return (element.text or "").strip()
-    if all(_name(child) == "item" for child in children):
+    if all(_tag_name(child) == "item" for child in children):
         return [from_xml(child) for child in children]
-    return {_boto_name(_name(child)): from_xml(child) for child in children}
+    return {_boto_name(_tag_name(child)): from_xml(child) for child in children}
 
 
 def _boto_name(name: str) -> str:
-    return NAMES.get(name, name[:1].upper() + name[1:])
+    return BOTO_NAMES.get(name, name[:1].upper() + name[1:])
 
 
-def _name(element: Element) -> str:
+def _tag_name(element: Element) -> str:
     return element.tag.rpartition("}")[2]

@@ -25,14 +25,17 @@ if TYPE_CHECKING:
 
 
 API_VERSION = "2016-11-15"
-DRY_RUN = "DryRunOperation"  # the error code of a successful dry run
-SKEW_MIN = 30.0  # seconds; a smaller clock skew does not explain a rejected signature
+DRY_RUN_OK_CODE = "DryRunOperation"  # the error code of a successful dry run
+MIN_SKEW_SECONDS = 30.0  # seconds; a smaller clock skew does not explain a rejected signature
 
-_STALE_CREDENTIALS = frozenset(
+_STALE_CREDENTIAL_CODES = frozenset(
     {"ExpiredToken", "ExpiredTokenException", "RequestExpired", "InvalidClientTokenId", "AuthFailure"}
 )
-_CLOCK_SUSPECT = frozenset({"RequestExpired", "AuthFailure", "SignatureDoesNotMatch", "InvalidSignatureException"})
-_ROUTE_EXISTS, _NO_ROUTE = "RouteAlreadyExists", "no route defined"  # an error code, and part of an error message
+_CLOCK_SKEW_CODES = frozenset({"RequestExpired", "AuthFailure", "SignatureDoesNotMatch", "InvalidSignatureException"})
+_ROUTE_EXISTS_CODE, _NO_ROUTE_MESSAGE = (
+    "RouteAlreadyExists",
+    "no route defined",
+)  # an error code, and part of an error message
 
 
 class Ec2:
@@ -128,14 +131,14 @@ class Ec2:
         try:
             self._call({**parameters, "DryRun": "true"}, timeout)
         except ApiError as error:
-            if error.code != DRY_RUN:
+            if error.code != DRY_RUN_OK_CODE:
                 raise
 
     def _call(self, parameters: Mapping[str, str], timeout: float) -> tuple[ElementTree.Element, float | None]:
         try:
             return self._call_with_recovery(parameters, time.monotonic() + timeout)
         except ApiError as error:
-            if error.code != DRY_RUN and self._service == "ec2":
+            if error.code != DRY_RUN_OK_CODE and self._service == "ec2":
                 api_errors.count(error.code)
             raise
 
@@ -151,10 +154,10 @@ class Ec2:
 
     def _recover(self, code: str) -> bool:
         """Correct the clock skew or discard stale credentials. Return True if the request should be resent."""
-        if code in _CLOCK_SUSPECT and abs(self._measured_skew - self._skew) > SKEW_MIN:
+        if code in _CLOCK_SKEW_CODES and abs(self._measured_skew - self._skew) > MIN_SKEW_SECONDS:
             self._skew = self._measured_skew
             return True
-        if code in _STALE_CREDENTIALS and self._credentials is not self._fresh:
+        if code in _STALE_CREDENTIAL_CODES and self._credentials is not self._fresh:
             self._credentials = None
             return True
         return False
@@ -185,7 +188,7 @@ def check_permitted(dry_run: Callable[[], None]) -> None:
     try:
         dry_run()
     except ApiError as error:
-        is_route_state = error.code == _ROUTE_EXISTS or _NO_ROUTE in error.message.lower()
+        is_route_state = error.code == _ROUTE_EXISTS_CODE or _NO_ROUTE_MESSAGE in error.message.lower()
         if not (error.stale or error.index_taken or is_route_state):
             raise
 

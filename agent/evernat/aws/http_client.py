@@ -39,7 +39,7 @@ class Response:
         self.server_time = server_time
 
 
-def within(seconds: float, what: str, call: Callable[[], Result]) -> Result:
+def call_with_timeout(seconds: float, what: str, call: Callable[[], Result]) -> Result:
     """Run `call` in a thread and wait at most `seconds` for its result. `what` names the server in the error.
 
     Raises ApiError "Timeout" after that time; no socket option limits both DNS and a server that trickles data. The
@@ -95,7 +95,7 @@ class HttpClient:
     def request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> Response:
         """Send a request. Raises ApiError with the code Timeout, ConnectionError or BadAnswer."""
         try:
-            return within(timeout, self.what, lambda: self._request(method, path, headers, body, timeout))
+            return call_with_timeout(timeout, self.what, lambda: self._request(method, path, headers, body, timeout))
         except ApiError:
             self.close()
             raise

@@ -16,7 +16,7 @@ from evernat.util import parsers
 
 METADATA_URL = "http://169.254.169.254"
 METADATA_TOKEN_SECONDS = 60  # lifetime of a session token
-DMI_INSTANCE_ID = "/sys/devices/virtual/dmi/id/board_asset_tag"  # Nitro exposes the instance ID here
+DMI_INSTANCE_ID_FILE = "/sys/devices/virtual/dmi/id/board_asset_tag"  # Nitro exposes the instance ID here
 
 
 class NoSuchItem(ApiError):
@@ -104,7 +104,7 @@ def _printable(value: object) -> str:
 _instance_id = parsers.aws_id("i")
 
 
-def find_instance_id(metadata: Metadata, timeout: float, dmi_path: str = DMI_INSTANCE_ID) -> str:
+def find_instance_id(metadata: Metadata, timeout: float, dmi_path: str = DMI_INSTANCE_ID_FILE) -> str:
     """Return this instance's ID from DMI (on Nitro) or from the metadata service. Raises ApiError."""
     try:
         with open(dmi_path, "rb") as file:

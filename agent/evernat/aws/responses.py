@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree
 
-from _evernat_core.api import ApiError, answered
+from _evernat_core.api import ApiError, error_from_response
 from _evernat_core.eni_plan import Attachment, Interface
 from evernat.aws.http_client import Response, seconds_since_epoch
 from evernat.util import parsers
@@ -28,7 +28,7 @@ def parse(response: Response) -> ElementTree.Element:
     code = one_line(_text(root, ".//{*}Error/{*}Code"))
     if not code:
         raise ApiError("BadAnswer", f"EC2 answered HTTP {response.status} without an error code", request_id)
-    raise answered(response.status, code, shorten_denial(_text(root, ".//{*}Error/{*}Message")), request_id)
+    raise error_from_response(response.status, code, shorten_denial(_text(root, ".//{*}Error/{*}Message")), request_id)
 
 
 def shorten_denial(message: str) -> str:

@@ -29,12 +29,12 @@ if TYPE_CHECKING:
     from evernat.kernel.conntrack import Connection
     from evernat.resources.settings import Settings
 
-    Row = tuple[str, str, float, str, float]  # gateway name, metric name, value, unit, Unix time
+    MetricRow = tuple[str, str, float, str, float]  # gateway name, metric name, value, unit, Unix time
 
 
-SETTINGS = "/etc/evernat/cloudwatch.json"  # written by the monitoring role
-CURRENT = "/usr/lib/ocf/lib/evernat-current"  # symlink to the installed release of this package
-MINUTE = 60.0  # the reporting period
+SETTINGS_FILE = "/etc/evernat/cloudwatch.json"  # written by the monitoring role
+CURRENT_RELEASE_LINK = "/usr/lib/ocf/lib/evernat-current"  # symlink to the installed release of this package
+PERIOD_SECONDS = 60.0  # the reporting period
 PEAK_SECONDS = 10.0  # the window for peak rates
 SEND_TIMEOUT = 20.0  # seconds
 MAX_QUEUED_ROWS = 900  # CloudWatch accepts 1000 rows per call; one service produces fewer in an hour
@@ -43,10 +43,10 @@ PERMANENT_ERRORS = ("InvalidParameter", "ValidationError", "InvalidFormat", "Mis
 TCP = 6  # IP protocol number
 PROTOCOL_OFFSET = 32  # byte offset of the protocol number in a conntrack key
 BYTES, COUNT, NONE = "Bytes", "Count", "None"  # CloudWatch units
-ACTIVE = "ActiveConnectionCount"
+ACTIVE_CONNECTIONS_METRIC = "ActiveConnectionCount"
 
 
-class Meter:
+class TrafficMeter:
     """Packet and byte totals per service and direction, since the service became active on this node.
 
     A total is the sum over open and closed connections, so no per-connection history is needed.
@@ -88,7 +88,7 @@ class Meter:
                 mine[2] += counts[2]
                 mine[3] += counts[3]
         self._gone, self._services = {}, {}
-        return {name: {ACTIVE: active[name], **_by_metric(*totals)} for name, totals in sums.items()}
+        return {name: {ACTIVE_CONNECTIONS_METRIC: active[name], **_by_metric(*totals)} for name, totals in sums.items()}
 
     def _service_of(self, client: bytes) -> str | None:
         if client not in self._services:
@@ -112,17 +112,17 @@ def _by_metric(packets_up: int, up: int, packets_down: int, down: int) -> dict[s
 
 def rows(
     gateway: str, before: Mapping[str, int], now: Mapping[str, int], peaks: Mapping[str, float], at: float
-) -> list[Row]:
+) -> list[MetricRow]:
     """Return one minute's rows for a service. A counter that was reset, e.g. by a rule reload, reports 0."""
-    found: list[Row] = [(gateway, ACTIVE, now[ACTIVE], COUNT, at)]
+    found: list[MetricRow] = [(gateway, ACTIVE_CONNECTIONS_METRIC, now[ACTIVE_CONNECTIONS_METRIC], COUNT, at)]
     for name in now:
-        if name != ACTIVE:
+        if name != ACTIVE_CONNECTIONS_METRIC:
             grown = max(0, now[name] - before.get(name, 0))
             found.append((gateway, name, grown, BYTES if name.startswith(BYTES) else COUNT, at))
     return [*found, *((gateway, name, value, NONE, at) for name, value in peaks.items())]
 
 
-def parameters_of(namespace: str, waiting: Sequence[Row]) -> dict[str, str]:
+def parameters_of(namespace: str, waiting: Sequence[MetricRow]) -> dict[str, str]:
     """Return the request parameters for PutMetricData."""
     parameters = {"Action": "PutMetricData", "Namespace": namespace}
     for number, (gateway, name, value, unit, at) in enumerate(waiting, 1):
@@ -140,12 +140,12 @@ class Sender:
     """A CloudWatch sender that queues unsent rows and logs a repeated error only once."""
 
     def __init__(self, settings: Mapping[str, Any], log: Log) -> None:
-        self.waiting: list[Row] = []
+        self.waiting: list[MetricRow] = []
         self._settings = settings
         self._log = log
         self._last_error = ""
 
-    def send(self, new: Iterable[Row]) -> None:
+    def send(self, new: Iterable[MetricRow]) -> None:
         from _evernat_core.api import ApiError
 
         self.waiting = [*self.waiting, *new][-MAX_QUEUED_ROWS:]
@@ -177,7 +177,7 @@ def _put_metric_data(parameters: Mapping[str, str], region: str) -> None:
         client.server.close()
 
 
-class Host:
+class NodeCounters:
     """Node-wide counters since boot, shared by all services that are active on this node."""
 
     def __init__(self, settings: Settings) -> None:
@@ -205,7 +205,7 @@ class Host:
 
 def _seconds_to_next_minute() -> float:
     """Return the seconds until the next full minute, because CloudWatch aggregates by clock minute."""
-    return MINUTE - time.time() % MINUTE
+    return PERIOD_SECONDS - time.time() % PERIOD_SECONDS
 
 
 class Sampler:
@@ -214,11 +214,11 @@ class Sampler:
     def __init__(self, settings: Mapping[str, Any], ends: conntrack.DestroyEvents) -> None:
         self._settings = settings
         self._ends = ends
-        self._meter = Meter()
+        self._meter = TrafficMeter()
         self._before: dict[str, dict[str, int]] | None = None  # None until the first minute has a baseline
         self._host_before: dict[str, int] | None = None
 
-    def next(self) -> list[Row]:
+    def next(self) -> list[MetricRow]:
         """Measure until the end of the current minute and return its rows. Raises OSError."""
         served = list(snapshot.settings_here())
         self._meter.serve(top.networks_of(served))
@@ -226,24 +226,28 @@ class Sampler:
             self._receive_events(_seconds_to_next_minute())
             self._before, self._host_before = {}, None
             return []
-        host = Host(served[0][1])
+        host = NodeCounters(served[0][1])
         if self._host_before is None:
             self._host_before = host.counters()
         if self._before is None:
             self._before = self._total()
         peaks = self._peaks(host)
-        at = round(time.time() / MINUTE) * MINUTE - MINUTE / 2  # the middle of the minute that just ended
+        at = (
+            round(time.time() / PERIOD_SECONDS) * PERIOD_SECONDS - PERIOD_SECONDS / 2
+        )  # the middle of the minute that just ended
         now, host_now = self._total(), host.counters()
         found = []
         for service, _unused in served:
             before = {**self._before.get(service.name, {}), **self._host_before}
             name = service.name or self._settings["pair"]
             gateway = self._settings["gateways"].get(name, name)
-            found += rows(gateway, before, {**now.get(service.name, {ACTIVE: 0}), **host_now}, peaks, at)
+            found += rows(
+                gateway, before, {**now.get(service.name, {ACTIVE_CONNECTIONS_METRIC: 0}), **host_now}, peaks, at
+            )
         self._before, self._host_before = now, host_now
         return found
 
-    def _peaks(self, host: Host) -> dict[str, float]:
+    def _peaks(self, host: NodeCounters) -> dict[str, float]:
         """Sample until the end of the minute, and return the highest rates over windows of about ten seconds.
 
         The receive counters suffice, because each forwarded packet is received exactly once.
@@ -274,19 +278,19 @@ class Sampler:
 def main(arguments: Sequence[str]) -> int:
     """Publish metrics until another release is installed, then exit so that systemd starts the new code."""
     try:
-        with open(SETTINGS, encoding="utf-8") as file:
+        with open(SETTINGS_FILE, encoding="utf-8") as file:
             settings = json.load(file)
     except (OSError, ValueError) as error:
         sys.stderr.write(f"evernat cloudwatch: monitoring_cloudwatch_namespace is not set: {error}\n")
         return 3
-    log, mine = Log("evernat", os.environ), os.path.realpath(CURRENT)
+    log, mine = Log("evernat", os.environ), os.path.realpath(CURRENT_RELEASE_LINK)
     sender = Sender(settings, log)
     with conntrack.DestroyEvents() as ends:
         sampler = Sampler(settings, ends)
-        while os.path.realpath(CURRENT) == mine:
+        while os.path.realpath(CURRENT_RELEASE_LINK) == mine:
             try:
                 sender.send(sampler.next())
             except OSError as error:
                 log("warning", action="cloudwatch", reason=str(error))
-                time.sleep(MINUTE)
+                time.sleep(PERIOD_SECONDS)
     return 0

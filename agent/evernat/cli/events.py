@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
 
 OK, NOT_SENT, UNKNOWN = 0, 1, 3  # exit codes
-NAMES = {spool.WEBHOOK: "webhook", spool.TOPIC: "SNS topic"}
-VARIABLES = "monitoring_webhook or monitoring_topic_arn"  # the role variables that set a target
+TARGET_LABELS = {spool.WEBHOOK: "webhook", spool.TOPIC: "SNS topic"}
+TARGET_VARIABLES = "monitoring_webhook or monitoring_topic_arn"  # the role variables that set a target
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -33,9 +33,11 @@ def main(arguments: Sequence[str]) -> int:
         sys.stderr.write("Only root may read the notification targets. Run: sudo evernat events\n")
         return UNKNOWN
     settings = spool.read_settings()
-    targets = [target for target in NAMES if settings.get(target)]
+    targets = [target for target in TARGET_LABELS if settings.get(target)]
     if not targets:
-        print(f"No notification target is configured. {fixes.SET_VARIABLES[managed.read_tool()].format(VARIABLES)}")
+        print(
+            f"No notification target is configured. {fixes.SET_VARIABLES[managed.read_tool()].format(TARGET_VARIABLES)}"
+        )
         return NOT_SENT if arguments else OK
     return max([_test(target, settings) if arguments else _show(target) for target in targets])
 
@@ -43,7 +45,7 @@ def main(arguments: Sequence[str]) -> int:
 def _show(target: str) -> int:
     """Print a target's queue length. Omit the webhook URL, which is often a secret."""
     waiting = len(spool.waiting(target))
-    print(f"Events are sent to the {NAMES[target]}. {f'{waiting} are' if waiting != 1 else '1 is'} waiting.")
+    print(f"Events are sent to the {TARGET_LABELS[target]}. {f'{waiting} are' if waiting != 1 else '1 is'} waiting.")
     return OK
 
 
@@ -59,7 +61,7 @@ def _test(target: str, settings: Mapping[str, Any]) -> int:
     try:
         delivery.SENDERS[target](event, settings)
     except (Refused, ApiError, OSError) as error:
-        print(f"The {NAMES[target]} did not accept the test event: {error}", file=sys.stderr)
+        print(f"The {TARGET_LABELS[target]} did not accept the test event: {error}", file=sys.stderr)
         return NOT_SENT
-    print(f"The {NAMES[target]} accepted the test event.")
+    print(f"The {TARGET_LABELS[target]} accepted the test event.")
     return OK

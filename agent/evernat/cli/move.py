@@ -47,13 +47,13 @@ USAGE = """usage: evernat move [HOST | --from HOST] [--service NAME] [--check] [
   --check                      dry run: show what would move
 Exit code: 0 done or nothing to do, 1 refused or failed, 2 failed and no NAT, 3 wrong arguments. Requires root.
 """
-DONE, NOT_MOVED, NOT_SERVED, USAGE_ERROR = 0, 1, 2, 3  # exit codes
+DONE, NOT_MOVED, NO_ACTIVE_NODE, USAGE_ERROR = 0, 1, 2, 3  # exit codes
 DEFAULT_TIMEOUT = 240  # seconds: the resource's start action may take 180, and the preceding stop 60
 IDLE_TIMEOUT = 30  # seconds for Pacemaker to finish pending actions
 POLL_INTERVAL = 0.3  # seconds between queries to Pacemaker
 PROBE_SECONDS = 0.1  # between the pings that measure downtime
 SILENT_PROBES = 3  # consecutive lost probes that count as downtime rather than packet loss
-NO_CIB = "<cib/>"  # placeholder: only crm_mon is polled during a switchover
+EMPTY_CIB_XML = "<cib/>"  # placeholder: only crm_mon is polled during a switchover
 # Withdraws the request however this process ends: the shell runs its arguments once its standard input closes.
 RUN_ON_EXIT = 'cat >/dev/null; for try in 1 2 3 4 5; do "$0" "$@" && exit; sleep 1; done; exit 1'
 
@@ -132,7 +132,7 @@ def main(arguments: Sequence[str]) -> int:
 
 def exit_code(planned: Sequence[Move], checks: bool) -> int:
     if not all(move.holder for move in planned):
-        return NOT_SERVED
+        return NO_ACTIVE_NODE
     return DONE if checks or all(move.holder == move.new for move in planned) else NOT_MOVED
 
 
@@ -164,7 +164,7 @@ def _choose(options: Options) -> list[Move]:
     if not _wait_until_idle():
         raise Refused(f"Pacemaker was still busy after {IDLE_TIMEOUT} s: crm_mon -1rf shows its pending actions.")
     planned = plan(snapshot.take(is_root=True), options)
-    found = dict.fromkeys(text for move in planned for text in against(move))
+    found = dict.fromkeys(text for move in planned for text in find_blockers(move))
     if found:
         raise Refused(" ".join(f"{text}." for text in found))
     return planned
@@ -202,7 +202,7 @@ def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
     return planned
 
 
-def against(move: Move) -> list[str]:
+def find_blockers(move: Move) -> list[str]:
     """Return the problems that would block or revert a switchover, each with its fix. No I/O."""
     seen, new = move.seen, move.new
     is_ready = troubles.is_ready(seen, new)
@@ -369,9 +369,9 @@ def _wait(service: Service, is_over: Callable[[Cluster], bool], deadline: Deadli
     """
     pair = None
     while True:
-        code, monitor = commands.end(commands.begin(commands.MONITOR), Deadline(commands.ATTRD_SECONDS))
+        code, monitor = commands.end(commands.begin(commands.CRM_MON_COMMAND), Deadline(commands.ATTRD_SECONDS))
         if code == 0:
-            pair = cluster.parse(monitor, NO_CIB, service)
+            pair = cluster.parse(monitor, EMPTY_CIB_XML, service)
             if is_over(pair):
                 return pair
         if deadline.left() <= 0:

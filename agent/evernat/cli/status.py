@@ -27,9 +27,9 @@ if TYPE_CHECKING:
 
 
 OK, WARNING, CRITICAL, UNKNOWN = 0, 1, 2, 3  # exit codes
-MOVES_SHOWN = 5  # number of recent failovers to list
+MAX_FAILOVERS_SHOWN = 5  # number of recent failovers to list
 INSTANCE_FIELDS = ("address", "zone", "instance_id")  # shown to identify each node
-SERVES = "serves {}"  # role of the active node; {} is the service
+ACTIVE_ROLE_TEMPLATE = "serves {}"  # role of the active node; {} is the service
 RED, PLAIN = "\033[31m", "\033[0m"  # ANSI color codes
 
 
@@ -41,7 +41,7 @@ def main(arguments: Sequence[str]) -> int:
         if options:
             print(json.dumps(as_data(snapshots, problems), indent=2))
         else:
-            print("\n".join(as_text(snapshots, problems, time.time(), in_colour=_use_color())))
+            print("\n".join(format_lines(snapshots, problems, time.time(), in_colour=_use_color())))
         return exit_code(snapshots[0], problems)
     if subcommand == "metrics" and len(options) < 2:
         from evernat.health import metrics
@@ -137,7 +137,7 @@ def _use_color() -> bool:
     return sys.stdout.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
-def as_text(
+def format_lines(
     snapshots: Sequence[Snapshot], found: Sequence[Trouble], now: float, in_colour: bool = False
 ) -> Iterator[str]:
     """Yield the lines of the text output."""
@@ -201,7 +201,7 @@ def _between_holders(seen: Snapshot, pair: Cluster, what: str, now: float) -> st
 
 def _roles(snapshots: Sequence[Snapshot], name: str) -> str:
     """Describe a node's roles for all services, active roles first."""
-    found: dict[str, list[str]] = {SERVES: []}
+    found: dict[str, list[str]] = {ACTIVE_ROLE_TEMPLATE: []}
     for seen in snapshots:
         whom = "its own clients" if seen.service.name == name else seen.service.whom
         found.setdefault(role(seen, name), []).append(whom)
@@ -212,7 +212,7 @@ def role(seen: Snapshot, name: str) -> str:
     """Return a node's role for one service, with {} as a placeholder for the service."""
     pair = seen.cluster
     if pair and name == pair.holder:
-        return SERVES
+        return ACTIVE_ROLE_TEMPLATE
     if pair and pair.step and name == pair.step.host:
         return "is taking {}" if pair.step.task == "start" else "is releasing {}"
     if pair and pair.hosts[name].leaves:
@@ -238,7 +238,7 @@ def moves(seen: Snapshot) -> Iterator[str]:
     if not seen.moves:
         return
     yield f"Recent failovers of {seen.service.what} to this node:"
-    for move in reversed(seen.moves[-MOVES_SHOWN:]):
+    for move in reversed(seen.moves[-MAX_FAILOVERS_SHOWN:]):
         steps = phases(move.get("phases", {}))
         took = f"{move.get('seconds', 0):.1f} s" + (f" ({steps})" if steps else "")
         yield f"  {_timestamp(move.get('at', 0))}  {took}: {move.get('why', '')}"

@@ -40,8 +40,10 @@ USAGE = f"""usage: evernat top [--seconds N] [--by bytes|packets|connections] [-
   --count N      rows per table (default: {DEFAULT_COUNT})
 Requires root.
 """
-UNCOUNTED = "{} connections are not counted: they were opened before accounting was enabled (nf_conntrack_acct)."
-INCOMPLETE = "The kernel did not report every closed connection: some of their traffic is missing."
+UNCOUNTED_WARNING = (
+    "{} connections are not counted: they were opened before accounting was enabled (nf_conntrack_acct)."
+)
+INCOMPLETE_WARNING = "The kernel did not report every closed connection: some of their traffic is missing."
 COLUMNS = ("download", "upload", "packets", "open", "new", "so far")
 UNITS = ("Mbit/s", "Mbit/s", "per second", "", "per second", "MB")
 
@@ -56,7 +58,7 @@ class Options:
         self.as_json = False
 
 
-class Share:
+class AddressTraffic:
     """The traffic of one client or destination. The attribute names are JSON keys.
 
     sent, received: bytes, from the client's point of view.
@@ -80,9 +82,9 @@ class Traffic:
     """
 
     def __init__(self, before: Iterable[Connection], service_of: Callable[[bytes], str | None]) -> None:
-        self.clients: dict[bytes, Share] = {}
-        self.destinations: dict[bytes, Share] = {}
-        self.all = Share()
+        self.clients: dict[bytes, AddressTraffic] = {}
+        self.destinations: dict[bytes, AddressTraffic] = {}
+        self.all = AddressTraffic()
         self.uncounted = 0
         self.missed = 0  # connections that disappeared without a destroy event
         self.services: dict[bytes, str | None] = {}
@@ -132,8 +134,8 @@ class Traffic:
         if before is not None and not is_new:
             sent, received, packets = sent - before[1], received - before[3], packets - before[0] - before[2]
         for share in (
-            self.clients.get(client) or self.clients.setdefault(client, Share()),
-            self.destinations.get(server) or self.destinations.setdefault(server, Share()),
+            self.clients.get(client) or self.clients.setdefault(client, AddressTraffic()),
+            self.destinations.get(server) or self.destinations.setdefault(server, AddressTraffic()),
             self.all,
         ):
             share.sent += sent
@@ -167,7 +169,7 @@ def main(arguments: Sequence[str]) -> int:
     if options.as_json:
         print(json.dumps(as_data(traffic, seconds, is_complete, options), indent=2))
     else:
-        print("\n".join(as_text(traffic, seconds, is_complete, options)))
+        print("\n".join(format_lines(traffic, seconds, is_complete, options)))
     return DONE
 
 
@@ -237,14 +239,14 @@ def service_of(address: bytes, networks: Sequence[tuple[int, int, str]]) -> str 
     return next((name for first, last, name in reversed(networks) if first <= value <= last), None)
 
 
-def largest(shares: Mapping[bytes, Share], options: Options) -> list[tuple[bytes, Share]]:
+def largest(shares: Mapping[bytes, AddressTraffic], options: Options) -> list[tuple[bytes, AddressTraffic]]:
     return sorted(shares.items(), key=lambda each: (-getattr(each[1], options.by), each[0]))[: options.count]
 
 
 def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> dict[str, Any]:
     """Return the JSON output: totals over the sampling time rather than rates, with sizes in bytes."""
 
-    def rows(shares: Mapping[bytes, Share]) -> list[dict[str, Any]]:
+    def rows(shares: Mapping[bytes, AddressTraffic]) -> list[dict[str, Any]]:
         return [{"address": socket.inet_ntoa(address), **vars(share)} for address, share in largest(shares, options)]
 
     clients = rows(traffic.clients)
@@ -260,7 +262,7 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
     }
 
 
-def as_text(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> Iterable[str]:
+def format_lines(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> Iterable[str]:
     several = len({name for name in traffic.services.values() if name is not None}) > 1
     for title, shares in (("client", traffic.clients), ("destination", traffic.destinations)):
         yield f"{title:28}" + "".join(f"{name:>12}" for name in COLUMNS)
@@ -274,12 +276,12 @@ def as_text(traffic: Traffic, seconds: float, is_complete: bool, options: Option
         yield ""
     yield f"Sampled for {seconds:.1f} s. 'so far': total traffic of the open connections since they were opened."
     if traffic.uncounted:
-        yield UNCOUNTED.format(traffic.uncounted)
+        yield UNCOUNTED_WARNING.format(traffic.uncounted)
     if not is_complete:
-        yield INCOMPLETE
+        yield INCOMPLETE_WARNING
 
 
-def _row(name: str, share: Share, seconds: float) -> str:
+def _row(name: str, share: AddressTraffic, seconds: float) -> str:
     download, upload = share.received * 8e-6 / seconds, share.sent * 8e-6 / seconds
     rates = f"{download:12.2f}{upload:12.2f}{share.packets / seconds:12.0f}"
     return f"{name:28}{rates}{share.connections:12}{share.new / seconds:12.1f}{share.so_far / 1e6:12.1f}"

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as in `evernat status`
 FALLBACK_URL = "https://checkip.amazonaws.com"  # used if the EC2 endpoint is inside the VPC
-HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
+NETFILTER_HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
 MAX_ADDRESSES = 2  # server addresses to try; one must respond
 EXTRA_PROBES = 7  # sent from other source ports after one probe has passed
 LOSS_THRESHOLD = 2  # this many lost probes are a fault
@@ -67,7 +67,7 @@ def main(arguments: Sequence[str]) -> int:
     for service, settings in snapshot.settings_here():
         try:
             # JSON output covers only the probe: its consumers get drift findings from `status`.
-            blocker = find(settings, url) or (None if as_json else _known(settings))
+            blocker = find(settings, url) or (None if as_json else _drift_blocker(settings))
         except NoClients:
             unused.append(f"The egress IP of {service.name} has no clients yet.")
             continue
@@ -143,7 +143,7 @@ def _in_aws(text: str) -> Blocker:
     return Blocker(text, f"{FIX_IN_AWS}; {fixes.CHECK_AWS[managed.read_tool()]}")
 
 
-def _known(settings: Settings) -> Blocker | None:
+def _drift_blocker(settings: Settings) -> Blocker | None:
     """Return a blocker that the watcher's drift check found in AWS. A probe may have passed by chance."""
     found = [troubles.strip_kind(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
     return Blocker("; ".join(found), troubles.remedy_in_aws(found, managed.read_tool())) if found else None
@@ -151,19 +151,19 @@ def _known(settings: Settings) -> Blocker | None:
 
 def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocker:
     """Find the setting, routing rule or firewall chain on this node that drops the packets."""
-    what = "client connections do not leave this node" if stage == syn_probe.STAYED else "clients get no replies"
+    what = "client connections do not leave this node" if stage == syn_probe.NOT_FORWARDED else "clients get no replies"
     view = netconfig.read_view(config)
     link = view.link.name if view.link else ""
     faults = netconfig.faults(view, config)
     if faults:
         return Blocker(f"{what}: {'; '.join(faults)}", FIX_ON_NODE)
-    if stage == syn_probe.STAYED and foreign_rules.outgoing_link(server, client, link, config.mark) != link:
+    if stage == syn_probe.NOT_FORWARDED and foreign_rules.outgoing_link(server, client, link, config.mark) != link:
         rules = foreign_rules.rules_before(config.priority)
         if not rules:
             return Blocker(f"{what}: this node has no route for them", FIX_ON_NODE)
         named = " or ".join(f"'{rule}'" for rule in rules)
         return Blocker(f"{what}: the routing rule {named} diverts them", "find the tool that adds this rule")
-    chains = foreign_rules.blocking_chains(HOOKS)
+    chains = foreign_rules.blocking_chains(NETFILTER_HOOKS)
     if not chains:
         return Blocker(f"{what}: this node drops them", FIX_ON_NODE)
     named = " or ".join(f"'{chain}'" for chain in chains)

@@ -26,20 +26,20 @@ if TYPE_CHECKING:
     from evernat.health.snapshot import Snapshot
 
 
-PACKAGES = ("^corosync$", "^pacemaker", "^conntrackd$")  # their maintainer scripts restart the daemons
-SETTINGS = "/run/evernat-apt.conf"  # apt reads it first (APT_CONFIG)
-WAITING = snapshot.UPDATES  # file that lists the pending upgrades
+CLUSTER_PACKAGE_PATTERNS = ("^corosync$", "^pacemaker", "^conntrackd$")  # their maintainer scripts restart the daemons
+APT_CONFIG_FILE = "/run/evernat-apt.conf"  # apt reads it first (APT_CONFIG)
+PENDING_UPGRADES_FILE = snapshot.PENDING_UPGRADES_FILE  # file that lists the pending upgrades
 LIST_SECONDS = 60.0  # timeout for the command below
-UPGRADABLE = ["apt-get", "--simulate", "--quiet", "dist-upgrade"]
+LIST_UPGRADES_COMMAND = ["apt-get", "--simulate", "--quiet", "dist-upgrade"]
 
 
 def main(arguments: Sequence[str]) -> int:
     try:
         if arguments == ["hold"]:
-            _write(SETTINGS, settings(all(map(may_restart, snapshot.take(True)))))
+            _write(APT_CONFIG_FILE, settings(all(map(may_restart, snapshot.take(True)))))
         elif arguments == ["tell"]:
-            _write(needs_restart.OLD, needs_restart.save_suspects())
-            _write(WAITING, "".join(f"{name}\n" for name in waiting(_simulated())))
+            _write(needs_restart.OUTDATED_PIDS_FILE, needs_restart.format_outdated_pids())
+            _write(PENDING_UPGRADES_FILE, "".join(f"{name}\n" for name in waiting(_simulated())))
         elif arguments == ["boot"]:
             print("".join(f"{reason}\n" for reason in needs_restart.reasons(needs_restart.processes())), end="")
         else:
@@ -60,19 +60,19 @@ def may_restart(seen: Snapshot) -> bool:
 
 def settings(restart: bool) -> str:
     """Return the apt configuration that lists the packages for unattended-upgrade to skip."""
-    held = "" if restart else " ".join(f'"{pattern}";' for pattern in PACKAGES)
+    held = "" if restart else " ".join(f'"{pattern}";' for pattern in CLUSTER_PACKAGE_PATTERNS)
     return f"Unattended-Upgrade::Package-Blacklist {{ {held} }};\n"
 
 
 def waiting(simulated: str) -> list[str]:
     """Return the cluster packages with a pending upgrade, given the output of `apt-get --simulate`."""
     names = re.findall(r"^Inst (\S+)", simulated, re.MULTILINE)
-    return sorted(name for name in names if any(re.match(pattern, name) for pattern in PACKAGES))
+    return sorted(name for name in names if any(re.match(pattern, name) for pattern in CLUSTER_PACKAGE_PATTERNS))
 
 
 def _simulated() -> str:
     done = subprocess.run(
-        UPGRADABLE,
+        LIST_UPGRADES_COMMAND,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         encoding="utf-8",

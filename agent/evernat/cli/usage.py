@@ -25,9 +25,9 @@ COMMANDS = {
     "measure": ("", "measure how long AWS takes to move the ENI or Elastic IP; without options, change nothing"),
     "version": ("", "show the release"),
 }
-LINES = [f"evernat {f'{name} {options}':17} {text}" for name, (options, text) in COMMANDS.items()]
+USAGE_LINES = [f"evernat {f'{name} {options}':17} {text}" for name, (options, text) in COMMANDS.items()]
 USAGE = "usage: {}\nExit code of status: 0 healthy, 1 warning, 2 critical, 3 unknown. Requires root.\n".format(
-    "\n       ".join(LINES)
+    "\n       ".join(USAGE_LINES)
 )
 
 

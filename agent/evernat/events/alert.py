@@ -23,11 +23,11 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 
-JOURNAL = "/run/systemd/journal/socket"
+JOURNAL_SOCKET = "/run/systemd/journal/socket"
 NOTICE, WARNING = 5, 4  # syslog priorities
-AGENTS, WATCHER = ("eni", "eip"), "watch"  # prefixes of our Pacemaker resource names
+NAT_RESOURCE_PREFIXES, WATCHER_PREFIX = ("eni", "eip"), "watch"  # prefixes of our Pacemaker resource names
 CANCELLED = "1"  # Pacemaker's status code for a cancelled operation
-GROUP_UNIT = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
+AUTOSCALING_UNIT_FILE = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
 LOST, JOINED = "host-lost", "host-joined"  # event types for a node
 FAILED, DEGRADED = "failed", "degraded"  # event types for a resource operation
 # Alerts carry no failure reason, so `evernat deliver` replaces this text with it. Keep the wording: it is matched in
@@ -60,7 +60,7 @@ def read_alert(environ: Mapping[str, str]) -> Event | None:
     kind, host = alert["kind"], alert["node"]
     if kind == "node":
         if alert["desc"] == "lost":
-            replaced = ". AWS will replace it unless it recovers" if os.path.exists(GROUP_UNIT) else ""
+            replaced = ". AWS will replace it unless it recovers" if os.path.exists(AUTOSCALING_UNIT_FILE) else ""
             return Event(LOST, host, f"{host} is lost: it has left the cluster{replaced}", True)
         return Event(JOINED, host, f"{host} is in the cluster")
     if kind == "fencing":
@@ -72,7 +72,7 @@ def read_alert(environ: Mapping[str, str]) -> Event | None:
 def _operation_event(alert: Mapping[str, str]) -> Event | None:
     host, task, resource = alert["node"], alert["task"], alert["rsc"]
     agent, _unused, name = resource.partition("-")
-    serves, service = agent in AGENTS, name if agent in (*AGENTS, WATCHER) else ""
+    serves, service = agent in NAT_RESOURCE_PREFIXES, name if agent in (*NAT_RESOURCE_PREFIXES, WATCHER_PREFIX) else ""
     whom = Service(service).whom
     if alert["status"] == CANCELLED:
         return None
@@ -130,4 +130,4 @@ def to_journal(fields: Mapping[str, str]) -> None:
     lines = "".join(f"{name}={one_line(value)}\n" for name, value in fields.items())
     with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
         sender.setblocking(False)
-        sender.sendto(lines.encode(errors="replace"), JOURNAL)
+        sender.sendto(lines.encode(errors="replace"), JOURNAL_SOCKET)

@@ -36,17 +36,17 @@ def explain(event: Mapping[str, Any], now: Callable[[], float] = time.time) -> M
     at = event.get("at")
     if alert.REASON_PLACEHOLDER not in text or not isinstance(at, int) or now() - at > REASON_MAX_AGE:
         return event
-    reason = ask_for_reason(str(event.get("event")), str(event.get("host")), str(event.get("service", "")))
+    reason = query_failure_reason(str(event.get("event")), str(event.get("host")), str(event.get("service", "")))
     return {**event, "text": text.replace(alert.REASON_PLACEHOLDER, reason)} if reason else event
 
 
-def ask_for_reason(name: str, host: str, service: str = "") -> str:
+def query_failure_reason(name: str, host: str, service: str = "") -> str:
     """Return the reason for a failed or degraded operation on a node, or "" if Pacemaker has none.
 
     service: the service that the operation belongs to, if the cluster has several.
     """
     deadline = Deadline(SEND_SECONDS)
-    children = [commands.begin(argv) for argv in (commands.MONITOR, commands.CIB)]
+    children = [commands.begin(argv) for argv in (commands.CRM_MON_COMMAND, commands.CIB)]
     (_unused, monitor), (_unused, cib) = [commands.end(child, deadline) for child in children]
     try:
         services = [each for each in cluster.services(cib) if service in ("", each.name)]

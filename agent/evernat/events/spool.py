@@ -18,10 +18,10 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-SETTINGS = "/etc/evernat/events.json"  # written by the monitoring role; without it, nothing is sent
-FOLDER = "/var/lib/evernat/events"
+SETTINGS_FILE = "/etc/evernat/events.json"  # written by the monitoring role; without it, nothing is sent
+SPOOL_DIR = "/var/lib/evernat/events"
 MAX_FILES = 1000  # per target; the oldest are dropped first
-WEBHOOK, TOPIC = "webhook", "topic"  # target names: keys in SETTINGS and subdirectories of FOLDER
+WEBHOOK, TOPIC = "webhook", "topic"  # target names: keys in SETTINGS_FILE and subdirectories of SPOOL_DIR
 
 
 def read_settings() -> dict[str, Any]:
@@ -30,7 +30,7 @@ def read_settings() -> dict[str, Any]:
     The keys are `pair` (the cluster name), `host`, `region`, and optionally `webhook`, `token` and `topic`.
     """
     try:
-        with open(SETTINGS, encoding="utf-8") as file:
+        with open(SETTINGS_FILE, encoding="utf-8") as file:
             settings = json.load(file)
     except (OSError, ValueError):
         return {}
@@ -44,9 +44,9 @@ def enqueue(event: Mapping[str, Any], target: str) -> None:
         for old in files[: max(0, len(files) - MAX_FILES + 1)]:
             os.unlink(old)
         name = f"{time.time_ns()}-{os.getpid()}.json"
-        with open(f"{FOLDER}/{name}", "w", encoding="utf-8") as file:  # renamed into the queue once complete
+        with open(f"{SPOOL_DIR}/{name}", "w", encoding="utf-8") as file:  # renamed into the queue once complete
             json.dump(event, file)
-        os.rename(f"{FOLDER}/{name}", f"{FOLDER}/{target}/{name}")
+        os.rename(f"{SPOOL_DIR}/{name}", f"{SPOOL_DIR}/{target}/{name}")
 
 
 def enqueue_for_all(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
@@ -59,7 +59,7 @@ def enqueue_for_all(event: Mapping[str, Any], settings: Mapping[str, Any]) -> No
 def waiting(target: str) -> list[str]:
     """Return the paths of a target's undelivered events, oldest first."""
     try:
-        names = sorted(os.listdir(f"{FOLDER}/{target}"))
+        names = sorted(os.listdir(f"{SPOOL_DIR}/{target}"))
     except OSError:
         return []
-    return [f"{FOLDER}/{target}/{name}" for name in names if name.endswith(".json")]
+    return [f"{SPOOL_DIR}/{target}/{name}" for name in names if name.endswith(".json")]

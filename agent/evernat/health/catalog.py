@@ -19,7 +19,9 @@ INFO = "info"  # pages nobody: AWS is replacing an instance
 UNSERVED = "unserved"  # no node is active
 ELSEWHERE = "elsewhere"  # summary of a problem that another node reports about itself
 # The traffic that security groups, network ACLs and local firewalls must allow between the nodes.
-CONTACT = "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
+ALLOW_PEER_TRAFFIC_FIX = (
+    "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
+)
 # Kind: (severity, fix). Placeholders are attributes of `Service`, the node name and the ports. A cluster that works but
 # cannot fail over is a warning, as clients are unaffected. No command here may break connections or NAT in any state
 # (tests/unit/agent/health/test_catalog_fixes.py). fixes.py has the fixes for clusters that were not built by the
@@ -38,7 +40,7 @@ KINDS = {
         "run evernat status on the other node; if it is not active, stop it in EC2, and this node takes over",
     ),
     "no-cluster": (WARNING, "run systemctl start pacemaker; if it fails, see journalctl -u corosync -u pacemaker"),
-    "host-lost": (WARNING, f"start {{host}} if EC2 shows it as stopped; if it is running, {CONTACT}"),
+    "host-lost": (WARNING, f"start {{host}} if EC2 shows it as stopped; if it is running, {ALLOW_PEER_TRAFFIC_FIX}"),
     "host-standby": (WARNING, "once the work on it is done, run crm_standby --node {host} --delete"),
     "maintenance": (
         WARNING,
@@ -65,7 +67,7 @@ KINDS = {
         "allow UDP {port} {ports} between the nodes, and run systemctl start conntrackd on both, which is safe",
     ),
     "crowded": (WARNING, "raise nf_conntrack_max in router_conntrack; evernat top --by connections lists the clients"),
-    "throttled": (WARNING, f"set a larger provision_instance_type: see {fixes.SIZES}"),
+    "throttled": (WARNING, f"set a larger provision_instance_type: see {fixes.SIZING_GUIDE}"),
     "drift": (WARNING, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
     "ec2": (WARNING, f"{fixes.SITE_VERIFY}: it names the missing IAM permission, or why EC2 does not respond"),
     "rights": (WARNING, f"{fixes.SITE_DEPLOY}; if you manage the IAM role yourself, add the permission to it"),

@@ -19,19 +19,19 @@ RUN_VERIFY = "run ansible-playbook -i INVENTORY evernat.aws.verify"
 RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
 INVENTORY = "INVENTORY is the module's output inventory"  # explains the commands' placeholder to Terraform users
 SWITCH_OVER = "run evernat move --from {host}"
-REVERT = "revert the change in AWS with the tool that created the resource"
-APPLY = "run terraform apply, which corrects the change in AWS"
-TOP = "evernat top --by connections shows which clients use it"
-SIZES = "docs/planning.md#instance-sizing"
+REVERT_IN_AWS = "revert the change in AWS with the tool that created the resource"
+TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
+TOP_HINT = "evernat top --by connections shows which clients use it"
+SIZING_GUIDE = "docs/planning.md#instance-sizing"
 
 # These replace the fixes in catalog.KINDS, which are those for the playbook `site`. The inner key is the problem kind.
 BY_KIND = {
     SITE: {},
     CONFIGURE: {
-        "cut-off": REVERT,
-        "drift": f"{REVERT}; if the change is intended, update the inventory and {RUN_CONFIGURE}",
-        "crowded": f"raise nf_conntrack_max in router_conntrack, then {RUN_CONFIGURE}; {TOP}",
-        "throttled": f"change to a larger instance type, one instance at a time: see {SIZES}",
+        "cut-off": REVERT_IN_AWS,
+        "drift": f"{REVERT_IN_AWS}; if the change is intended, update the inventory and {RUN_CONFIGURE}",
+        "crowded": f"raise nf_conntrack_max in router_conntrack, then {RUN_CONFIGURE}; {TOP_HINT}",
+        "throttled": f"change to a larger instance type, one instance at a time: see {SIZING_GUIDE}",
         "ec2": f"{RUN_CONFIGURE}: its verification names the missing IAM permission, or why EC2 does not respond",
         "rights": "add the permission to the instances' IAM role",
         "fencing": f"{RUN_CONFIGURE}, which verifies that the nodes may fence each other",
@@ -40,10 +40,12 @@ BY_KIND = {
         "fast-path": f"{SWITCH_OVER}, then upgrade the kernel on {{host}} and reboot it, which retries the fast path",
     },
     TERRAFORM: {
-        "cut-off": APPLY,
-        "drift": APPLY,
-        "crowded": f"raise nf_conntrack_max in router_conntrack of the input settings, then run terraform apply; {TOP}",
-        "throttled": f"set larger instance_types, then run terraform apply: see {SIZES}",
+        "cut-off": TERRAFORM_APPLY,
+        "drift": TERRAFORM_APPLY,
+        "crowded": (
+            f"raise nf_conntrack_max in router_conntrack of the input settings, then run terraform apply; {TOP_HINT}"
+        ),
+        "throttled": f"set larger instance_types, then run terraform apply: see {SIZING_GUIDE}",
         "ec2": f"if an IAM permission is missing, run terraform apply; otherwise {RUN_VERIFY}. {INVENTORY}",
         "rights": "run terraform apply, which restores the instances' IAM permissions",
         "fencing": f"{RUN_VERIFY}, which checks that the nodes may fence each other. {INVENTORY}",
@@ -56,14 +58,14 @@ BY_KIND = {
 # For a change in AWS to a resource that the tool does not manage, such as a network ACL.
 NOT_MANAGED = {
     SITE: "revert the change in AWS: the playbook site does not manage that resource",
-    CONFIGURE: REVERT,
+    CONFIGURE: REVERT_IN_AWS,
     TERRAFORM: "revert the change in AWS: the Terraform module does not manage that resource",
 }
 # {} is the next larger instance type.
 LARGER_TYPE = {
-    SITE: f"set provision_instance_type: {{}}, or another one of {SIZES}",
-    CONFIGURE: f"change the instance type to {{}} or another one of {SIZES}, one instance at a time",
-    TERRAFORM: f"set instance_types to {{}} or another one of {SIZES}, then run terraform apply",
+    SITE: f"set provision_instance_type: {{}}, or another one of {SIZING_GUIDE}",
+    CONFIGURE: f"change the instance type to {{}} or another one of {SIZING_GUIDE}, one instance at a time",
+    TERRAFORM: f"set instance_types to {{}} or another one of {SIZING_GUIDE}, then run terraform apply",
 }
 UNTRACKED_FLOWS = "set untracked_flows = true, so that security groups do not track client connections; if it is set"
 # For nodes whose configuration is from an earlier release.

@@ -16,27 +16,29 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
 
 
-BOOT, PROC = "/boot", "/proc"
-REQUIRED = "/run/reboot-required"  # written by packages that need a reboot
-OLD = "/run/evernat-outdated"  # cache of PIDs with replaced libraries, one per line: a full scan takes 0.1 s
+BOOT_DIR, PROC_DIR = "/boot", "/proc"
+REBOOT_REQUIRED_FILE = "/run/reboot-required"  # written by packages that need a reboot
+OUTDATED_PIDS_FILE = (
+    "/run/evernat-outdated"  # cache of PIDs with replaced libraries, one per line: a full scan takes 0.1 s
+)
 # Matches a line of /proc/PID/maps for an executable system file that has been deleted or replaced.
 DELETED_MAPPING = re.compile(r"^\S+ ..x\S* .* /(?:usr|lib|bin|sbin)\S* \(deleted\)$", re.MULTILINE)
-UNIT = re.compile(r"(?<=/)[^/]+\.service(?=\n|$|/)")  # the systemd service in a cgroup path
+UNIT_PATTERN = re.compile(r"(?<=/)[^/]+\.service(?=\n|$|/)")  # the systemd service in a cgroup path
 
 
 def reasons(suspects: Iterable[str] | None = None) -> list[str]:
     """Return the reasons for a reboot. suspects: PIDs to check for replaced libraries; by default the cached ones."""
     newer = newer_kernel(os.uname().release, _installed())
     messages = [f"its kernel is {os.uname().release}, and {newer} is installed"] if newer else []
-    unit = next((name for _unused, name in _outdated(_load_suspects() if suspects is None else suspects)), "")
+    unit = next((name for _unused, name in _outdated(_load_outdated_pids() if suspects is None else suspects)), "")
     if unit:
         messages.append(f"replaced libraries are in use, for example by {unit}")
-    if not messages and os.path.exists(REQUIRED):
+    if not messages and os.path.exists(REBOOT_REQUIRED_FILE):
         messages.append("an upgraded package requires a reboot")
     return messages
 
 
-def save_suspects() -> str:
+def format_outdated_pids() -> str:
     """Return the content of the cache file for `reasons`: the PIDs of all processes with replaced libraries."""
     return "".join(f"{process}\n" for process, _unused in _outdated(processes()))
 
@@ -58,18 +60,18 @@ def _version_key(name: str) -> list[tuple[int, str]]:
 
 def _installed() -> list[str]:
     try:
-        return [name.partition("-")[2] for name in os.listdir(BOOT) if name.startswith("vmlinuz-")]
+        return [name.partition("-")[2] for name in os.listdir(BOOT_DIR) if name.startswith("vmlinuz-")]
     except OSError:
         return []
 
 
 def processes() -> list[str]:
-    return [name for name in os.listdir(PROC) if name.isdigit()]
+    return [name for name in os.listdir(PROC_DIR) if name.isdigit()]
 
 
-def _load_suspects() -> list[str]:
+def _load_outdated_pids() -> list[str]:
     try:
-        with open(OLD) as file:
+        with open(OUTDATED_PIDS_FILE) as file:
             return file.read().split()
     except (OSError, ValueError):
         return []
@@ -78,8 +80,8 @@ def _load_suspects() -> list[str]:
 def _outdated(processes: Iterable[str]) -> Iterator[tuple[str, str]]:
     """Yield (PID, unit) for each process of a systemd service that has a replaced file mapped."""
     for process in processes:
-        if DELETED_MAPPING.search(_read(f"{PROC}/{process}/maps")):
-            unit = UNIT.findall(_read(f"{PROC}/{process}/cgroup").partition("/system.slice")[2])
+        if DELETED_MAPPING.search(_read(f"{PROC_DIR}/{process}/maps")):
+            unit = UNIT_PATTERN.findall(_read(f"{PROC_DIR}/{process}/cgroup").partition("/system.slice")[2])
             if unit:
                 yield process, unit[0]
 

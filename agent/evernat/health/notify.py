@@ -26,10 +26,13 @@ if TYPE_CHECKING:
     State = dict[str, dict[str, Any]]  # per problem: since, seen (monotonic seconds), told (notified), event
 
 
-FILE = "/run/evernat-troubles"  # the State, as JSON
-MIN_DURATION = {catalog.CRITICAL: 30.0, catalog.WARNING: 120.0}  # seconds, as for the alerts in evernat.rules.yml
-RESOLVE_AFTER = 60.0  # seconds that a problem must be absent to count as resolved
-BEGIN, END = "trouble", "trouble-over"  # event types
+STATE_FILE = "/run/evernat-troubles"  # the State, as JSON
+MIN_DURATION_SECONDS = {
+    catalog.CRITICAL: 30.0,
+    catalog.WARNING: 120.0,
+}  # seconds, as for the alerts in evernat.rules.yml
+RESOLVE_AFTER_SECONDS = 60.0  # seconds that a problem must be absent to count as resolved
+PROBLEM_EVENT, RESOLVED_EVENT = "trouble", "trouble-over"  # event types
 
 
 def queue_events(snapshots: Sequence[Snapshot]) -> None:
@@ -38,16 +41,16 @@ def queue_events(snapshots: Sequence[Snapshot]) -> None:
         each for each in troubles.find_all(snapshots) if each.level != catalog.INFO and _is_ours(each, snapshots)
     )
     present = {_name(each): _event(each, snapshots[0]) for each in problems}
-    state, events = follow(_load_state(), present, time.monotonic())
-    with open(f"{FILE}.new", "w", encoding="utf-8") as file:
+    state, events = advance_state(_load_state(), present, time.monotonic())
+    with open(f"{STATE_FILE}.new", "w", encoding="utf-8") as file:
         json.dump(state, file)
-    os.replace(f"{FILE}.new", FILE)
+    os.replace(f"{STATE_FILE}.new", STATE_FILE)
     settings = spool.read_settings()
     for event in events:
         alert.to_journal(
             {
                 "MESSAGE": event["text"],
-                "PRIORITY": str(alert.NOTICE if event["event"] == END else alert.WARNING),
+                "PRIORITY": str(alert.NOTICE if event["event"] == RESOLVED_EVENT else alert.WARNING),
                 "SYSLOG_IDENTIFIER": "evernat",
                 "EVERNAT_EVENT": event["event"],
                 "EVERNAT_HOST": event["host"],
@@ -56,23 +59,30 @@ def queue_events(snapshots: Sequence[Snapshot]) -> None:
         spool.enqueue_for_all({"pair": settings.get("pair"), "at": int(time.time()), **event}, settings)
 
 
-def follow(state: State, present: Mapping[str, dict[str, Any]], now: float) -> tuple[State, list[dict[str, Any]]]:
+def advance_state(
+    state: State, present: Mapping[str, dict[str, Any]], now: float
+) -> tuple[State, list[dict[str, Any]]]:
     """Return the next state and the events to send. `present` has an event for each current problem. No I/O."""
     next_state: State = {}
     events = []
     for name, event in present.items():
         known = state.get(name, {"since": now, "told": False})
-        is_due = not known["told"] and now - known["since"] >= MIN_DURATION[event["level"]]
+        is_due = not known["told"] and now - known["since"] >= MIN_DURATION_SECONDS[event["level"]]
         next_state[name] = {**known, "seen": now, "told": known["told"] or is_due, "event": event}
         if is_due:
             events.append(event)
     for name, known in state.items():
         if name not in present and known["told"]:
-            if now - known["seen"] < RESOLVE_AFTER:
+            if now - known["seen"] < RESOLVE_AFTER_SECONDS:
                 next_state[name] = known
             else:
                 events.append(
-                    {**known["event"], "event": END, "text": f"Resolved: {known['event']['text']}", "remedy": ""}
+                    {
+                        **known["event"],
+                        "event": RESOLVED_EVENT,
+                        "text": f"Resolved: {known['event']['text']}",
+                        "remedy": "",
+                    }
                 )
     return next_state, events
 
@@ -83,7 +93,7 @@ def _name(trouble: Trouble) -> str:
 
 def _event(trouble: Trouble, seen: Snapshot) -> dict[str, Any]:
     return {
-        "event": BEGIN,
+        "event": PROBLEM_EVENT,
         "host": trouble.host or seen.name,
         **({"service": trouble.service} if trouble.service else {}),
         "text": f"{trouble.level.upper()} {trouble.kind}: {trouble.text}",
@@ -107,7 +117,7 @@ def _is_ours(trouble: Trouble, snapshots: Sequence[Snapshot]) -> bool:
 
 def _load_state() -> State:
     try:
-        with open(FILE, encoding="utf-8") as file:
+        with open(STATE_FILE, encoding="utf-8") as file:
             return dict(json.load(file))
     except (OSError, ValueError):
         return {}

@@ -16,9 +16,9 @@ if TYPE_CHECKING:
     from evernat.pacemaker.cluster import Cluster
 
 
-ENABLE = "run crm_resource --resource {resource} --meta --delete-parameter target-role"
-WAIT = "wait: a failover takes a few seconds; after a minute, crm_mon -1rf shows what Pacemaker waits for"
-RETRY = "fix this reason; Pacemaker retries within a minute"
+ENABLE_FIX = "run crm_resource --resource {resource} --meta --delete-parameter target-role"
+WAIT_FIX = "wait: a failover takes a few seconds; after a minute, crm_mon -1rf shows what Pacemaker waits for"
+RETRY_FIX = "fix this reason; Pacemaker retries within a minute"
 # Problem kinds that block all nodes, and those that block one node. Kinds that a single command fixes come first.
 CLUSTER_CAUSES = ("maintenance", "fencing")
 NODE_CAUSES = ("host-standby", "by-hand", "ec2", "failed", "watcher", "unready", "host-lost")
@@ -31,18 +31,18 @@ def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collec
     cause = _first(CLUSTER_CAUSES, known, pair)
     if pair.is_disabled:
         trouble.message = f"{summary}: the resource {pair.service.resource} is disabled"
-        trouble.remedy = ENABLE.format(**vars(pair.service))
+        trouble.remedy = ENABLE_FIX.format(**vars(pair.service))
     elif cause is None and (starting or ready):
         trouble.message = (
             f"{summary} yet: {f'{starting} is taking it' if starting else f'{_either(ready)} will take it'}"
         )
-        trouble.remedy = WAIT
+        trouble.remedy = WAIT_FIX
         _add_last_try(trouble, pair, [starting] if starting else ready)
     else:
         cause = cause or _first(NODE_CAUSES, known, pair)
         trouble.message = f"{summary}, because {_as_clause(cause)}" if cause else f"{summary}: no node may take it"
         trouble.remedy = cause.remedy if cause else ""
-    trouble.passes = trouble.remedy in (WAIT, "")
+    trouble.passes = trouble.remedy in (WAIT_FIX, "")
 
 
 def _as_clause(reason: Trouble) -> str:
@@ -56,7 +56,7 @@ def _add_last_try(trouble: Trouble, pair: Cluster, candidates: Sequence[str]) ->
     for name in candidates:
         for why in list(pair.hosts[name].failed_starts.values())[-1:]:
             trouble.message += f". The last attempt on {name} failed: {why}"
-            trouble.remedy = RETRY
+            trouble.remedy = RETRY_FIX
 
 
 def _first(kinds: Sequence[str], known: Collection[Trouble], pair: Cluster) -> Trouble | None:

@@ -11,8 +11,8 @@ import json
 import os
 from xml.etree import ElementTree
 
-from evernat.events.alert import GROUP_UNIT, JOINED, LOST
-from evernat.pacemaker.saved_cib import NOTE
+from evernat.events.alert import AUTOSCALING_UNIT_FILE, JOINED, LOST
+from evernat.pacemaker.saved_cib import INSTANCE_ID_ATTRIBUTE
 from evernat.util.process import run
 
 TYPE_CHECKING = False
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
 
-LAST_ENTRY = ["journalctl", "--quiet", "--boot", "--output=json", "--lines=1"]
+LAST_JOURNAL_ENTRY_COMMAND = ["journalctl", "--quiet", "--boot", "--output=json", "--lines=1"]
 JOURNAL_SECONDS = 2.0  # timeout for journalctl
 
 
-def are_replaced() -> bool:
+def uses_autoscaling() -> bool:
     """Return whether an Auto Scaling group replaces lost instances."""
-    return os.path.exists(GROUP_UNIT)
+    return os.path.exists(AUTOSCALING_UNIT_FILE)
 
 
 def instances(cib: str) -> dict[str, str]:
@@ -35,7 +35,7 @@ def instances(cib: str) -> dict[str, str]:
         nodes = ElementTree.fromstring(cib).findall("./configuration/nodes/node")
     except ElementTree.ParseError:
         return {}
-    attributes = {node.get("uname", ""): node.find(f".//nvpair[@name='{NOTE}']") for node in nodes}
+    attributes = {node.get("uname", ""): node.find(f".//nvpair[@name='{INSTANCE_ID_ATTRIBUTE}']") for node in nodes}
     return {name: attribute.get("value", "") for name, attribute in attributes.items() if attribute is not None}
 
 
@@ -47,7 +47,7 @@ def gone_since(names: Iterable[str], now: float, booted: float) -> dict[str, flo
 def _lost_at(name: str, now: float, booted: float) -> float:
     """Read the time from the alert agent's journal entries, which lag slightly behind the cluster."""
     events = [f"EVERNAT_EVENT={event}" for event in (LOST, JOINED)]
-    output = run([*LAST_ENTRY, *events, f"EVERNAT_HOST={name}"], JOURNAL_SECONDS).stdout
+    output = run([*LAST_JOURNAL_ENTRY_COMMAND, *events, f"EVERNAT_HOST={name}"], JOURNAL_SECONDS).stdout
     try:
         last = json.loads(output)
         return float(last["__REALTIME_TIMESTAMP"]) / 1e6 if last["EVERNAT_EVENT"] == LOST else now

@@ -18,9 +18,9 @@ from evernat.health import needs_restart, replacements
 from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
 from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import cluster, commands, daemons
-from evernat.pacemaker.names import BARRED, INTERFACE, Service
+from evernat.pacemaker.names import BARRED, FLOATING_ENI, Service
 from evernat.pacemaker.ocf import Failure
-from evernat.pacemaker.saved_cib import MACHINES, NOTHING_SEEN, STORED_CIB
+from evernat.pacemaker.saved_cib import CIB_FILE, EMPTY_CRM_MON_XML, HOSTS_FILE
 from evernat.replication import conntrackd
 from evernat.state import api_errors, findings, managed, moves, restarts, terraform, throttling
 from evernat.util.deadline import Deadline
@@ -28,7 +28,7 @@ from evernat.util.log import one_line
 from evernat.util.parsers import number
 from evernat.watcher import decision
 from evernat.watcher.checks import fast_path
-from evernat.watcher.heartbeat import BEAT_MAX_AGE, FILE, is_outdated, lock_holder, read_beat
+from evernat.watcher.heartbeat import HEARTBEAT_FILE, MAX_AGE_SECONDS, is_outdated, lock_holder, read_beat
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -38,22 +38,22 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-SECONDS = 10.0  # time limit for the whole snapshot
+TIMEOUT_SECONDS = 10.0  # time limit for the whole snapshot
 CHECK_SECONDS = 5.0  # time limit for checking firewall rules and sysctl settings
-UPDATES = "/run/evernat-updates"  # packages that wait for a switchover, one per line (cli/updates.py)
-ELASTIC_IP = "/etc/evernat/elastic_ip"  # written by Ansible
-SYNC_PORTS = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
-INSTANCE_TYPE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes the instance type here
+PENDING_UPGRADES_FILE = "/run/evernat-updates"  # packages that wait for a switchover, one per line (cli/updates.py)
+ELASTIC_IP_FILE = "/etc/evernat/elastic_ip"  # written by Ansible
+SYNC_PORTS_FILE = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
+INSTANCE_TYPE_FILE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes the instance type here
 # If the watcher daemon blocks a failover to this node for one of these reasons, the peer is known to be active.
-SERVED_ELSEWHERE = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
-REPLICATION = {"replication": ["-s"], "queues": ["-s", "queue"]}
+PEER_ACTIVE_REASONS = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
+CONNTRACKD_QUERIES = {"replication": ["-s"], "queues": ["-s", "queue"]}
 # The commands whose output a snapshot is built from.
 COMMANDS = {
-    "monitor": commands.MONITOR,
+    "monitor": commands.CRM_MON_COMMAND,
     "cib": commands.CIB,
-    "name": commands.OWN_NAME,
+    "name": commands.NODE_NAME_COMMAND,
     "links": ["corosync-cfgtool", "-n"],
-    **{name: [conntrackd.COMMAND, *options] for name, options in REPLICATION.items()},
+    **{name: [conntrackd.COMMAND, *options] for name, options in CONNTRACKD_QUERIES.items()},
 }
 
 
@@ -69,7 +69,7 @@ class Snapshot:
     gone: with automatic replacement, the Unix time at which each lost node left the cluster.
     """
 
-    def __init__(self, service: Service = INTERFACE, is_root: bool = True) -> None:
+    def __init__(self, service: Service = FLOATING_ENI, is_root: bool = True) -> None:
         self.service = service
         self.at = time.time()
         self.uptime = float("inf")
@@ -120,7 +120,7 @@ class Snapshot:
     @property
     def is_served_elsewhere(self) -> bool:
         """Whether probes or EC2 show that the other node is active, regardless of Pacemaker's view."""
-        return any(why in self.barred_why for why in SERVED_ELSEWHERE)
+        return any(why in self.barred_why for why in PEER_ACTIVE_REASONS)
 
     @property
     def waits_for_ec2(self) -> str:
@@ -134,19 +134,19 @@ class Snapshot:
 
 
 def take(is_root: bool) -> list[Snapshot]:
-    """Return one snapshot per service, within about SECONDS. A single-AZ cluster has one service."""
-    deadline = Deadline(SECONDS)
+    """Return one snapshot per service, within about TIMEOUT_SECONDS. A single-AZ cluster has one service."""
+    deadline = Deadline(TIMEOUT_SECONDS)
     results = _ask_all(deadline)
     try:
         services = cluster.services(results["cib"][1] if results["cib"][0] == 0 else _read_stored())
     except ValueError:
-        services = [INTERFACE]
+        services = [FLOATING_ENI]
     snapshots = [_take(service, results, is_root, deadline) for service in services]
     missing, machines = daemons.missing(), _read_machines()  # the same for all services
-    if replacements.are_replaced():
+    if replacements.uses_autoscaling():
         _read_replacements(snapshots, machines, results["cib"][1])
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()
-    tool, ports = managed.read_tool(), _read(SYNC_PORTS)
+    tool, ports = managed.read_tool(), _read(SYNC_PORTS_FILE)
     state = terraform.read() if tool == managed.TERRAFORM else terraform.State()
     for snapshot in snapshots:
         snapshot.tool, snapshot.terraform, snapshot.sync_ports = tool, state, ports or snapshot.sync_ports
@@ -190,7 +190,7 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
         snapshot.cut_from = [
             each.name for each in snapshot.cluster.hosts.values() if each.online and each.number in lost
         ]
-    snapshot.elastic_ip = parameters.get("public_ip", "") or _read(ELASTIC_IP)
+    snapshot.elastic_ip = parameters.get("public_ip", "") or _read(ELASTIC_IP_FILE)
     snapshot.moves = [move for move in moves.read() if move.get("eip") == parameters.get("allocation_id")]
     snapshot.errors = api_errors.read()
     _read_connections(snapshot)
@@ -200,16 +200,16 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
         if is_root:
             snapshot.drift = findings.read(service_id)
             snapshot.not_forwarding = findings.read(service_id, findings.NOT_FORWARDING)
-            snapshot.ec2 = findings.read(service_id, findings.TROUBLE)
-            snapshot.clock = findings.read(service_id, findings.CLOCK)
-            snapshot.rights = findings.read(service_id, findings.RIGHTS)
+            snapshot.ec2 = findings.read(service_id, findings.EC2_ERROR)
+            snapshot.clock = findings.read(service_id, findings.CLOCK_SKEW)
+            snapshot.rights = findings.read(service_id, findings.PERMISSIONS)
             snapshot.fast_path = fast_path.why_off()
             snapshot.fast_path_yields_to = fast_path.yields_to()
             _read_watcher(snapshot)
             if snapshot.settings.replication:
-                if snapshot.settings.link != conntrackd.FIRST:
+                if snapshot.settings.link != conntrackd.DEFAULT_DAEMON:
                     command = conntrackd.command(snapshot.settings.link)
-                    asked = {name: commands.begin([*command, *options]) for name, options in REPLICATION.items()}
+                    asked = {name: commands.begin([*command, *options]) for name, options in CONNTRACKD_QUERIES.items()}
                     results = {**results, **{name: commands.end(child, deadline) for name, child in asked.items()}}
                 _read_replication(snapshot, results)
     if not is_root:
@@ -242,7 +242,7 @@ def _read_cluster(snapshot: Snapshot, results: Mapping[str, tuple[int, str]]) ->
     if snapshot.cluster:
         snapshot.pair, parameters = snapshot.cluster.name, snapshot.cluster.parameters
     else:
-        snapshot.pair, name, parameters = in_stored(_read_stored(), snapshot.service, _own_macs())
+        snapshot.pair, name, parameters = parse_saved_cib(_read_stored(), snapshot.service, _own_macs())
         snapshot.name = snapshot.name or name
     snapshot.settings = _settings(parameters, snapshot.service)
     return parameters
@@ -252,11 +252,11 @@ def _simulate_failovers(pair: cluster.Cluster, cib: str, deadline: Deadline) -> 
     """Ask Pacemaker's scheduler whether each standby would take over. Without a response, that stays unknown."""
     for name in pair.hosts:
         if name != pair.holder:
-            child = commands.begin(commands.SIMULATE, takes_input=True)
-            code, answer = commands.end(child, deadline, cluster.as_if_lost(cib, name, pair.service))
+            child = commands.begin(commands.SIMULATE_COMMAND, takes_input=True)
+            code, answer = commands.end(child, deadline, cluster.failover_cib(cib, name, pair.service))
             with contextlib.suppress(ValueError):
                 if code == 0:
-                    pair.takers[name] = cluster.takes(answer, name, pair.service)
+                    pair.takers[name] = cluster.would_start_on(answer, name, pair.service)
 
 
 def _uptime() -> float:
@@ -279,7 +279,7 @@ def _read(path: str) -> str:
 def _read_machines() -> dict[str, dict[str, str]]:
     """Return each node's address, zone and instance ID, by node name."""
     try:
-        with open(MACHINES, encoding="utf-8") as file:
+        with open(HOSTS_FILE, encoding="utf-8") as file:
             return {host["name"]: {key: str(value) for key, value in host.items()} for host in json.load(file)}
     except (OSError, ValueError, TypeError, KeyError, AttributeError):
         return {}
@@ -297,26 +297,26 @@ def _error_text(answer: str) -> str:
 def _read_stored() -> str:
     """Return the CIB that Pacemaker saved on disk; empty if it is missing or unreadable without root."""
     try:
-        with open(STORED_CIB, encoding="utf-8") as file:
+        with open(CIB_FILE, encoding="utf-8") as file:
             return file.read()
     except (OSError, ValueError):
         return ""
 
 
-def in_stored(cib: str, service: Service, macs: Sequence[str]) -> tuple[str, str, dict[str, str]]:
+def parse_saved_cib(cib: str, service: Service, macs: Sequence[str]) -> tuple[str, str, dict[str, str]]:
     """Return the cluster name, this node's name and the resource's parameters from a saved CIB.
 
     Without Pacemaker, the node is identified by the MAC address in the per-node parameters. The node name is empty if
     all nodes have the same parameters.
     """
     try:
-        hosts = ElementTree.fromstring(cib).iterfind(f".//instance_attributes/{cluster.BY_HOST}")
+        hosts = ElementTree.fromstring(cib).iterfind(f".//instance_attributes/{cluster.NODE_RULE_XPATH}")
         names = dict.fromkeys(each.get("value", "") for each in hosts)
         for name in names:
-            stored = cluster.parse(NOTHING_SEEN, cib, service, name)
+            stored = cluster.parse(EMPTY_CRM_MON_XML, cib, service, name)
             if stored.parameters.get("mac_address") in macs:
                 return stored.name, name, stored.parameters
-        stored = cluster.parse(NOTHING_SEEN, cib, service)
+        stored = cluster.parse(EMPTY_CRM_MON_XML, cib, service)
     except (ValueError, ElementTree.ParseError):
         return "", "", {}
     return stored.name, "", stored.parameters
@@ -329,7 +329,7 @@ def settings_here() -> Iterator[tuple[Service, Settings]]:
     """
     cib, macs = _read_stored(), _own_macs()
     for service in cluster.services(cib):
-        settings = _settings(in_stored(cib, service, macs)[2], service)
+        settings = _settings(parse_saved_cib(cib, service, macs)[2], service)
         if settings is not None:
             config = settings.link_config()
             if not netconfig.is_stopped(netconfig.read_view(config), config):
@@ -344,7 +344,7 @@ def _own_macs() -> list[str]:
         return []
 
 
-def _settings(parameters: Mapping[str, str], service: Service = INTERFACE) -> Settings | None:
+def _settings(parameters: Mapping[str, str], service: Service = FLOATING_ENI) -> Settings | None:
     """Parse the resource agent's parameters. Return None if one is missing or invalid."""
     if service.agent == "eip":
         from evernat.resources.eip.agent import AGENT
@@ -366,7 +366,7 @@ def _read_interface(snapshot: Snapshot, settings: Settings, deadline: Deadline) 
             snapshot.faults.append(str(error))
         return
     snapshot.here = not netconfig.is_stopped(view, config)
-    snapshot.updates = _read(UPDATES).split() if snapshot.here else []
+    snapshot.updates = _read(PENDING_UPGRADES_FILE).split() if snapshot.here else []
     if not snapshot.is_root:
         return
     if snapshot.here:
@@ -381,11 +381,11 @@ def _read_interface(snapshot: Snapshot, settings: Settings, deadline: Deadline) 
 
 
 def _read_watcher(snapshot: Snapshot) -> None:
-    file = FILE.format(BARRED + snapshot.service.suffix)
+    file = HEARTBEAT_FILE.format(BARRED + snapshot.service.suffix)
     beat = read_beat(file)
     if lock_holder(file) is None:
         snapshot.watcher = "the watcher does not work: its daemon is not running"
-    elif beat is None or abs(beat.age()) > BEAT_MAX_AGE:
+    elif beat is None or abs(beat.age()) > MAX_AGE_SECONDS:
         snapshot.watcher = "the watcher does not work: its daemon hangs"
     else:
         snapshot.barred, snapshot.barred_why = beat.value, beat.why
@@ -405,7 +405,7 @@ def _read_connections(snapshot: Snapshot) -> None:
             dict(throttled_packets.totals),
             throttled_packets.recent_limits(time.monotonic()),
         )
-        name = _read(INSTANCE_TYPE)
+        name = _read(INSTANCE_TYPE_FILE)
         snapshot.instance_type = name if "." in name and " " not in name else ""
 
 

@@ -10,10 +10,10 @@ from __future__ import annotations
 
 import time
 
-from _evernat_core.drift import CUT_OFF, cuts_off, is_yours
+from _evernat_core.drift import CUT_OFF, cuts_off, needs_manual_fix
 from evernat.health import fixes, outage
 from evernat.health.catalog import (
-    CONTACT,
+    ALLOW_PEER_TRAFFIC_FIX,
     CRITICAL,
     ELSEWHERE,
     INFO,
@@ -21,7 +21,7 @@ from evernat.health.catalog import (
     UNSERVED,
     Trouble,
 )
-from evernat.pacemaker.cluster import BANNED
+from evernat.pacemaker.cluster import BAN_ID_PREFIX
 from evernat.pacemaker.names import BARRED, PATH
 from evernat.state.findings import NOT_FORWARDING
 from evernat.state.managed import SITE, TERRAFORM
@@ -35,16 +35,25 @@ if TYPE_CHECKING:
 
 
 # Descriptions of an instance type's network limits, by the name of the ENA driver's counter.
-LIMITS = {
+LIMIT_DESCRIPTIONS = {
     "bw_in": "inbound bandwidth",
     "bw_out": "outbound bandwidth",
     "pps": "packets per second",
     "conntrack": "tracked connections",
     "linklocal": "packets per second to AWS's name server, clock and metadata",
 }
-TYPES = ("t3.micro", "t3.small", "c6a.large", "c6in.large", "c5n.xlarge")  # from docs/planning.md, smallest first
-ARM_TYPES = ("t4g.micro", "t4g.small", "c7gn.medium")
-LARGER = {**dict(zip(TYPES, TYPES[1:])), **dict(zip(ARM_TYPES, ARM_TYPES[1:]))}
+X86_INSTANCE_TYPES = (
+    "t3.micro",
+    "t3.small",
+    "c6a.large",
+    "c6in.large",
+    "c5n.xlarge",
+)  # from docs/planning.md, smallest first
+ARM_INSTANCE_TYPES = ("t4g.micro", "t4g.small", "c7gn.medium")
+NEXT_LARGER_TYPE = {
+    **dict(zip(X86_INSTANCE_TYPES, X86_INSTANCE_TYPES[1:])),
+    **dict(zip(ARM_INSTANCE_TYPES, ARM_INSTANCE_TYPES[1:])),
+}
 LINK_LOCAL_FIX = "find the program on that node that sends these requests: larger types have the same limit"
 
 GUARD_SECONDS = 5.0  # time for the watchers to detect a new active node
@@ -53,7 +62,9 @@ REPLACING_SECONDS = 600.0  # time for AWS to replace a lost instance
 BOOT_SECONDS = 60.0  # time for a node to join the cluster after a boot
 SYNC_SECONDS = 2400.0  # time without contact with Terraform's bucket that counts as a problem
 
-RESPAWN = "run systemctl kill --signal KILL --kill-whom main pacemaker: it restarts missing daemons; no traffic moves"
+RESPAWN_FIX = (
+    "run systemctl kill --signal KILL --kill-whom main pacemaker: it restarts missing daemons; no traffic moves"
+)
 # Problem kinds that already explain why a node cannot take over.
 NODE_CAUSES = {"host-lost", "host-standby", "by-hand", "failed", "watcher", "ec2"}
 CLUSTER_CAUSES = {"no-quorum", "maintenance"}
@@ -176,7 +187,7 @@ def _missing_daemons(snapshot: Snapshot) -> Iterator[Trouble]:
     if snapshot.missing_daemons:
         names = ", ".join(snapshot.missing_daemons)
         message = f"Pacemaker's {names} is not running on this node"
-        trouble = Trouble("no-cluster", snapshot.name, message, RESPAWN, "a failover may fail")
+        trouble = Trouble("no-cluster", snapshot.name, message, RESPAWN_FIX, "a failover may fail")
         trouble.passes = True
         yield trouble
 
@@ -191,7 +202,7 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
     if pair.is_maintained:
         yield Trouble("maintenance", "", "Pacemaker is in maintenance mode", harm="the standby would not take over")
     for name, constraint in pair.banned.items():
-        if constraint.startswith(BANNED):
+        if constraint.startswith(BAN_ID_PREFIX):
             yield Trouble("by-hand", name, f"{name} is banned from {what}, by crm_resource")
         else:
             remedy = f"if nobody needs it, run cibadmin --delete --xpath \"//rsc_location[@id='{constraint}']\""
@@ -204,7 +215,7 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
         yield Trouble("fencing", "", message, harm="a lost node might not be fenced")
     for name in pair.fencing:
         ends = f"wait until {name} is stopped; if EC2 refuses that, turn off its stop protection in the EC2 console"
-        remedy = CONTACT.format(**_ports(snapshot)) if snapshot.is_served_elsewhere else ends
+        remedy = ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot)) if snapshot.is_served_elsewhere else ends
         yield Trouble("fencing", name, f"{name} is waiting to be fenced", remedy, f"{what} does not move until then")
     yield from _unguarded(pair, snapshot.at)
     for host in pair.hosts.values():
@@ -261,7 +272,9 @@ def _lost(host: Host, pair: Cluster, snapshot: Snapshot) -> Trouble:
         trouble = Trouble("host-lost", name, f"{name} is shutting down")
     elif not pair.holder and snapshot.is_served_elsewhere:
         message = f"{name} serves {pair.service.whom}, but the nodes cannot reach each other"
-        trouble = Trouble("host-lost", name, message, f"leave {name} running; {CONTACT.format(**_ports(snapshot))}")
+        trouble = Trouble(
+            "host-lost", name, message, f"leave {name} running; {ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot))}"
+        )
     elif name in snapshot.gone:
         trouble = _replaced(name, snapshot.gone[name], snapshot.at, _group_of(name, snapshot))
     else:
@@ -328,14 +341,14 @@ def _throttled(snapshot: Snapshot) -> Iterator[Trouble]:
     if not snapshot.limits:
         return
     instance_type = snapshot.instance_type
-    reached = " and ".join(LIMITS.get(name, name) for name in snapshot.limits)
+    reached = " and ".join(LIMIT_DESCRIPTIONS.get(name, name) for name in snapshot.limits)
     text = (
         f"{snapshot.name or 'this node'}: AWS is delaying or dropping packets,"
         f" because {instance_type or 'the instance'} has hit"
     )
     remedy = LINK_LOCAL_FIX if snapshot.limits == ["linklocal"] else ""
-    if not remedy and instance_type in LARGER:
-        remedy = fixes.LARGER_TYPE[snapshot.tool].format(LARGER[instance_type])
+    if not remedy and instance_type in NEXT_LARGER_TYPE:
+        remedy = fixes.LARGER_TYPE[snapshot.tool].format(NEXT_LARGER_TYPE[instance_type])
     if snapshot.tool == TERRAFORM and "conntrack" in snapshot.limits:
         remedy = f"{fixes.UNTRACKED_FLOWS}, {remedy or _default_remedy('throttled', TERRAFORM)}"
     yield Trouble("throttled", snapshot.name, f"{text} its limit of {reached}", remedy)
@@ -362,7 +375,7 @@ def strip_kind(kind: str, reasons: str) -> str:
 
 def remedy_in_aws(cuts: Sequence[str], tool: str) -> str:
     """Return the fix for `cut-off` findings. Redeploying does not repair unmanaged resources such as network ACLs."""
-    return fixes.NOT_MANAGED[tool] if all(map(is_yours, cuts)) else _default_remedy(CUT_OFF, tool)
+    return fixes.NOT_MANAGED[tool] if all(map(needs_manual_fix, cuts)) else _default_remedy(CUT_OFF, tool)
 
 
 def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:

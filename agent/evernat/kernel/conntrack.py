@@ -24,20 +24,20 @@ if TYPE_CHECKING:
     Connection = tuple[bytes, bytes, bytes, bytes, "tuple[int, int, int, int] | None"]
 
 
-CONNTRACK = 1 << 8  # the nfnetlink subsystem
-NEW, GET, DELETE = CONNTRACK | 0, CONNTRACK | 1, CONNTRACK | 2  # message types
-DESTROYED = 1 << 2  # the multicast group for destroy events
+CONNTRACK_SUBSYSTEM = 1 << 8  # the nfnetlink subsystem
+NEW, GET, DELETE = CONNTRACK_SUBSYSTEM | 0, CONNTRACK_SUBSYSTEM | 1, CONNTRACK_SUBSYSTEM | 2  # message types
+DESTROY_EVENT_GROUP = 1 << 2  # the multicast group for destroy events
 TUPLE, COUNTERS, REPLY_COUNTERS, ID = 1, 9, 10, 12  # attribute types (CTA_*)
 COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own header
-IPV4_TUPLE_MIN = 24
+MIN_IPV4_TUPLE_BYTES = 24
 SO_RCVBUFFORCE = 33
 EVENT_BUFFER_BYTES = 64 << 20  # holds destroy events until they are read
 DUMP_SECONDS = 20.0  # timeout for reading the whole table
 RECV_BYTES = 1 << 17
 
-HEAD = struct.Struct("=IHH")  # length, type, flags
-ATTRIBUTE = struct.Struct("=HH")  # length, type
-NUMBERS = struct.Struct(">4xQ4xQ")  # packets, bytes
+MESSAGE_HEADER = struct.Struct("=IHH")  # length, type, flags
+ATTRIBUTE_HEADER = struct.Struct("=HH")  # length, type
+COUNTER_VALUES = struct.Struct(">4xQ4xQ")  # packets, bytes
 
 
 def dump() -> list[bytes]:
@@ -49,20 +49,20 @@ def dump() -> list[bytes]:
         deadline = time.monotonic() + DUMP_SECONDS
         while time.monotonic() < deadline:
             piece = kernel._socket.recv(RECV_BYTES)
-            _unused, kind, _unused = HEAD.unpack_from(piece)
+            _unused, kind, _unused = MESSAGE_HEADER.unpack_from(piece)
             if kind == netlink.NLMSG_ERROR:
                 netlink._raise_if_error(piece[16:])
             pieces.append(piece)
-            if _ends(piece):
+            if _is_last_datagram(piece):
                 return pieces
     raise TimeoutError(f"the conntrack table dump did not finish within {DUMP_SECONDS:.0f} s")
 
 
-def _ends(piece: bytes) -> bool:
+def _is_last_datagram(piece: bytes) -> bool:
     """Return True if this datagram is the last of a dump."""
     offset = 0
     while offset + 16 <= len(piece):
-        length, kind, _unused = HEAD.unpack_from(piece, offset)
+        length, kind, _unused = MESSAGE_HEADER.unpack_from(piece, offset)
         if kind == netlink.NLMSG_DONE:
             return True
         offset += max(16, (length + 3) & ~3)
@@ -83,7 +83,7 @@ class DestroyEvents:
             socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, netlink.NETLINK_NETFILTER
         )
         self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, EVENT_BUFFER_BYTES)
-        self._socket.bind((0, DESTROYED))
+        self._socket.bind((0, DESTROY_EVENT_GROUP))
 
     def __enter__(self) -> DestroyEvents:
         return self
@@ -109,9 +109,9 @@ class DestroyEvents:
 def read(piece: bytes) -> Iterator[Connection]:
     """Yield the connections in one datagram."""
     offset, end = 0, len(piece)
-    unpack, numbers = ATTRIBUTE.unpack_from, NUMBERS.unpack_from
+    unpack, numbers = ATTRIBUTE_HEADER.unpack_from, COUNTER_VALUES.unpack_from
     while offset + 20 <= end:
-        length, kind, _unused = HEAD.unpack_from(piece, offset)
+        length, kind, _unused = MESSAGE_HEADER.unpack_from(piece, offset)
         at, stop = offset + 20, min(offset + length, end)
         offset += max(16, (length + 3) & ~3)
         if kind not in (NEW, DELETE):
@@ -132,6 +132,6 @@ def read(piece: bytes) -> Iterator[Connection]:
             elif name == ID:
                 number = piece[at + 4 : at + 8]
             at += (size + 3) & ~3 or 4
-        if len(key) >= IPV4_TUPLE_MIN:
+        if len(key) >= MIN_IPV4_TUPLE_BYTES:
             # The offsets skip the 4-byte headers of the tuple, of the nested address pair and of each address.
             yield key, number, key[12:16], key[20:24], sent + received if sent and received else None

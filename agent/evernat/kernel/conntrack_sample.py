@@ -35,7 +35,7 @@ def client_addresses(networks: Sequence[str], limit: int) -> list[str]:
                     address = ipaddress.IPv4Address(client)
                     if any(address in network for network in client_networks):
                         addresses[str(address)] = None
-                if len(addresses) >= limit or conntrack._ends(datagram):
+                if len(addresses) >= limit or conntrack._is_last_datagram(datagram):
                     break
     except OSError:
         return []

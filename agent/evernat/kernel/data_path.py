@@ -23,14 +23,14 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
 
-FILE = "/run/evernat-{}.path"  # a CheckState; {} is the ID of the floating ENI or Elastic IP
-FAST_PATH = "/etc/evernat/fast-path.rules"  # exists if established connections should bypass the rules
+STATE_FILE = "/run/evernat-{}.path"  # a CheckState; {} is the ID of the floating ENI or Elastic IP
+FAST_PATH_RULES_FILE = "/etc/evernat/fast-path.rules"  # exists if established connections should bypass the rules
 CHECK_SECONDS, APPLY_SECONDS = 5.0, 8.0  # timeouts for the router command's `check` and `apply`
-REPEATED = 3  # this many repairs within the window mean that something keeps undoing them
-REPEATED_SECONDS = 900.0
-IPV4 = "/proc/sys/net/ipv4"
+REPEATED_REPAIR_COUNT = 3  # this many repairs within the window mean that something keeps undoing them
+REPAIR_WINDOW_SECONDS = 900.0
+IPV4_SYSCTL_DIR = "/proc/sys/net/ipv4"
 LINK_SYSCTLS = ("forwarding", "rp_filter", "send_redirects")
-CONNTRACK = "/proc/sys/net/netfilter"
+CONNTRACK_SYSCTL_DIR = "/proc/sys/net/netfilter"
 COUNTER = "nf_conntrack_count"  # the only nf_conntrack_ file that is not a setting
 
 
@@ -50,9 +50,9 @@ class CheckState:
         self.repairs = list(repairs)
 
     def repeated(self, now: float) -> int:
-        """Return the number of recent repairs if there are at least REPEATED, otherwise 0."""
-        recent = [at for at in self.repairs if 0 <= now - at <= REPEATED_SECONDS]
-        return len(recent) if len(recent) >= REPEATED else 0
+        """Return the number of recent repairs if there are at least REPEATED_REPAIR_COUNT, otherwise 0."""
+        recent = [at for at in self.repairs if 0 <= now - at <= REPAIR_WINDOW_SECONDS]
+        return len(recent) if len(recent) >= REPEATED_REPAIR_COUNT else 0
 
 
 class DataPath:
@@ -60,7 +60,7 @@ class DataPath:
 
     def __init__(self, command: str | None, service_id: str | None) -> None:
         self.command = command
-        self.file = FILE.format(service_id)  # stores the CheckState
+        self.file = STATE_FILE.format(service_id)  # stores the CheckState
 
     def is_unchanged(self) -> bool:
         """Return True if there is no command or no change since the last successful check. Raises PathError."""
@@ -109,7 +109,7 @@ class DataPath:
         """Return a warning if the data path has needed repeated repairs."""
         if not self.load_state().repeated(time.monotonic()):
             return []  # the text omits the count: Pacemaker keeps the first reason until the exit code changes
-        often = f"repaired {REPEATED} times or more within {REPEATED_SECONDS / 60:.0f} min"
+        often = f"repaired {REPEATED_REPAIR_COUNT} times or more within {REPAIR_WINDOW_SECONDS / 60:.0f} min"
         return [f"{often}: another tool on this host keeps changing it; the log shows what was repaired (repaired=)"]
 
     def load_state(self) -> CheckState:
@@ -125,7 +125,7 @@ class DataPath:
     def save_state(self, state: CheckState) -> None:
         """Store the state. If that fails, every monitor action runs the command's check again."""
         now = time.monotonic()
-        repairs = " ".join(str(at) for at in state.repairs if 0 <= now - at <= REPEATED_SECONDS)
+        repairs = " ".join(str(at) for at in state.repairs if 0 <= now - at <= REPAIR_WINDOW_SECONDS)
         with contextlib.suppress(OSError):
             file = os.open(self.file, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
             try:
@@ -154,10 +154,15 @@ def fingerprint() -> str:
 
 
 def _sysctls() -> Iterator[str]:
-    folders = sorted(os.listdir(f"{IPV4}/conf"))
-    paths = [f"{IPV4}/ip_forward", *(f"{IPV4}/conf/{link}/{name}" for link in folders for name in LINK_SYSCTLS)]
+    folders = sorted(os.listdir(f"{IPV4_SYSCTL_DIR}/conf"))
+    paths = [
+        f"{IPV4_SYSCTL_DIR}/ip_forward",
+        *(f"{IPV4_SYSCTL_DIR}/conf/{link}/{name}" for link in folders for name in LINK_SYSCTLS),
+    ]
     with contextlib.suppress(FileNotFoundError):  # conntrack is loaded only once a rule needs it
-        paths += [f"{CONNTRACK}/{name}" for name in sorted(os.listdir(CONNTRACK)) if _is_setting(name)]
+        paths += [
+            f"{CONNTRACK_SYSCTL_DIR}/{name}" for name in sorted(os.listdir(CONNTRACK_SYSCTL_DIR)) if _is_setting(name)
+        ]
     for path in paths:
         with contextlib.suppress(OSError), open(path, "rb") as file:  # a link may disappear meanwhile
             yield f"{path} {file.read().decode().strip()}"

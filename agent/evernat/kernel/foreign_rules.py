@@ -20,8 +20,11 @@ if TYPE_CHECKING:
 
 PREROUTING, INPUT, FORWARD, OUTPUT, POSTROUTING = range(5)  # netfilter hook numbers
 FAMILIES = {1: "inet", 2: "ip"}  # the nftables families that handle IPv4
-OWN = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
-ACCEPT = {"evernat-input", "evernat-forward"}  # these chains accept evernat's traffic before later rules can drop it
+EVERNAT_NAME = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
+ACCEPT_CHAINS = {
+    "evernat-input",
+    "evernat-forward",
+}  # these chains accept evernat's traffic before later rules can drop it
 
 # From the Linux netfilter headers.
 NFT_MSG_GETCHAIN = NFT_RULES | 4
@@ -54,15 +57,15 @@ class Chain:
 
 def blocking_chains(hooks: Sequence[int]) -> list[str]:
     """Return the foreign chains that may drop packets at these hooks, in `nft list chain` syntax. Raises OSError."""
-    return of_others(_chains(), hooks)
+    return foreign_drop_chains(_chains(), hooks)
 
 
-def of_others(chains: Iterable[Chain], hooks: Sequence[int]) -> list[str]:
+def foreign_drop_chains(chains: Iterable[Chain], hooks: Sequence[int]) -> list[str]:
     """Return the foreign base chains that drop packets by policy, by a rule or in a chain that they jump to."""
     known = {(chain.family, chain.table, chain.name): chain for chain in chains}
 
     def may_drop(chain: Chain, passed: frozenset[str] = frozenset()) -> bool:
-        if chain.table == OWN or chain.name.startswith(OWN) or ACCEPT & chain.leads_to:
+        if chain.table == EVERNAT_NAME or chain.name.startswith(EVERNAT_NAME) or ACCEPT_CHAINS & chain.leads_to:
             return False
         nexts = (known.get((chain.family, chain.table, name)) for name in chain.leads_to - passed)
         return chain.drops or any(each and may_drop(each, passed | {chain.name}) for each in nexts)

@@ -11,7 +11,7 @@ import time
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from evernat.kernel.netconfig import Primary
+    from evernat.kernel.netconfig import PrimaryLink
 
 
 ECHO_REPLY, ECHO_REQUEST = 0, 8  # ICMP message types
@@ -21,7 +21,7 @@ SOL_RAW, ICMP_FILTER = 255, 1  # socket option level and name
 class Echo:
     """A raw ICMP socket that pings one target from one link and source address. Raises OSError."""
 
-    def __init__(self, source: Primary, target: str) -> None:
+    def __init__(self, source: PrimaryLink, target: str) -> None:
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_RAW | socket.SOCK_CLOEXEC, socket.IPPROTO_ICMP)
         try:
             # A raw socket receives all ICMP packets, so have the kernel pass only the target's echo replies.
@@ -72,7 +72,7 @@ class Echo:
         return received
 
 
-def answers(source: Primary, target: str, probes: int, interval: float) -> bool:
+def answers(source: PrimaryLink, target: str, probes: int, interval: float) -> bool:
     """Send up to `probes` pings, `interval` seconds apart, and return True on the first reply. Raises OSError."""
     with Echo(source, target) as echo:
         for _unused in range(probes):

@@ -27,12 +27,14 @@ if TYPE_CHECKING:
 
 BLACKHOLE_METRIC = 9999  # high, so that the blackhole route applies only without the ENI's default route
 INTERNET_MTU = 1500  # the MTU of an internet gateway; inside the VPC it is 9001
-SYSCTL = "/proc/sys/net/ipv4"
-OWN_ADDRESS = "169.254.69.69"  # placeholder on a permanent link: the kernel deletes routes with the last address
+IPV4_SYSCTL_DIR = "/proc/sys/net/ipv4"
+PLACEHOLDER_ADDRESS = (
+    "169.254.69.69"  # placeholder on a permanent link: the kernel deletes routes with the last address
+)
 UDEV_SECONDS = 1.0  # renaming takes a few ms, and a link also works without its final name
-ATTEMPTS = 5  # how often to read or configure a link that is renamed meanwhile
-FORWARDING = {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}  # the required per-link sysctl values
-STRICT = "1"  # strict rp_filter drops packets that arrive on a different link than the return route uses
+RENAME_ATTEMPTS = 5  # how often to read or configure a link that is renamed meanwhile
+REQUIRED_SYSCTLS = {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}  # the required per-link sysctl values
+STRICT_RP_FILTER = "1"  # strict rp_filter drops packets that arrive on a different link than the return route uses
 
 
 class LinkConfig:
@@ -97,7 +99,7 @@ class LinkConfig:
         return changed
 
 
-class OwnLink(LinkConfig):
+class PermanentLinkConfig(LinkConfig):
     """The configuration of a permanently attached ENI (multi-AZ), where only the address and client rule come and go.
 
     The link's group is set to the mark of one active service, so that nftables skips the route lookup for its packets.
@@ -117,7 +119,7 @@ class OwnLink(LinkConfig):
         return any(address.ip == self.ip for address in kernel.addresses())
 
     def adopt(self, kernel: Netlink, link: Link) -> None:
-        kernel.add_address(Address(link.index, OWN_ADDRESS, 32))
+        kernel.add_address(Address(link.index, PLACEHOLDER_ADDRESS, 32))
         if link.group == 0 and self.mark is not None:
             kernel.set_group(link.index, self.mark)
 
@@ -176,7 +178,7 @@ def read_view(config: LinkConfig) -> View:
     try:
         with Netlink() as kernel:
             link = find_link(config.mac, kernel.links())
-            for _unused in range(ATTEMPTS):
+            for _unused in range(RENAME_ATTEMPTS):
                 if link is None:
                     return View(None, [], [], [], {}, False)
                 addresses = [address for address in kernel.addresses() if address.index == link.index]
@@ -218,7 +220,7 @@ def faults(view: View, config: LinkConfig) -> list[str]:
 def _forwarding_faults(view: View, link: str, config: LinkConfig) -> list[str]:
     switches = ("ip_forward", f"conf/{link}/forwarding")
     found = [f"net.ipv4.{name} is 0" for name in switches if view.sysctls.get(name) == "0"]
-    if max(view.sysctls.get(f"conf/{name}/rp_filter", "0") for name in ("all", link)) == STRICT:
+    if max(view.sysctls.get(f"conf/{name}/rp_filter", "0") for name in ("all", link)) == STRICT_RP_FILTER:
         found.append(f"rp_filter is strict on {link}")
     if not view.snat:
         found.append(f"no SNAT rule to {config.nat_ip}")
@@ -247,7 +249,7 @@ def missing_for_start(config: LinkConfig) -> list[str]:
     """Return the missing prerequisites of a start, which the role `router` sets up. Raises HostError."""
     try:
         snat = netlink.has_snat_to(str(config.nat_ip))
-        forward = procfs.read(f"{SYSCTL}/ip_forward")
+        forward = procfs.read(f"{IPV4_SYSCTL_DIR}/ip_forward")
     except OSError as error:
         raise HostError(f"the kernel's state could not be read: {error}") from error
     found = ["net.ipv4.ip_forward is 0"] if forward == "0" else []
@@ -269,7 +271,7 @@ def configure(config: LinkConfig) -> None:
     try:
         with Netlink() as kernel:
             links = kernel.links()
-            for _unused in range(ATTEMPTS):
+            for _unused in range(RENAME_ATTEMPTS):
                 link = find_link(config.mac, links)
                 if link is None:
                     raise HostError(f"the link with the MAC {config.mac} has gone")
@@ -280,7 +282,7 @@ def configure(config: LinkConfig) -> None:
                     return
     except OSError as error:
         raise HostError(f"the link with the MAC {config.mac} could not be configured: {error}") from error
-    raise HostError(f"the link with the MAC {config.mac} was renamed {ATTEMPTS} times while it was configured")
+    raise HostError(f"the link with the MAC {config.mac} was renamed {RENAME_ATTEMPTS} times while it was configured")
 
 
 def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link]) -> None:
@@ -289,8 +291,8 @@ def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link
     if link.mtu < mtu:
         kernel.set_mtu(link.index, mtu)
     _ensure_rules(kernel, config, _rules(config, link.name))
-    if any(link.switches.get(name) != value for name, value in FORWARDING.items()):
-        kernel.set_sysctls(link.index, FORWARDING)
+    if any(link.switches.get(name) != value for name, value in REQUIRED_SYSCTLS.items()):
+        kernel.set_sysctls(link.index, REQUIRED_SYSCTLS)
     config.adopt(kernel, link)
     kernel.add_address(Address(link.index, str(config.ip), 32))
     kernel.set_link(link.index, up=True)
@@ -343,7 +345,7 @@ def _wait_until(mac: str | None, is_there: bool, deadline: Deadline) -> Link | N
         raise HostError(f"the kernel's links could not be read: {error}") from error
 
 
-class Primary:
+class PrimaryLink:
     """The primary link and address, through which this node reaches its subnet without the NAT ENI."""
 
     def __init__(self, link: str, ip: str) -> None:
@@ -351,18 +353,20 @@ class Primary:
         self.ip = ip
 
 
-def primary(links: list[Link], addresses: list[Address], routes: list[Route], eni_mac: str | None) -> Primary | None:
+def primary(
+    links: list[Link], addresses: list[Address], routes: list[Route], eni_mac: str | None
+) -> PrimaryLink | None:
     """Return the link of the main table's best default route, excluding the NAT ENI, or None if there is none."""
     names = {link.index: link.name for link in links if link.mac != eni_mac}
     defaults = [route for route in routes if route.prefix == 0 and route.index in names]
     for route in sorted(defaults, key=lambda route: route.metric):
         ip = route.source or next((address.ip for address in addresses if address.index == route.index), None)
         if ip is not None and route.index is not None:
-            return Primary(names[route.index], ip)
+            return PrimaryLink(names[route.index], ip)
     return None
 
 
-def read_primary(eni_mac: str | None) -> Primary | None:
+def read_primary(eni_mac: str | None) -> PrimaryLink | None:
     """Read the primary link and its address from the kernel. Raises OSError."""
     with Netlink() as kernel:
         return primary(kernel.links(), kernel.addresses(), kernel.routes(netlink.MAIN_TABLE), eni_mac)
@@ -424,5 +428,5 @@ def _is_same(link: Link, other: Link | None) -> bool:
 
 def _sysctls(link: Link) -> dict[str, str]:
     """Return the global and per-link sysctl values, keyed by their path below net.ipv4."""
-    own = {name: procfs.read(f"{SYSCTL}/{name}") for name in ("ip_forward", "conf/all/rp_filter")}
+    own = {name: procfs.read(f"{IPV4_SYSCTL_DIR}/{name}") for name in ("ip_forward", "conf/all/rp_filter")}
     return {**own, **{f"conf/{link.name}/{name}": str(value) for name, value in link.switches.items()}}

@@ -82,8 +82,8 @@ NFTA_NAT_TYPE = 1
 NFT_NAT_SNAT = 0
 
 MAX_ERRNO = 4095  # the kernel's own limit
-ANSWER_TIMEOUT = 2.0
-ATTEMPTS = 5  # how often to request a dump that the kernel marks as interrupted by a change
+REPLY_TIMEOUT_SECONDS = 2.0
+DUMP_ATTEMPTS = 5  # how often to request a dump that the kernel marks as interrupted by a change
 
 
 class Link:
@@ -179,7 +179,7 @@ class Netlink:
 
     def __init__(self, protocol: int = NETLINK_ROUTE, groups: int = 0) -> None:
         self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, protocol)
-        self._socket.settimeout(ANSWER_TIMEOUT)
+        self._socket.settimeout(REPLY_TIMEOUT_SECONDS)
         if protocol == NETLINK_ROUTE:
             self._socket.setsockopt(SOL_NETLINK, NETLINK_GET_STRICT_CHK, 1)  # the kernel filters a dump by table
         self._socket.bind((0, groups))
@@ -291,7 +291,7 @@ class Netlink:
                 return
 
     def _dump(self, kind: int, body: bytes) -> list[bytes]:
-        for _unused in range(ATTEMPTS):
+        for _unused in range(DUMP_ATTEMPTS):
             sequence = self._send(kind, body, NLM_F_REQUEST | NLM_F_DUMP)
             found, interrupted = [], False
             for message, flags, answer in self._answers(sequence):
@@ -305,7 +305,7 @@ class Netlink:
                     found.append(answer)
             if not interrupted:
                 return found
-        raise OSError(errno.EINTR, f"the kernel's tables changed during each of {ATTEMPTS} readings")
+        raise OSError(errno.EINTR, f"the kernel's tables changed during each of {DUMP_ATTEMPTS} readings")
 
     def _send(self, kind: int, body: bytes, flags: int) -> int:
         self._sequence += 1
@@ -313,7 +313,7 @@ class Netlink:
         return self._sequence
 
     def _answers(self, sequence: int) -> Iterator[tuple[int, int, bytes]]:
-        give_up = time.monotonic() + ANSWER_TIMEOUT
+        give_up = time.monotonic() + REPLY_TIMEOUT_SECONDS
         while time.monotonic() < give_up:
             data = self._socket.recv(1 << 17)
             offset = 0
@@ -322,7 +322,7 @@ class Netlink:
                 if number == sequence:
                     yield kind, flags, data[offset + 16 : offset + length]
                 offset += max(16, (length + 3) & ~3)
-        raise TimeoutError(f"the kernel's netlink reply did not finish within {ANSWER_TIMEOUT} s")
+        raise TimeoutError(f"the kernel's netlink reply did not finish within {REPLY_TIMEOUT_SECONDS} s")
 
 
 def has_snat_to(ip: str) -> bool:

@@ -31,19 +31,19 @@ if TYPE_CHECKING:
 
 
 # The possible results of a probe.
-STAYED = "stayed"  # the SYN did not leave this node
+NOT_FORWARDED = "stayed"  # the SYN did not leave this node
 UNTRANSLATED = "untranslated"  # the SYN left without SNAT
 UNANSWERED = "unanswered"  # the SYN got no reply
-KEPT_BACK = "reply dropped"  # the reply was not forwarded to the client
+REPLY_DROPPED = "reply dropped"  # the reply was not forwarded to the client
 PASSED = "passed"  # the round trip succeeded
 
-SENT_AT = 0.0, 1.0, 2.0  # seconds after the start at which the SYN is sent, like TCP retransmissions
-SECONDS = 3.5  # timeout of the whole probe
+SEND_OFFSET_SECONDS = 0.0, 1.0, 2.0  # seconds after the start at which the SYN is sent, like TCP retransmissions
+TIMEOUT_SECONDS = 3.5  # timeout of the whole probe
 TC_SECONDS = 5.0  # timeout for the `tc` command
-PORTS = 32768, 60999  # range of source ports
-DEVICE = "/dev/net/tun"
+SOURCE_PORT_RANGE = 32768, 60999  # range of source ports
+TUN_DEVICE = "/dev/net/tun"
 # Must not start with "e": on Debian, systemd-networkd configures such links and then removes foreign routing rules.
-NAME = b"nat-try%d"
+TUN_NAME_TEMPLATE = b"nat-try%d"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
 SO_ATTACH_FILTER, ETH_P_ALL = 26, 3
 SYN, RST, ACK = 0x02, 0x04, 0x10
@@ -65,20 +65,20 @@ class Segment:
 
 def classify(seen: Iterable[Segment], client: str) -> str:
     """Return how far the SYN and its reply got, based on the captured segments. A reset counts as a reply."""
-    stage = STAYED
+    stage = NOT_FORWARDED
     for each in seen:
         if each.flags & ACK:
             if each.leaves and each.destination == client:
                 return PASSED
-            stage = KEPT_BACK
-        elif each.leaves and stage == STAYED:
+            stage = REPLY_DROPPED
+        elif each.leaves and stage == NOT_FORWARDED:
             stage = UNTRANSLATED if each.source == client else UNANSWERED
     return stage
 
 
 def connect(mac: str, client: str, server: tuple[str, int]) -> str:
     """Send a SYN from `client` to the server, then a reset, and return how far it got. Raises ProbeUnavailable."""
-    sequence, port = random.getrandbits(32), random.randint(*PORTS)
+    sequence, port = random.getrandbits(32), random.randint(*SOURCE_PORT_RANGE)
     seen: list[Segment] = []
     try:
         with Netlink() as kernel, _watch(sequence) as wire:
@@ -86,13 +86,13 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
             if link is None:
                 raise ProbeUnavailable(f"no link has the MAC {mac}")
             wire.bind((link.name, ETH_P_ALL))
-            file = os.open(DEVICE, os.O_RDWR | os.O_CLOEXEC)
+            file = os.open(TUN_DEVICE, os.O_RDWR | os.O_CLOEXEC)
             try:
                 _redirect_to(kernel, link, file)
                 began = time.monotonic()
-                for at in SENT_AT:
+                for at in SEND_OFFSET_SECONDS:
                     os.write(file, packet(client, server, port, sequence, SYN))
-                    later = [moment for moment in (*SENT_AT, SECONDS) if moment > at]
+                    later = [moment for moment in (*SEND_OFFSET_SECONDS, TIMEOUT_SECONDS) if moment > at]
                     seen += _read(wire, client, began + later[0])
                     if classify(seen, client) == PASSED:
                         break
@@ -106,7 +106,7 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
 
 def _redirect_to(kernel: Netlink, link: Link, file: int) -> None:
     """Create a TUN device that redirects its packets to the link's ingress. Raises OSError or ProbeUnavailable."""
-    made = fcntl.ioctl(file, TUNSETIFF, struct.pack("16sH22x", NAME, IFF_TUN | IFF_NO_PI))
+    made = fcntl.ioctl(file, TUNSETIFF, struct.pack("16sH22x", TUN_NAME_TEMPLATE, IFF_TUN | IFF_NO_PI))
     name = made[:16].rstrip(b"\0").decode()
     kernel.set_link(next(each.index for each in kernel.links() if each.name == name), up=True)
     every = "protocol ip prio 1 u32 match u32 0 0"

@@ -18,9 +18,9 @@ if TYPE_CHECKING:
     from evernat.util.deadline import Deadline
 
 
-RUN = "/run/udev"
-FIRST_PROCESS = "/proc/1"
-INTERVAL = 0.001  # seconds
+UDEV_RUN_DIR = "/run/udev"
+INIT_PROC_DIR = "/proc/1"
+POLL_SECONDS = 0.001  # seconds
 
 
 def wait_until_named(link: Link, deadline: Deadline) -> bool:
@@ -30,7 +30,7 @@ def wait_until_named(link: Link, deadline: Deadline) -> bool:
     while not _is_named(link):
         if deadline.left() <= 0:
             return False
-        time.sleep(INTERVAL)
+        time.sleep(POLL_SECONDS)
     return True
 
 
@@ -39,7 +39,7 @@ def _is_named(link: Link) -> bool:
     try:
         if socket.if_indextoname(link.index) != link.name:
             return True
-        with open(f"{RUN}/data/n{link.index}", "rb") as file:
+        with open(f"{UDEV_RUN_DIR}/data/n{link.index}", "rb") as file:
             record = file.read().splitlines()
     except OSError:  # no record yet, or the link has disappeared, which the caller detects
         return False
@@ -49,7 +49,7 @@ def _is_named(link: Link) -> bool:
 def _manages_this_namespace() -> bool:
     """Return True if udev runs for this network namespace. It receives link events only for that of PID 1."""
     try:
-        own, first = os.stat("/proc/self/ns/net"), os.stat(f"{FIRST_PROCESS}/ns/net")
-        return os.path.exists(f"{RUN}/control") and os.path.samestat(own, first)
+        own, first = os.stat("/proc/self/ns/net"), os.stat(f"{INIT_PROC_DIR}/ns/net")
+        return os.path.exists(f"{UDEV_RUN_DIR}/control") and os.path.samestat(own, first)
     except OSError:
         return False

@@ -29,12 +29,12 @@ if TYPE_CHECKING:
 
 
 TOTAL_SECONDS = 60.0  # overall timeout; Corosync then starts regardless, and systemd retries this command
-ID_SECONDS = 10.0  # timeout for reading the instance ID
+INSTANCE_ID_SECONDS = 10.0  # timeout for reading the instance ID
 LINK_SECONDS = 15.0  # timeout for the network device to appear
 APPLY_SECONDS = 20.0  # timeout for applying the NAT rules
 RETRY_SECONDS = 1.0  # between attempts while another instance has the ENI
 MIN_ATTEMPT_SECONDS = 5.0  # with less time left, eni_move may report a timeout instead of the ENI's holder
-IN_USE = "HolderAlive"  # eni_move's error code for an ENI that it may not detach
+IN_USE_CODE = "HolderAlive"  # eni_move's error code for an ENI that it may not detach
 
 
 def main() -> int:
@@ -43,7 +43,7 @@ def main() -> int:
     with Netlink() as kernel:
         macs = {link.mac for link in kernel.links()}
     missing_enis = missing(saved_cib.read(), macs)
-    return max([0, *(bring(parameters, deadline, log) for parameters in missing_enis)])
+    return max([0, *(attach_and_wait(parameters, deadline, log) for parameters in missing_enis)])
 
 
 def missing(services: Iterable[Mapping[str, str]], macs: Collection[str]) -> list[Mapping[str, str]]:
@@ -66,12 +66,12 @@ def attach(
                 client, clock, wanted, deadline, may_take=lambda held: "it is never detached from a running instance"
             )
         except eni_move.MoveError as error:
-            if error.code != IN_USE or clock.now() + MIN_ATTEMPT_SECONDS >= deadline:
+            if error.code != IN_USE_CODE or clock.now() + MIN_ATTEMPT_SECONDS >= deadline:
                 raise
         clock.sleep(RETRY_SECONDS)
 
 
-def bring(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
+def attach_and_wait(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
     """Attach an ENI and wait for its link. Return 0 on success; otherwise log the error and return 1.
 
     parameters: interface_id, mac_address and region, and optionally endpoint and data_path.
@@ -83,7 +83,7 @@ def bring(parameters: Mapping[str, str], deadline: Deadline, log: Log) -> int:
     try:
         metadata = Metadata()
         client = session.ec2_client(region, parameters.get("endpoint"), metadata, mac=mac)
-        own_id = find_instance_id(metadata, min(ID_SECONDS, deadline.left()))
+        own_id = find_instance_id(metadata, min(INSTANCE_ID_SECONDS, deadline.left()))
         attach(client, MonotonicClock(), interface_id, own_id, deadline.at)
         if netconfig.wait_for_link(mac, deadline.part(LINK_SECONDS)) is None:
             raise netconfig.HostError(f"EC2 attached it, but no link with the MAC {mac} appeared")

@@ -20,7 +20,7 @@ from evernat.aws.imds import Metadata, find_instance_id
 from evernat.lifecycle import spot
 from evernat.pacemaker import saved_cib
 from evernat.pacemaker.commands import is_idle, sees_others
-from evernat.pacemaker.saved_cib import NOTE
+from evernat.pacemaker.saved_cib import INSTANCE_ID_ATTRIBUTE
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log
 from evernat.util.process import run
@@ -32,10 +32,10 @@ if TYPE_CHECKING:
 
 STANDBY, IN_SERVICE = "Standby", "InService"  # Auto Scaling lifecycle states
 # A launch lifecycle hook holds an instance in these states for some minutes after its launch or ExitStandby.
-PENDING = ("Pending", "Pending:Wait", "Pending:Proceed")
+PENDING_STATES = ("Pending", "Pending:Wait", "Pending:Proceed")
 AWS_STOP_EVENTS = {"instance-stop", "instance-retirement"}  # scheduled events with which AWS stops an instance
 POWER_OFF_TARGETS = {"poweroff.target", "halt.target"}  # systemd targets; a reboot uses another one
-LIST_JOBS = ["systemctl", "list-jobs", "--plain", "--no-legend"]
+LIST_JOBS_COMMAND = ["systemctl", "list-jobs", "--plain", "--no-legend"]
 # Time limit for the AWS calls at shutdown, which run while the cluster stops.
 STOP_SECONDS = 6.0
 # EC2 reports a stop or termination within this time. An instance that is still `running` was shut down from its OS.
@@ -82,7 +82,7 @@ def main(arguments: Sequence[str]) -> int:
         # These Spot Instances cannot be stopped: powering one off terminates it.
         if (
             services
-            and POWER_OFF_TARGETS & {*run(LIST_JOBS, CALL_SECONDS).stdout.split()}
+            and POWER_OFF_TARGETS & {*run(LIST_JOBS_COMMAND, CALL_SECONDS).stdout.split()}
             and not spot.is_spot(Metadata())
         ):
             stop(Aws(services[0]), log)
@@ -150,7 +150,9 @@ def rejoin(aws: Aws, log: Log) -> str:
             log("notice", action="boot", group=group, reason="left Standby, so AWS replaces this instance if it fails")
     except ApiError as error:
         return f"AWS might not replace this instance if it fails: {error}"
-    return "" if state in ("", STANDBY, IN_SERVICE, *PENDING) else f"this instance is {state} in its group {group}"
+    return (
+        "" if state in ("", STANDBY, IN_SERVICE, *PENDING_STATES) else f"this instance is {state} in its group {group}"
+    )
 
 
 def publish_instance_id(aws: Aws) -> bool:
@@ -162,7 +164,15 @@ def publish_instance_id(aws: Aws) -> bool:
     try:
         if not (sees_others() and is_idle()):
             return False
-        command = ["crm_attribute", "--lifetime", "forever", "--name", NOTE, "--update", aws.own_id(CALL_SECONDS)]
+        command = [
+            "crm_attribute",
+            "--lifetime",
+            "forever",
+            "--name",
+            INSTANCE_ID_ATTRIBUTE,
+            "--update",
+            aws.own_id(CALL_SECONDS),
+        ]
     except ApiError:
         return False
     return run(command, CALL_SECONDS).returncode == 0

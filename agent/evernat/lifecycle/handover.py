@@ -12,7 +12,7 @@ import os
 import time
 from typing import TYPE_CHECKING
 
-from evernat.pacemaker.commands import OWN_NAME
+from evernat.pacemaker.commands import NODE_NAME_COMMAND
 from evernat.util.log import Log
 from evernat.util.process import failure_reason, run
 
@@ -20,18 +20,18 @@ if TYPE_CHECKING:
     import subprocess
 
 
-MOVE = ["/usr/local/bin/evernat", "move", "--from"]
-STATE = ["systemctl", "is-system-running"]
+SWITCHOVER_COMMAND = ["/usr/local/bin/evernat", "move", "--from"]
+SYSTEM_STATE_COMMAND = ["systemctl", "is-system-running"]
 CALL_SECONDS = 2.0  # timeout of a local query
-MOVE_SECONDS = 20.0  # the longest that the switchover may delay a shutdown
+SWITCHOVER_SECONDS = 20.0  # the longest that the switchover may delay a shutdown
 
 
 def main() -> int:
     """Switch over if the system is shutting down. systemd calls this on every stop of the unit, even a restart."""
-    if run(STATE, CALL_SECONDS).stdout.strip() != "stopping":
+    if run(SYSTEM_STATE_COMMAND, CALL_SECONDS).stdout.strip() != "stopping":
         return 0
     log, began = Log("evernat-handover", os.environ), time.monotonic()
-    move = hand_over(own_name(), MOVE_SECONDS)
+    move = hand_over(own_name(), SWITCHOVER_SECONDS)
     if move.returncode:
         log(
             "warning",
@@ -45,9 +45,9 @@ def main() -> int:
 
 def own_name() -> str:
     """Return this node's name in the cluster."""
-    return run(OWN_NAME, CALL_SECONDS).stdout.strip()
+    return run(NODE_NAME_COMMAND, CALL_SECONDS).stdout.strip()
 
 
 def hand_over(name: str, seconds: float) -> subprocess.CompletedProcess[str]:
     """Run `evernat move` to switch all services of the named node over to other nodes."""
-    return run([*MOVE, name], seconds)
+    return run([*SWITCHOVER_COMMAND, name], seconds)

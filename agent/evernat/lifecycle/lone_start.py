@@ -16,11 +16,11 @@ from evernat.kernel import netconfig
 from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import cluster
 from evernat.pacemaker.ocf import Failure
-from evernat.pacemaker.saved_cib import NOTHING_SEEN, STORED_CIB
+from evernat.pacemaker.saved_cib import CIB_FILE, EMPTY_CRM_MON_XML
 from evernat.util.log import Log
 from evernat.util.process import failure_reason, run
 from evernat.watcher.partition import eni_witness
-from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, OURS
+from evernat.watcher.partition.eni_witness import ATTACHED_HERE, PEER_IMPAIRED, PEER_STOPPED, UNATTACHED
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ def main() -> int:
         return 0
     observe = eni_witness.connect(settings, settings.interface_id)
     began, last_problem = time.monotonic(), ""
-    while _waits():
+    while _is_waiting_for_peer():
         is_late = time.monotonic() - began >= JOIN_SECONDS
         start_reason, problem = evaluate(lambda: _is_here(settings.mac_address), observe if is_late else None)
         if start_reason:
@@ -65,17 +65,17 @@ def evaluate(is_here: Callable[[], bool], observe: Callable[[], eni_witness.Obse
     observe: reads the ENI's holder from EC2; None while the peer still has time to join.
     """
     if is_here():
-        return OURS, ""
+        return ATTACHED_HERE, ""
     if observe is None:
         return "", ""
     try:
         who = observe().who
     except (ApiError, Failure) as error:
         return "", f"could not read the floating ENI's attachment from EC2: {error}"
-    return (who, "") if who in (NOBODY, OURS, OFF, IMPAIRED) else ("", who)
+    return (who, "") if who in (UNATTACHED, ATTACHED_HERE, PEER_STOPPED, PEER_IMPAIRED) else ("", who)
 
 
-def _waits() -> bool:
+def _is_waiting_for_peer() -> bool:
     return run(READ_WAIT_FOR_ALL, COMMAND_SECONDS).stdout.strip().endswith("= 1")
 
 
@@ -92,8 +92,8 @@ def _read_settings() -> Settings | None:
     from evernat.resources.eni.agent import AGENT
 
     try:
-        with open(STORED_CIB, encoding="utf-8") as file:
-            parameters = cluster.parse(NOTHING_SEEN, file.read()).parameters
+        with open(CIB_FILE, encoding="utf-8") as file:
+            parameters = cluster.parse(EMPTY_CRM_MON_XML, file.read()).parameters
         settings: Settings = AGENT.settings_of({f"OCF_RESKEY_{name}": parameters[name] for name in parameters})
     except (OSError, ValueError, Failure):
         return None

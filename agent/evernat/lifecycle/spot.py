@@ -25,12 +25,12 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-SPOT = "spot"
-LIFE_CYCLE, NOTICE = "instance-life-cycle", "spot/instance-action"  # instance metadata paths
+SPOT_LIFE_CYCLE = "spot"
+LIFE_CYCLE_PATH, NOTICE_PATH = "instance-life-cycle", "spot/instance-action"  # instance metadata paths
 POLL_SECONDS = 5.0  # the interval that AWS recommends
 CALL_SECONDS = 2.0  # timeout of a metadata request or a local command
-MOVE_SECONDS = 100.0  # timeout of the switchover
-EVENT = "taken-back"  # event name in the journal and in notifications
+SWITCHOVER_SECONDS = 100.0  # timeout of the switchover
+INTERRUPTION_EVENT = "taken-back"  # event name in the journal and in notifications
 
 
 def follow(metadata: Metadata, log: Log) -> None:
@@ -48,7 +48,7 @@ def follow(metadata: Metadata, log: Log) -> None:
 def is_spot(metadata: Metadata) -> bool | None:
     """Return whether this is a Spot Instance, or None if the metadata service does not respond."""
     try:
-        return metadata.item(LIFE_CYCLE, CALL_SECONDS) == SPOT
+        return metadata.item(LIFE_CYCLE_PATH, CALL_SECONDS) == SPOT_LIFE_CYCLE
     except NoSuchItem:
         return False
     except ApiError:
@@ -58,14 +58,14 @@ def is_spot(metadata: Metadata) -> bool | None:
 def poll_notice(metadata: Metadata, log: Log, last_notice: str) -> str:
     """Act on the interruption notice, if any. Return the latest notice, to be passed to the next call."""
     try:
-        notice = metadata.item(NOTICE, CALL_SECONDS)
+        notice = metadata.item(NOTICE_PATH, CALL_SECONDS)
     except ApiError:  # no notice, or a transient error that the next poll covers
         return last_notice
-    leave(log, taken_back_at(notice, time.time()), is_new=notice != last_notice)
+    leave(log, interruption_time(notice, time.time()), is_new=notice != last_notice)
     return notice
 
 
-def taken_back_at(notice: str, now: float) -> int:
+def interruption_time(notice: str, now: float) -> int:
     """Return the interruption time in seconds since the epoch. A malformed notice still counts, and yields `now`."""
     try:
         at = datetime.strptime(json.loads(notice)["time"], "%Y-%m-%dT%H:%M:%SZ")
@@ -81,7 +81,7 @@ def leave(log: Log, at: int, is_new: bool) -> None:
         _report_interruption(name, at)
         run(["attrd_updater", "--name", TAKEN_BACK, "--update", str(at)], CALL_SECONDS)
     began = time.monotonic()
-    done = hand_over(name, MOVE_SECONDS)
+    done = hand_over(name, SWITCHOVER_SECONDS)
     if done.returncode:
         log("warning", action="leave", reason=f"the peer has not taken over yet: {failure_reason(done)}")
     elif is_new:
@@ -95,10 +95,16 @@ def _report_interruption(name: str, at: int) -> None:
             "MESSAGE": text,
             "PRIORITY": str(alert.NOTICE),
             "SYSLOG_IDENTIFIER": "evernat",
-            "EVERNAT_EVENT": EVENT,
+            "EVERNAT_EVENT": INTERRUPTION_EVENT,
             "EVERNAT_HOST": name,
         }
     )
     settings = spool.read_settings()
-    event = {"pair": settings.get("pair"), "at": int(time.time()), "event": EVENT, "host": name, "text": text}
+    event = {
+        "pair": settings.get("pair"),
+        "at": int(time.time()),
+        "event": INTERRUPTION_EVENT,
+        "host": name,
+        "text": text,
+    }
     spool.enqueue_for_all(event, settings)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from xml.etree import ElementTree
 
-from evernat.pacemaker.names import BARRED, INTERFACE, REPLICA, TAKEN_BACK, WANTED, Service
+from evernat.pacemaker.names import BARRED, FLOATING_ENI, REPLICA, TAKEN_BACK, WANTED, Service
 from evernat.pacemaker.ocf import OCF_DEGRADED, OCF_NOT_RUNNING
 from evernat.util.log import one_line
 from evernat.util.parsers import number
@@ -21,15 +21,18 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 
-DETOUR = "(169.254.70."  # marks a link through a third node (role router) in corosync-cfgtool's output
-BANNED, PREFERRED = "cli-ban-", "cli-prefer-"  # ID prefixes of the constraints that crm_resource creates
-AT_HOME = "at-home"  # ID suffix of the constraint that names a service's preferred (home) node
-OUR_RULES = ("not-where-", "planned-move")  # evernat's own constraint IDs have these after the resource ID
-SERVING = ("Started", "Migrating")  # resource roles that forward traffic; in a switchover both nodes do
-TAKING = ("start", "migrate_from")  # operations that make a node active
-PENDING = "-1"  # `op-status` of an unfinished operation in the CIB
+RELAYED_LINK_MARKER = "(169.254.70."  # marks a link through a third node (role router) in corosync-cfgtool's output
+BAN_ID_PREFIX, PREFER_ID_PREFIX = "cli-ban-", "cli-prefer-"  # ID prefixes of the constraints that crm_resource creates
+HOME_ID_SUFFIX = "at-home"  # ID suffix of the constraint that names a service's preferred (home) node
+EVERNAT_CONSTRAINT_NAMES = (
+    "not-where-",
+    "planned-move",
+)  # evernat's own constraint IDs have these after the resource ID
+ACTIVE_ROLES = ("Started", "Migrating")  # resource roles that forward traffic; in a switchover both nodes do
+ACTIVATING_OPERATIONS = ("start", "migrate_from")  # operations that make a node active
+PENDING_STATUS = "-1"  # `op-status` of an unfinished operation in the CIB
 PENDING_CALL = "-1"  # `call` of an unfinished operation in crm_mon's output
-BY_HOST = "rule/expression[@attribute='#uname']"  # XPath of the rule that limits a parameter set to one node
+NODE_RULE_XPATH = "rule/expression[@attribute='#uname']"  # XPath of the rule that limits a parameter set to one node
 
 
 class Host:
@@ -91,7 +94,7 @@ class Cluster:
     takers: by node, whether Pacemaker would fail over to it. Nodes that were not simulated are absent.
     """
 
-    def __init__(self, name: str, service: Service = INTERFACE) -> None:
+    def __init__(self, name: str, service: Service = FLOATING_ENI) -> None:
         self.name = name
         self.service = service
         self.hosts: dict[str, Host] = {}
@@ -118,10 +121,10 @@ def services(cib: str) -> list[Service]:
         found = ElementTree.fromstring(cib).iterfind(".//primitive[@type='eip']") if cib else iter(())
     except ElementTree.ParseError as error:
         raise ValueError(f"Pacemaker returned invalid XML: {error}") from None
-    return [Service(each.get("id", "").partition("-")[2]) for each in found] or [INTERFACE]
+    return [Service(each.get("id", "").partition("-")[2]) for each in found] or [FLOATING_ENI]
 
 
-def parse(monitor: str, cib: str, service: Service = INTERFACE, own_name: str = "") -> Cluster:
+def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str = "") -> Cluster:
     """Parse the output of `crm_mon --output-as=xml` and `cibadmin --query`. Raises ValueError for invalid XML.
 
     own_name: this node's name, which selects the node-specific parameters.
@@ -144,15 +147,15 @@ def parse(monitor: str, cib: str, service: Service = INTERFACE, own_name: str = 
             cluster.hosts[state.get("uname", "")].joined = _joined(state)
     _read_operations(cluster, config)
     # Read the bans from crm_mon, because the CIB also contains expired ones.
-    ours = tuple(f"{service.resource}-{rule}" for rule in OUR_RULES)
+    ours = tuple(f"{service.resource}-{rule}" for rule in EVERNAT_CONSTRAINT_NAMES)
     for ban in status.iterfind(f"./bans/ban[@resource='{service.resource}']"):
         if not ban.get("id", "").startswith(ours):
             cluster.banned.setdefault(ban.get("node", ""), ban.get("id", ""))
     rules = {rule.get("id", ""): rule for rule in config.iterfind(f".//rsc_location[@rsc='{service.resource}']")}
-    cluster.preferred = [rule.get("node", "") for name, rule in rules.items() if name.startswith(PREFERRED)]
+    cluster.preferred = [rule.get("node", "") for name, rule in rules.items() if name.startswith(PREFER_ID_PREFIX)]
     cluster.accepts_move_requests = f"{service.resource}-where-{WANTED}" in rules
-    if f"{service.resource}-{AT_HOME}" in rules:
-        cluster.home = rules[f"{service.resource}-{AT_HOME}"].get("node", "")
+    if f"{service.resource}-{HOME_ID_SUFFIX}" in rules:
+        cluster.home = rules[f"{service.resource}-{HOME_ID_SUFFIX}"].get("node", "")
     return cluster
 
 
@@ -163,12 +166,13 @@ def lost_links(output: str) -> list[str]:
     """
     members = [each.splitlines() for each in output.split("nodeid: ")[1:]]
     links = {
-        lines[0].split()[0]: [line for line in lines if "LINK:" in line and DETOUR not in line] for lines in members
+        lines[0].split()[0]: [line for line in lines if "LINK:" in line and RELAYED_LINK_MARKER not in line]
+        for lines in members
     }
     return [number for number, found in links.items() if any(" connected" not in link for link in found)]
 
 
-def as_if_lost(cib: str, name: str, service: Service = INTERFACE) -> str:
+def failover_cib(cib: str, name: str, service: Service = FLOATING_ENI) -> str:
     """Return a CIB that simulates a failover to node `name`: the other nodes are banned and `name` is not barred.
 
     `crm_simulate` then shows what Pacemaker would do, taking constraints, standby mode and failures into account.
@@ -185,7 +189,7 @@ def as_if_lost(cib: str, name: str, service: Service = INTERFACE) -> str:
     return ElementTree.tostring(root, encoding="unicode")
 
 
-def takes(answer: str, name: str, service: Service = INTERFACE) -> bool:
+def would_start_on(answer: str, name: str, service: Service = FLOATING_ENI) -> bool:
     """Return True if the XML of `crm_simulate --run` starts the service on node `name`. Raises ValueError."""
     try:
         root = ElementTree.fromstring(answer)
@@ -202,7 +206,7 @@ def _parameters(cib: Element, service: Service, own_name: str) -> dict[str, str]
     """Return the resource's common parameters, merged with those that a rule assigns to this node."""
     found = {}
     for attributes in cib.iterfind(f".//primitive[@id='{service.resource}']/instance_attributes"):
-        host = attributes.find(BY_HOST)
+        host = attributes.find(NODE_RULE_XPATH)
         if host is None or host.get("value") == own_name:
             found.update({pair.get("name", ""): pair.get("value", "") for pair in attributes.iterfind("nvpair")})
     return found
@@ -210,7 +214,7 @@ def _parameters(cib: Element, service: Service, own_name: str) -> dict[str, str]
 
 def _own_hosts(cib: Element, service: Service) -> list[str]:
     """Return the nodes that may run the service, from its node-specific parameters; empty if it has none."""
-    found = cib.iterfind(f".//primitive[@id='{service.resource}']/instance_attributes/{BY_HOST}")
+    found = cib.iterfind(f".//primitive[@id='{service.resource}']/instance_attributes/{NODE_RULE_XPATH}")
     return [each.get("value", "") for each in found]
 
 
@@ -277,7 +281,7 @@ def _serving(status: Element, resource: Element) -> list[str]:
     hosts = [node.get("name", "") for node in resource.iterfind("node")]
     if resource.get("role") == "Stopping" and len(hosts) > 1:
         return [host for host in hosts if not _stops(status, host, name)]
-    if resource.get("role") not in SERVING:
+    if resource.get("role") not in ACTIVE_ROLES:
         return []
     return [host for host in hosts if _has_begun(status, host, name)] or _migration_sources(status, name)
 
@@ -339,13 +343,13 @@ def _read_operations(cluster: Cluster, cib: Element) -> None:
     """Record the operation in progress, the monitors' warnings and the time at which the holder became active."""
     for host, name, operation in _last_operations(cluster, cib):
         task, is_of_service = operation.get("operation"), name == cluster.service.resource
-        if operation.get("op-status") == PENDING:
-            if is_of_service and task in (*TAKING, "stop") and host.online:
+        if operation.get("op-status") == PENDING_STATUS:
+            if is_of_service and task in (*ACTIVATING_OPERATIONS, "stop") and host.online:
                 began = number(operation.get("last-rc-change", ""))
                 cluster.step = Step("stop" if task == "stop" else "start", host.name, began)
         elif task == "monitor" and number(operation.get("rc-code", "")) == OCF_DEGRADED:
             host.monitor_message = one_line(operation.get("exit-reason", "")) or "no reason was given"
-        elif is_of_service and task in TAKING and host.name == cluster.holder:
+        elif is_of_service and task in ACTIVATING_OPERATIONS and host.name == cluster.holder:
             cluster.since = max(filter(None, (cluster.since, _ended(operation))), default=None)
 
 

@@ -17,15 +17,15 @@ if TYPE_CHECKING:
     from evernat.util.deadline import Deadline
 
 ATTRD_SECONDS = 5.0  # timeout for attrd_updater and other short queries
-HINT_SECONDS = 0.5  # timeout for an optional membership query, which takes about 20 ms
-MONITOR = ["crm_mon", "-1", "--output-as=xml"]
+MEMBERSHIP_SECONDS = 0.5  # timeout for an optional membership query, which takes about 20 ms
+CRM_MON_COMMAND = ["crm_mon", "-1", "--output-as=xml"]
 CIB = ["cibadmin", "--query"]  # prints the Cluster Information Base (CIB)
-OWN_NAME = ["crm_node", "--name"]
-SIMULATE = ["crm_simulate", "--run", "--output-as=xml", "--xml-pipe"]
+NODE_NAME_COMMAND = ["crm_node", "--name"]
+SIMULATE_COMMAND = ["crm_simulate", "--run", "--output-as=xml", "--xml-pipe"]
 STDOUT_ONLY = ("cibadmin", "crm_simulate")  # the stderr of these commands is of no use and is discarded
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"  # a non-root user's PATH lacks the sbin directories
 SHADOW_DIR = "/run"  # for crm_simulate's temporary CIB; the default directory is on disk
-NONE_THERE = 105  # cibadmin's exit code if an XPath matches nothing
+NO_MATCH_EXIT_CODE = 105  # cibadmin's exit code if an XPath matches nothing
 
 
 def begin(argv: list[str], takes_input: bool = False) -> subprocess.Popen[str] | None:
@@ -76,7 +76,7 @@ def attributes_in_cib(host: str, deadline: Deadline) -> dict[str, str] | None:
     """Return a node's transient attributes from the CIB, which the scheduler uses, or None if the query fails."""
     path = f"//node_state[@uname='{host}']/transient_attributes"
     code, output = end(begin([*CIB, "--xpath", path]), deadline.part(ATTRD_SECONDS))
-    if code not in (0, NONE_THERE):
+    if code not in (0, NO_MATCH_EXIT_CODE):
         return None
     pairs = output.split("<nvpair ")[1:]
     return {_read(pair, "name"): _read(pair, "value") for pair in pairs}
@@ -106,7 +106,7 @@ def has_lost_a_host(timeout: float) -> bool:
 
 def sees_others() -> bool:
     """Return True if another node is in this node's partition; False if the query fails or is slow."""
-    return _members(HINT_SECONDS) > 1
+    return _members(MEMBERSHIP_SECONDS) > 1
 
 
 def _members(timeout: float) -> int:

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import os
 
-PROC = "/proc"
-PARENT = "pacemakerd"
+PROC_DIR = "/proc"
+PARENT_DAEMON = "pacemakerd"
 DAEMONS = (
     "pacemaker-attrd",
     "pacemaker-based",
@@ -26,13 +26,13 @@ NAME_LENGTH = 15  # the kernel truncates process names to this length
 
 def missing() -> list[str]:
     """Return the daemons that are not running. The list is empty if pacemakerd itself is not running."""
-    running = {_name_of(entry) for entry in os.listdir(PROC) if entry.isdigit()}
-    return [name for name in DAEMONS if name[:NAME_LENGTH] not in running] if PARENT in running else []
+    running = {_name_of(entry) for entry in os.listdir(PROC_DIR) if entry.isdigit()}
+    return [name for name in DAEMONS if name[:NAME_LENGTH] not in running] if PARENT_DAEMON in running else []
 
 
 def _name_of(process: str) -> str:
     try:
-        with open(f"{PROC}/{process}/comm") as file:
+        with open(f"{PROC_DIR}/{process}/comm") as file:
             return file.read().rstrip("\n")
     except (OSError, ValueError):
         return ""  # the process has exited, or its name cannot be decoded

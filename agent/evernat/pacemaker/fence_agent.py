@@ -16,7 +16,7 @@ import sys
 import time
 from typing import TYPE_CHECKING, TypeVar
 
-from _evernat_core.api import DENIED, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.pacemaker import ocf
@@ -36,8 +36,8 @@ OFF_STATES = ("stopped", "terminated")
 STOPPING_STATES = ("stopping", "shutting-down")
 CALL_SECONDS = 10.0  # timeout of one EC2 call
 POLL_SECONDS = 1.0
-DEFAULT_SECONDS = 60
-PROTECTED = (
+DEFAULT_POWER_TIMEOUT_SECONDS = 60
+STOP_PROTECTION_MESSAGE = (
     "{0} is protected from being stopped (disableApiStop), so it can't be fenced, which would block a failover:"
     " run aws ec2 modify-instance-attribute --instance-id {0} --no-disable-api-stop"
 )
@@ -64,7 +64,7 @@ shutting-down, and fails otherwise. It stops nothing: use it as the fencing leve
 <shortdesc lang="en">IDs of both instances; the monitor checks the IAM permission to stop them (DryRun)</shortdesc>
 </parameter>
 <parameter name="power_timeout" unique="0" required="0">
-<getopt mixed="--power-timeout=[seconds]"/><content type="second" default="{DEFAULT_SECONDS}"/>
+<getopt mixed="--power-timeout=[seconds]"/><content type="second" default="{DEFAULT_POWER_TIMEOUT_SECONDS}"/>
 <shortdesc lang="en">Seconds to wait for an instance that is shutting down</shortdesc>
 </parameter>
 </parameters>
@@ -111,7 +111,7 @@ def states_of(root: Element) -> dict[str, str]:
     return found
 
 
-class Account:
+class FencingClient:
     """The fence agent's EC2 calls, made with this instance's IAM role. All methods raise ApiError."""
 
     def __init__(self, region: str) -> None:
@@ -148,7 +148,7 @@ class Account:
                     raise
                 continue
             if is_protected:
-                raise ocf.Failure(PROTECTED.format(instance))
+                raise ocf.Failure(STOP_PROTECTION_MESSAGE.format(instance))
 
     def _is_protected(self, instance: str) -> bool:
         """Return True if stop protection is enabled, which a dry run is not known to detect.
@@ -159,7 +159,7 @@ class Account:
         try:
             answer = self._client.ask(wanted, CALL_SECONDS)
         except ApiError as error:
-            if error.code == DENIED:
+            if error.code == UNAUTHORIZED_CODE:
                 return False
             raise
         return (answer.findtext("{*}disableApiStop/{*}value") or "").strip() == "true"
@@ -177,16 +177,18 @@ def act(options: Mapping[str, str]) -> str:
     action = options.get("action", "off")
     if action not in ("off", "monitor"):
         raise ocf.Failure(f"the action is {action!r}, not off, monitor or metadata")
-    account = Account(_checked(options, "region", parsers.region))
+    account = FencingClient(_checked(options, "region", parsers.region))
     if action == "monitor":
         return _monitor(account, options)
     target = _checked(options, "plug", parsers.aws_id("i"))
-    seconds = _checked({"power_timeout": str(DEFAULT_SECONDS), **options}, "power_timeout", parsers.integer(1, 3600))
+    seconds = _checked(
+        {"power_timeout": str(DEFAULT_POWER_TIMEOUT_SECONDS), **options}, "power_timeout", parsers.integer(1, 3600)
+    )
     deadline = Deadline(seconds)
     return wait_gone(lambda: classify(account.states(account.own, target), account.own, target), deadline, time.sleep)
 
 
-def _monitor(account: Account, options: Mapping[str, str]) -> str:
+def _monitor(account: FencingClient, options: Mapping[str, str]) -> str:
     """Check that this node could fence its peer: EC2 lists this instance and permits it to stop both."""
     verdict, message = classify(account.states(account.own), account.own, account.own)
     if verdict == "unknown":

@@ -36,4 +36,4 @@ class Service:
         self.watcher = f"watch{self.suffix}"
 
 
-INTERFACE = Service()  # the only service of a single-AZ cluster
+FLOATING_ENI = Service()  # the only service of a single-AZ cluster

@@ -14,7 +14,7 @@ import sys
 from evernat import __version__
 from evernat.util import parsers
 from evernat.util.deadline import Deadline
-from evernat.util.log import REASON_MAX, Log, one_line
+from evernat.util.log import MAX_REASON_CHARS, Log, one_line
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -29,10 +29,10 @@ OCF_ERR_UNIMPLEMENTED = 3
 OCF_ERR_CONFIGURED = 6
 OCF_NOT_RUNNING = 7
 OCF_DEGRADED = 190
-MARGIN_SHARE = 0.1  # the share of an action's timeout that is reserved for exiting cleanly
-MARGIN_MAX = 3.0  # seconds; the upper limit of that margin
-KINDS = {"int": "integer", "bool": "boolean"}  # Python annotation: OCF content type; all others are strings
-TIMEOUT_MAX = 86400.0  # seconds; timeouts are capped at a day because system calls reject very large ones
+MARGIN_FRACTION = 0.1  # the share of an action's timeout that is reserved for exiting cleanly
+MAX_MARGIN_SECONDS = 3.0  # seconds; the upper limit of that margin
+CONTENT_TYPES = {"int": "integer", "bool": "boolean"}  # Python annotation: OCF content type; all others are strings
+MAX_TIMEOUT_SECONDS = 86400.0  # seconds; timeouts are capped at a day because system calls reject very large ones
 
 
 class Failure(Exception):
@@ -73,7 +73,7 @@ class Parameter:
 
     def __set_name__(self, owner: type, name: str) -> None:
         self.name = name
-        self.kind = KINDS.get(owner.__annotations__[name].partition(" ")[0], self.kind)
+        self.kind = CONTENT_TYPES.get(owner.__annotations__[name].partition(" ")[0], self.kind)
 
     def value(self, environ: Mapping[str, str]) -> Any:
         """Return the configured value or the default. Raises Failure(OCF_ERR_CONFIGURED)."""
@@ -139,8 +139,8 @@ class Call:
 def exit_reason(reason: str) -> None:
     """Write the one-line exit reason to stderr. Pacemaker shows it with the failed action."""
     line = one_line(reason)
-    if len(line) > REASON_MAX:
-        line = line[: REASON_MAX - 3] + "..."
+    if len(line) > MAX_REASON_CHARS:
+        line = line[: MAX_REASON_CHARS - 3] + "..."
     sys.stderr.write(f"ocf-exit-reason:{line}\n")
     sys.stderr.flush()
 
@@ -282,8 +282,8 @@ def escape(text: str) -> str:
 def action_seconds(environ: Mapping[str, str], advertised: float) -> float:
     """Return an action's time budget in seconds: Pacemaker's timeout (given in ms) minus a margin to exit cleanly."""
     milliseconds = parsers.number(environ.get("OCF_RESKEY_CRM_meta_timeout", ""))
-    timeout = min(milliseconds / 1000, TIMEOUT_MAX) if milliseconds else float(advertised)
-    return timeout - min(MARGIN_MAX, timeout * MARGIN_SHARE)
+    timeout = min(milliseconds / 1000, MAX_TIMEOUT_SECONDS) if milliseconds else float(advertised)
+    return timeout - min(MAX_MARGIN_SECONDS, timeout * MARGIN_FRACTION)
 
 
 def _terminate(signum: int, frame: object) -> None:

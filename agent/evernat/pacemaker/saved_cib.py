@@ -17,27 +17,29 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
 
-MACHINES = "/etc/evernat/hosts.json"  # the nodes' names and addresses, written by Ansible
-STORED_CIB = "/var/lib/pacemaker/cib/cib.xml"  # the CIB that Pacemaker loads at startup
-NOTE = "instance"  # the node attribute that stores the node's EC2 instance ID
-NOTHING_SEEN = "<pacemaker-result/>"  # empty crm_mon output, for parsing a CIB on its own
+HOSTS_FILE = "/etc/evernat/hosts.json"  # the nodes' names and addresses, written by Ansible
+CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"  # the CIB that Pacemaker loads at startup
+INSTANCE_ID_ATTRIBUTE = "instance"  # the node attribute that stores the node's EC2 instance ID
+EMPTY_CRM_MON_XML = "<pacemaker-result/>"  # empty crm_mon output, for parsing a CIB on its own
 
 
 def parameters(cib: str, hosts_json: str, addresses: Collection[str]) -> list[dict[str, str]]:
     """Return the parameters of each ENI or Elastic IP resource in the CIB for this node. Raises ValueError.
 
-    hosts_json: the JSON content of MACHINES.
+    hosts_json: the JSON content of HOSTS_FILE.
     addresses: the local IP addresses, which identify this node in `hosts_json`.
     """
     node_name = next((host["name"] for host in json.loads(hosts_json) if host["address"] in addresses), "")
-    resources = (cluster.parse(NOTHING_SEEN, cib, service, node_name).parameters for service in cluster.services(cib))
+    resources = (
+        cluster.parse(EMPTY_CRM_MON_XML, cib, service, node_name).parameters for service in cluster.services(cib)
+    )
     return [resource for resource in resources if "region" in resource]
 
 
 def read() -> list[dict[str, str]]:
     """Return `parameters` for the local files, or an empty list if the cluster is not configured yet."""
     try:
-        with open(STORED_CIB, encoding="utf-8") as cib_file, open(MACHINES, encoding="utf-8") as hosts_file:
+        with open(CIB_FILE, encoding="utf-8") as cib_file, open(HOSTS_FILE, encoding="utf-8") as hosts_file:
             with Netlink() as kernel:
                 addresses = {address.ip for address in kernel.addresses()}
             return parameters(cib_file.read(), hosts_file.read(), addresses)

@@ -13,7 +13,7 @@ import os
 import threading
 import time
 
-from evernat.kernel.data_path import FAST_PATH
+from evernat.kernel.data_path import FAST_PATH_RULES_FILE
 from evernat.replication import conntrackd, markers
 from evernat.replication.conntrackd import ReplicaError
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from evernat.util.deadline import Deadline
 
-    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
+    CommandRunner = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
 COMMIT_SECONDS = 10.0  # timeout; at about 10 us per connection, enough for a million
@@ -45,7 +45,7 @@ class Commit:
 
     def __init__(
         self,
-        run: Run | None = None,
+        run: CommandRunner | None = None,
         now: Callable[[], float] = time.monotonic,
         service: str = "",
         data_path: str | None = None,
@@ -56,7 +56,7 @@ class Commit:
         data_path: the data path command, which manages the fast path.
         """
         self.flows: int | None = None
-        self.whole = markers.read_state(service)
+        self.whole = markers.is_replica_complete(service)
         self._service = service
         self._data_path = data_path
         self.seconds: float | None = None
@@ -85,7 +85,7 @@ class Commit:
         return [*done, "-n"] if self._service else done  # the peer may still be active for another service
 
     def _commit_and_resync(self) -> None:
-        markers.mark(self._began, self._service)
+        markers.record_start_time(self._began, self._service)
         self.error = self._commit()
         while self.error and self._now() - self._began < RETRY_SECONDS:
             time.sleep(RETRY_INTERVAL)
@@ -93,7 +93,7 @@ class Commit:
         self._done.set()
         if self.error:
             return
-        if self._data_path and os.path.exists(FAST_PATH):
+        if self._data_path and os.path.exists(FAST_PATH_RULES_FILE):
             with contextlib.suppress(ReplicaError):
                 self._run([self._data_path, "fast-path"], RESYNC_SECONDS)  # set the state of TCP entries without one
         # A large commit emits more events than conntrackd can receive (13,000 of 100,000 reached its internal cache),

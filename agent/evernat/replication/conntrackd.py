@@ -17,12 +17,12 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
+    CommandRunner = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
 COMMAND = "conntrackd"
-FIRST = 1  # number of the default daemon; a node with two peers runs a second one for the second peer
-SETTINGS = "/etc/conntrackd/conntrackd-{}.conf"  # configuration file of an additional daemon, by number
+DEFAULT_DAEMON = 1  # number of the default daemon; a node with two peers runs a second one for the second peer
+CONFIG_FILE = "/etc/conntrackd/conntrackd-{}.conf"  # configuration file of an additional daemon, by number
 REQUEST_SECONDS = 5.0  # timeout of a flush or resync command
 STATISTICS_SECONDS = 2.0  # timeout of `conntrackd -s`
 
@@ -81,10 +81,10 @@ def read_backlog(text: str) -> int | None:
 
 def command(number: int) -> list[str]:
     """Return the command prefix that addresses the conntrackd with this number."""
-    return [COMMAND] if number == FIRST else [COMMAND, "-C", SETTINGS.format(number)]
+    return [COMMAND] if number == DEFAULT_DAEMON else [COMMAND, "-C", CONFIG_FILE.format(number)]
 
 
-def run_in_background(options: Sequence[str], number: int = FIRST) -> None:
+def run_in_background(options: Sequence[str], number: int = DEFAULT_DAEMON) -> None:
     """Run conntrackd once per option, in order, without waiting. Raise ReplicaError if the launch fails."""
     prefix = " ".join(command(number))
     try:
@@ -107,7 +107,7 @@ def run_command(argv: Sequence[str], seconds: float) -> str:
     return done.stdout
 
 
-def runner(number: int) -> Run:
+def runner(number: int) -> CommandRunner:
     """Return a variant of `run_command` that directs conntrackd commands to the daemon with this number."""
 
     def run(argv: Sequence[str], seconds: float) -> str:
@@ -116,10 +116,10 @@ def runner(number: int) -> Run:
     return run
 
 
-def identity(number: int = FIRST) -> object:
+def socket_identity(number: int = DEFAULT_DAEMON) -> object:
     """Return a value that changes when conntrackd restarts and recreates its socket; None without a socket."""
     try:
-        found = os.stat("/run/conntrackd.ctl" if number == FIRST else f"/run/conntrackd-{number}.ctl")
+        found = os.stat("/run/conntrackd.ctl" if number == DEFAULT_DAEMON else f"/run/conntrackd-{number}.ctl")
     except OSError:
         return None
     return found.st_ino, found.st_ctime_ns

@@ -21,13 +21,13 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
     from contextlib import AbstractContextManager
 
-    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
+    CommandRunner = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
 RESYNC_MIN_SECONDS = 2.5  # conntrackd sends a message every second and requests missed ones again
 # A replica that grows by less than this per second (in entries, or as a share of its size) shows normal traffic rather
 # than a resync in progress.
-SETTLED_FLOWS, SETTLED_SHARE = 100, 0.01
+SETTLED_FLOWS, SETTLED_FRACTION = 100, 0.01
 RESYNC_MAX_SECONDS = 60.0  # a resync has finished by then; further rapid growth is real traffic
 RETRY_SECONDS = 10.0  # an unanswered resync request is repeated after this time
 SILENT_SECONDS = 10.0  # without packets from the peer for this long, the replica is out of date
@@ -36,7 +36,7 @@ PEER_ACTIVE_SECONDS = 2.0  # once the peer has been active for this long, local 
 START_SECONDS = 600.0  # upper bound for the duration of a resource start
 
 
-def is_whole(requested: Sample, before: Sample, now: Sample) -> bool:
+def is_resync_complete(requested: Sample, before: Sample, now: Sample) -> bool:
     """Return whether a requested resync has finished, so that the replica is complete.
 
     `requested` was sampled when the request was sent; `before` and `now` are later samples. The peer must have sent
@@ -45,7 +45,7 @@ def is_whole(requested: Sample, before: Sample, now: Sample) -> bool:
     if now.at - requested.at < RESYNC_MIN_SECONDS or now.received <= requested.received or now.at <= before.at:
         return False
     growth = (now.flows - before.flows) / (now.at - before.at)
-    return growth < max(SETTLED_FLOWS, SETTLED_SHARE * now.flows) or now.at - requested.at > RESYNC_MAX_SECONDS
+    return growth < max(SETTLED_FLOWS, SETTLED_FRACTION * now.flows) or now.at - requested.at > RESYNC_MAX_SECONDS
 
 
 class Follower:
@@ -57,7 +57,7 @@ class Follower:
 
     def __init__(
         self,
-        run: Run | None = None,
+        run: CommandRunner | None = None,
         daemon: Callable[[], object] | None = None,
         now: Callable[[], float] = time.monotonic,
         alone: Callable[[], AbstractContextManager[bool]] = lambda: contextlib.nullcontext(True),
@@ -73,7 +73,7 @@ class Follower:
         self._seen: tuple[bool, bool] | None = None  # None until the first observation
         self._changed = threading.Event()
         self._run = run or conntrackd.run_command
-        self._daemon = daemon or conntrackd.identity
+        self._daemon = daemon or conntrackd.socket_identity
         self._now = now
         self._service = service
         self._alone = alone  # protects the entries that a concurrent start has just committed
@@ -156,7 +156,7 @@ class Follower:
         elif self._previous is not None:
             if now.received > self._previous.received:
                 self._received_at = now.at
-            if not self.whole and is_whole(self._requested, self._previous, now):
+            if not self.whole and is_resync_complete(self._requested, self._previous, now):
                 self._publish(True, f"{now.flows} connections")
             elif self.whole and now.at - self._received_at > SILENT_SECONDS:
                 self._publish(False, f"the peer's conntrackd has been silent for {SILENT_SECONDS:.0f} s")
@@ -188,13 +188,13 @@ class Follower:
 
     def _clear(self) -> None:
         with contextlib.suppress(OSError):
-            os.unlink(markers.MARK)
+            os.unlink(markers.START_TIME_FILE)
         self._run([conntrackd.COMMAND, "-F"], conntrackd.REQUEST_SECONDS)
 
     def _has_stale_entries(self, now: float, served_since: float) -> bool:
         """Return whether local entries are stale. Spare a fresh commit: the peer's last replies may come after it."""
         try:
-            began = markers.marked(self._service)
+            began = markers.read_start_time(self._service)
         except (OSError, ValueError):
             return True
         return began is not None and not max(served_since, now - START_SECONDS) <= began <= now
@@ -205,9 +205,9 @@ class Follower:
         )
 
     def _publish(self, whole: bool, why: str) -> None:
-        file = markers.path_for(self._service, markers.STATE)
+        file = markers.path_for(self._service, markers.REPLICA_COMPLETE_FILE)
         # An earlier write may have failed because /run was full.
-        if whole != markers.read_state(self._service) or not os.path.exists(file):
+        if whole != markers.is_replica_complete(self._service) or not os.path.exists(file):
             with contextlib.suppress(OSError):
                 markers.write(file, "1" if whole else "0")
         self.whole, self.why = whole, why
@@ -224,23 +224,23 @@ class MultiServiceFollower(Follower):
         service: str,
         public_ip: str,
         alone: Callable[[], AbstractContextManager[bool]],
-        run: Run | None = None,
-        link: int = conntrackd.FIRST,
+        run: CommandRunner | None = None,
+        link: int = conntrackd.DEFAULT_DAEMON,
     ) -> None:
         """Follow `service` through the conntrackd with the number `link`."""
         run = run or conntrackd.runner(link)
-        super().__init__(run, lambda: conntrackd.identity(link), alone=alone, service=service)
+        super().__init__(run, lambda: conntrackd.socket_identity(link), alone=alone, service=service)
         self._public_ip = public_ip
         self._cleared_at = 0.0
 
     def _has_stale_entries(self, now: float, served_since: float) -> bool:
         try:
-            last = markers.marked()
+            last = markers.read_start_time()
         except (OSError, ValueError):
             last = now
         if last is None or last < self._cleared_at:
             return False
-        is_new_here = not os.path.exists(markers.path_for(self._service, markers.MARK))
+        is_new_here = not os.path.exists(markers.path_for(self._service, markers.START_TIME_FILE))
         return is_new_here or super()._has_stale_entries(now, served_since)
 
     def _clear(self) -> None:

@@ -11,17 +11,10 @@ from __future__ import annotations
 import contextlib
 import os
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    Run = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
-
-
 # Holds the monotonic time of the last start action. While this file exists, the kernel may have client connections.
-MARK = "/run/evernat-connections"
+START_TIME_FILE = "/run/evernat-connections"
 # Holds "1" if the replica is complete, otherwise "0". The start action logs the value.
-STATE = "/run/evernat-replica"
+REPLICA_COMPLETE_FILE = "/run/evernat-replica"
 
 
 def path_for(service: str, path: str) -> str:
@@ -29,21 +22,21 @@ def path_for(service: str, path: str) -> str:
     return f"{path}-{service}" if service else path
 
 
-def read_state(service: str = "") -> bool:
+def is_replica_complete(service: str = "") -> bool:
     """Return whether the replica is recorded as complete; False if there is no record."""
     try:
-        with open(path_for(service, STATE), "rb") as file:
+        with open(path_for(service, REPLICA_COMPLETE_FILE), "rb") as file:
             return file.read().strip() == b"1"
     except OSError:
         return False
 
 
-def mark(began: float, service: str = "") -> None:
+def record_start_time(began: float, service: str = "") -> None:
     """Record the monotonic time at which the start action began.
 
     If /run is full, leave no marker: keeping live connections matters more than clearing stale ones.
     """
-    for path in dict.fromkeys((MARK, path_for(service, MARK))):
+    for path in dict.fromkeys((START_TIME_FILE, path_for(service, START_TIME_FILE))):
         try:
             write(path, str(began))
         except OSError:
@@ -51,13 +44,13 @@ def mark(began: float, service: str = "") -> None:
                 os.unlink(path)  # an empty marker would make the Follower flush the new entries
 
 
-def marked(service: str = "") -> float | None:
+def read_start_time(service: str = "") -> float | None:
     """Return when the service's last start began here (any service's, if none is given); None without a marker.
 
     Raise ValueError or OSError if the marker is unreadable.
     """
     try:
-        with open(path_for(service, MARK)) as file:
+        with open(path_for(service, START_TIME_FILE)) as file:
             return float(file.read())
     except FileNotFoundError:
         return None

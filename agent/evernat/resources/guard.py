@@ -19,18 +19,18 @@ if TYPE_CHECKING:
     from evernat.resources.settings import Settings
 
 
-PROBES = 16  # enough pings to detect the peer over a link with 50 % packet loss
+PROBE_COUNT = 16  # enough pings to detect the peer over a link with 50 % packet loss
 PROBE_INTERVAL = 0.0125  # seconds between pings
 
 
 def answers(settings: Settings) -> bool:
     """Return whether an active peer answers pings; False if none can be sent.
 
-    Without a reply, this takes PROBES * PROBE_INTERVAL seconds.
+    Without a reply, this takes PROBE_COUNT * PROBE_INTERVAL seconds.
     """
     try:
         source = netconfig.read_primary(settings.mac_address)
-        return source is not None and icmp.answers(source, settings.ip_elsewhere, PROBES, PROBE_INTERVAL)
+        return source is not None and icmp.answers(source, settings.ip_elsewhere, PROBE_COUNT, PROBE_INTERVAL)
     except OSError:
         return False
 

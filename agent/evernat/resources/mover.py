@@ -25,9 +25,9 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-REFUSED_PAUSES = (0.05, 0.1, 0.2)  # seconds before each retry of a move that EC2 rejected
+RETRY_DELAY_SECONDS = (0.05, 0.1, 0.2)  # seconds before each retry of a move that EC2 rejected
 # MoveError codes that come from our own logic rather than from EC2. They are not retried.
-OWN_CODES = ("Timeout", "LostRace", "NotHeldBy", "HolderAlive", "IndexTaken")
+INTERNAL_ERROR_CODES = ("Timeout", "LostRace", "NotHeldBy", "HolderAlive", "IndexTaken")
 
 
 class Outcome(Protocol):
@@ -115,11 +115,11 @@ def retry_refused(
     A rejection may be transient, and a retry is faster than another start. After a failed start there are no retries:
     the error has then lasted too long to be transient, and the load on EC2 must stay bounded.
     """
-    for pause in (*(() if failed else REFUSED_PAUSES), None):
+    for pause in (*(() if failed else RETRY_DELAY_SECONDS), None):
         try:
             return move()
         except MoveError as error:
-            if pause is None or error.code in OWN_CODES:
+            if pause is None or error.code in INTERNAL_ERROR_CODES:
                 raise Failure(explain(error)) from error
             log("warning", refused=explain(error), again_after=pause)
             clock.sleep(pause)

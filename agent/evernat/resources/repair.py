@@ -23,9 +23,9 @@ REPAIR_SECONDS = 10.0  # timeout for inspection and repair together
 VERIFY_SECONDS, VERIFY_INTERVAL = 3.0, 0.1  # a link needs a moment to get its carrier after it is set up
 
 # Results of next_step().
-GONE = "gone"
-FINE = "fine"
-REPORT = "tell"
+NOT_RUNNING = "gone"
+HEALTHY = "fine"
+DEGRADED = "tell"
 FAIL = "fail"
 REPAIR = "repair"
 BUSY = "give way"  # repairable, but another action holds the lock
@@ -62,14 +62,14 @@ class Findings:
 def next_step(found: Findings, may_repair: bool, locked: bool) -> str:
     """Choose the monitor's response. `locked` means that we hold the lock: no start, stop or repair is running."""
     if found.gone:
-        return GONE
+        return NOT_RUNNING
     if not found.faults and not found.lesser:
-        return REPORT if found.unknown else FINE
+        return DEGRADED if found.unknown else HEALTHY
     if may_repair and found.has_carrier:
         if locked:
             return REPAIR
-        return BUSY if found.faults else REPORT
-    return FAIL if found.faults else REPORT
+        return BUSY if found.faults else DEGRADED
+    return FAIL if found.faults else DEGRADED
 
 
 def monitor(call: Call, path: DataPath) -> int:
@@ -166,12 +166,12 @@ def _repair(config: netconfig.LinkConfig, path: DataPath, found: Findings, deadl
 
 def _after_repair(call: Call, path: DataPath, found: Findings, left: Findings, error: str) -> int:
     if left.gone:
-        return _conclude(call, path, left, GONE)
+        return _conclude(call, path, left, NOT_RUNNING)
     remains = [*left.faults, *left.lesser]
     _report_repair(call, path, [each for each in [*found.faults, *found.lesser] if each not in remains], error)
     if left.faults:
         raise Failure("; ".join([*left.faults, error or "it could not be repaired"]))
-    return _conclude(call, path, left, REPORT)
+    return _conclude(call, path, left, DEGRADED)
 
 
 def _report_repair(call: Call, path: DataPath, repaired: list[str], error: str = "") -> None:
@@ -190,7 +190,7 @@ def _report_repair(call: Call, path: DataPath, repaired: list[str], error: str =
 
 
 def _conclude(call: Call, path: DataPath, found: Findings, step: str) -> int:
-    if step == GONE:
+    if step == NOT_RUNNING:
         gone = "its link disappeared during this monitor"
         call.log("notice", action=call.action, rc=ocf.OCF_NOT_RUNNING, **call.settings.named, mac=gone)
         return ocf.OCF_NOT_RUNNING

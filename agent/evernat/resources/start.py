@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from evernat.resources.mover import Mover, Outcome
     from evernat.resources.settings import Settings
 
-ROLLBACK_SHARE, ROLLBACK_MAX_SECONDS = 0.2, 10.0  # the part of the timeout reserved for undoing the attach
+ROLLBACK_FRACTION, ROLLBACK_MAX_SECONDS = 0.2, 10.0  # the part of the timeout reserved for undoing the attach
 CONFIGURE_SECONDS = 5.0  # grows after failed starts; see failed_starts.step_timeout
 VERIFY_INTERVAL = 0.05  # seconds between checks of the configured link
 
@@ -59,7 +59,7 @@ class _Start:
         self.config = call.settings.link_config()
         self.began = deps.clock.now()
         left = call.deadline.left()
-        self.until = call.deadline.part(left - min(ROLLBACK_MAX_SECONDS, left * ROLLBACK_SHARE))
+        self.until = call.deadline.part(left - min(ROLLBACK_MAX_SECONDS, left * ROLLBACK_FRACTION))
         self.mover = mover
         self.outcome: Outcome | None = None
         self.commit: Commit | None = None
@@ -70,10 +70,10 @@ class _Start:
         view = netconfig.read_view(self.config)
         if view.link is not None and not netconfig.faults(view, self.config):
             self.call.log("info", action="start", rc=0, **self.settings.named, already="running")
-            self.failed = failed_starts.undo(self.settings.service_id)
+            self.failed = failed_starts.record_stop(self.settings.service_id)
             self._forget_failures()
             return ocf.OCF_SUCCESS
-        self.failed = self.mover.failed = failed_starts.begin(self.settings.service_id)
+        self.failed = self.mover.failed = failed_starts.record_start(self.settings.service_id)
         self._prepare_host()
         self._pause_after_failures()
         if self.settings.replication:

@@ -10,14 +10,14 @@ import os
 
 from evernat.util import parsers
 
-FILE = "/run/evernat-api-errors"  # lines of "CODE COUNT"; cleared by a reboot
-CODES_KEPT = 50  # further distinct codes are counted as OTHER_CODE
+COUNTS_FILE = "/run/evernat-api-errors"  # lines of "CODE COUNT"; cleared by a reboot
+MAX_CODES = 50  # further distinct codes are counted as OTHER_CODE
 OTHER_CODE = "other"
 
 
 def read() -> dict[str, int]:
     """Return the count of each EC2 error code since boot."""
-    with contextlib.suppress(OSError, ValueError), open(FILE) as file:
+    with contextlib.suppress(OSError, ValueError), open(COUNTS_FILE) as file:
         return _counts(file.read())
     return {}
 
@@ -25,12 +25,12 @@ def read() -> dict[str, int]:
 def count(code: str) -> None:
     """Count one error without blocking. The error is not counted if another process holds the file lock."""
     with contextlib.suppress(OSError, ValueError):
-        file = os.open(FILE, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
+        file = os.open(COUNTS_FILE, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             counts = _counts(os.pread(file, 65536, 0).decode())
             name = code if code.replace(".", "").isalnum() and len(code) <= 100 else OTHER_CODE
-            if name not in counts and len(counts) >= CODES_KEPT:
+            if name not in counts and len(counts) >= MAX_CODES:
                 name = OTHER_CODE
             counts[name] = counts.get(name, 0) + 1
             text = "".join(f"{each} {count}\n" for each, count in counts.items())

@@ -14,21 +14,21 @@ import time
 
 from evernat.util import parsers
 
-FILE = "/run/evernat-{}.starts"  # one line: the count, and the time of the last start or stop (monotonic seconds)
+COUNT_FILE = "/run/evernat-{}.starts"  # one line: the count, and the time of the last start or stop (monotonic seconds)
 START_SECONDS = 600.0  # longer than any start takes
 RESET_SECONDS = 30.0  # a start after a longer gap resets the count
 IMMEDIATE_RETRIES = 3  # up to this many failed starts are retried without a pause
-PAUSE_MAX = 10.0  # seconds
+MAX_PAUSE_SECONDS = 10.0  # seconds
 
 
-def begin(service_id: str) -> int:
+def record_start(service_id: str) -> int:
     """Record a start and return the number of consecutive failed starts before it."""
     failed = _read(service_id, RESET_SECONDS)
     _write(service_id, failed + 1)
     return failed
 
 
-def undo(service_id: str | None) -> int:
+def record_stop(service_id: str | None) -> int:
     """Record a stop and return the number of failed starts since this node was last active."""
     failed = _read(service_id, START_SECONDS)
     if failed:
@@ -39,12 +39,12 @@ def undo(service_id: str | None) -> int:
 def forget(service_id: str) -> None:
     """Clear the count after a successful start."""
     with contextlib.suppress(OSError):
-        os.unlink(FILE.format(service_id))
+        os.unlink(COUNT_FILE.format(service_id))
 
 
 def pause(failed: int) -> float:
     """Return the seconds to wait before a start calls EC2, so that a permanent failure does not flood the API."""
-    return 0.0 if failed <= IMMEDIATE_RETRIES else min(PAUSE_MAX, 2.0 ** (failed - IMMEDIATE_RETRIES - 1))
+    return 0.0 if failed <= IMMEDIATE_RETRIES else min(MAX_PAUSE_SECONDS, 2.0 ** (failed - IMMEDIATE_RETRIES - 1))
 
 
 def step_timeout(seconds: float, failed: int) -> float:
@@ -55,7 +55,7 @@ def step_timeout(seconds: float, failed: int) -> float:
 def _read(service_id: str | None, age: float) -> int:
     """Return the stored count, or 0 if it is unreadable or older than `age` seconds."""
     try:
-        with open(FILE.format(service_id)) as file:
+        with open(COUNT_FILE.format(service_id)) as file:
             failed, at = (parsers.number(word) for word in file.read().split())
     except (OSError, ValueError):
         return 0
@@ -64,5 +64,5 @@ def _read(service_id: str | None, age: float) -> int:
 
 def _write(service_id: str | None, failed: int) -> None:
     """Store the count. It is lost if /run is full."""
-    with contextlib.suppress(OSError), open(FILE.format(service_id), "w") as file:
+    with contextlib.suppress(OSError), open(COUNT_FILE.format(service_id), "w") as file:
         file.write(f"{failed} {int(time.monotonic())}\n")

@@ -5,9 +5,9 @@
 The watcher writes the files. `evernat status` shows all kinds; the OCF monitor action shows DRIFT and NOT_FORWARDING.
 
 DRIFT: AWS resources differ from their expected configuration.
-TROUBLE: EC2 could not be queried, or would deny this node a failover. This is not a fault of the monitored resource.
-CLOCK: this node's clock differs from EC2's.
-RIGHTS: IAM permissions for a check are missing, so some drift would go unnoticed.
+EC2_ERROR: EC2 could not be queried, or would deny this node a failover. This is not a fault of the monitored resource.
+CLOCK_SKEW: this node's clock differs from EC2's.
+PERMISSIONS: IAM permissions for a check are missing, so some drift would go unnoticed.
 NOT_FORWARDING: clients get no replies. Line 1 is the cause, prefixed with the kind for the monitor; line 2 is the fix.
 """
 
@@ -21,15 +21,15 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 
-FILE = "/run/evernat-{}.{}"  # service ID (of the floating ENI or Elastic IP), kind
-DRIFT, TROUBLE, CLOCK, RIGHTS = "drift", "ec2", "clock", "rights"
+FINDINGS_FILE = "/run/evernat-{}.{}"  # service ID (of the floating ENI or Elastic IP), kind
+DRIFT, EC2_ERROR, CLOCK_SKEW, PERMISSIONS = "drift", "ec2", "clock", "rights"
 NOT_FORWARDING = "not-forwarding"
 
 
 def read(service_id: str, kind: str = DRIFT) -> list[str]:
     """Return the messages of one kind. The list is empty if the check found nothing or is not running."""
     try:
-        with open(FILE.format(service_id, kind)) as file:
+        with open(FINDINGS_FILE.format(service_id, kind)) as file:
             return file.read().splitlines()
     except (OSError, ValueError):
         return []
@@ -42,7 +42,7 @@ def worst_first(service_id: str) -> list[str]:
 
 def write(service_id: str, reasons: Sequence[str], kind: str = DRIFT) -> None:
     """Replace the file atomically, readable only by root. Remove it if there are no messages. Raises OSError."""
-    path = FILE.format(service_id, kind)
+    path = FINDINGS_FILE.format(service_id, kind)
     if not reasons:
         with contextlib.suppress(FileNotFoundError):
             os.unlink(path)

@@ -9,7 +9,7 @@ or restart anything.
 
 from __future__ import annotations
 
-FILE = "/etc/evernat/managed_by"
+MANAGED_BY_FILE = "/etc/evernat/managed_by"
 SITE, CONFIGURE, TERRAFORM = "site", "configure", "terraform"
 TOOLS = (SITE, CONFIGURE, TERRAFORM)
 
@@ -17,7 +17,7 @@ TOOLS = (SITE, CONFIGURE, TERRAFORM)
 def read_tool() -> str:
     """Return one of TOOLS. Ansible writes no file for the default, the playbook `site`."""
     try:
-        with open(FILE, encoding="ascii") as file:
+        with open(MANAGED_BY_FILE, encoding="ascii") as file:
             tool = file.read(64).strip()
     except (OSError, ValueError):
         return SITE

@@ -20,14 +20,14 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-FILE = f"{directory.PATH}/moves"  # JSON lines, the oldest first
-KEPT = 20  # maximum number of entries
+HISTORY_FILE = f"{directory.PATH}/moves"  # JSON lines, the oldest first
+MAX_ENTRIES = 20  # maximum number of entries
 
 
 def read() -> list[dict[str, Any]]:
     """Return the recent moves to this node, oldest first. Each has a sequence number in `number`."""
     moves = []
-    with contextlib.suppress(OSError), open(FILE, encoding="utf-8", errors="replace") as file:
+    with contextlib.suppress(OSError), open(HISTORY_FILE, encoding="utf-8", errors="replace") as file:
         for line in file:
             with contextlib.suppress(ValueError):
                 move = json.loads(line)
@@ -42,7 +42,7 @@ def record(move: Mapping[str, Any]) -> None:
     moves.append({"number": moves[-1]["number"] + 1 if moves else 1, **move})
     with contextlib.suppress(OSError):
         directory.make()
-        with open(f"{FILE}.new", "w", encoding="utf-8") as file:
-            file.writelines(json.dumps(each) + "\n" for each in moves[-KEPT:])
+        with open(f"{HISTORY_FILE}.new", "w", encoding="utf-8") as file:
+            file.writelines(json.dumps(each) + "\n" for each in moves[-MAX_ENTRIES:])
             os.fchmod(file.fileno(), 0o644)
-        os.replace(f"{FILE}.new", FILE)
+        os.replace(f"{HISTORY_FILE}.new", HISTORY_FILE)

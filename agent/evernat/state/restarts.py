@@ -7,7 +7,7 @@
 
 from __future__ import annotations
 
-FILE = "/run/evernat-restarts"  # lines of "UNIT PID"
+RESTARTS_FILE = "/run/evernat-restarts"  # lines of "UNIT PID"
 DAEMONS = {  # unit: process name
     "corosync.service": "corosync",
     "pacemaker.service": "pacemakerd",
@@ -18,14 +18,14 @@ DAEMONS = {  # unit: process name
 
 def record(unit: str, process: str) -> None:
     """Record that a unit needs a restart. `process` is the PID of its daemon."""
-    with open(FILE, "a") as file:
+    with open(RESTARTS_FILE, "a") as file:
         file.write(f"{unit} {process}\n")
 
 
 def waiting() -> list[str]:
     """Return the recorded units whose old process is still running."""
     try:
-        with open(FILE) as file:
+        with open(RESTARTS_FILE) as file:
             recorded = [line.split() for line in file if len(line.split()) == 2]
     except OSError:
         return []

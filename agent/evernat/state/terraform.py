@@ -15,15 +15,15 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-FILE = "/var/lib/evernat/terraform.json"  # not below /etc, where each rewrite would change the image revision
+STATUS_FILE = "/var/lib/evernat/terraform.json"  # not below /etc, where each rewrite would change the image revision
 # Limits for the file's size and for the values in it.
 MAX_BYTES = 1 << 20
-MAX_REASON, MAX_NAME = 300, 255
-MAX_EPOCH = 2.0**35
+MAX_REASON_CHARS, MAX_NAME_CHARS = 300, 255
+MAX_EPOCH_SECONDS = 2.0**35
 
 
 class State:
-    """The content of FILE. A part that is missing or malformed is empty.
+    """The content of STATUS_FILE. A part that is missing or malformed is empty.
 
     groups: the name of each node's Auto Scaling group.
     checked: time of the last contact with the bucket, in seconds since the epoch.
@@ -32,18 +32,22 @@ class State:
 
     def __init__(self, data: Any = None) -> None:
         data = _mapping(data)
-        self.groups = {host: name for host, group in _mapping(data.get("groups")).items() if (name := _name(group))}
+        self.groups = {
+            host: name for host, group in _mapping(data.get("groups")).items() if (name := _safe_name(group))
+        }
         checked = data.get("checked")
-        self.checked = float(checked) if isinstance(checked, (int, float)) and 0 <= checked < MAX_EPOCH else None
+        self.checked = (
+            float(checked) if isinstance(checked, (int, float)) and 0 <= checked < MAX_EPOCH_SECONDS else None
+        )
         failed = _mapping(data.get("failed"))
         self.failed = bool(failed)
-        self.failed_revision, self.failed_host = _name(failed.get("revision")), _name(failed.get("host"))
-        self.failed_reason = _line(failed.get("reason"))
+        self.failed_revision, self.failed_host = _safe_name(failed.get("revision")), _safe_name(failed.get("host"))
+        self.failed_reason = _safe_line(failed.get("reason"))
 
 
 def read() -> State:
     try:
-        with open(FILE, "rb") as file:
+        with open(STATUS_FILE, "rb") as file:
             return State(json.loads(file.read(MAX_BYTES)))
     except (OSError, ValueError, RecursionError):
         return State()
@@ -53,15 +57,15 @@ def _mapping(value: Any) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _name(value: Any) -> str:
+def _safe_name(value: Any) -> str:
     """Return the value if it is safe in a command that the user pastes into a shell, else an empty string."""
-    if not isinstance(value, str) or not value.isascii() or len(value) > MAX_NAME:
+    if not isinstance(value, str) or not value.isascii() or len(value) > MAX_NAME_CHARS:
         return ""
     return value if all(char.isalnum() or char in "-_." for char in value) else ""
 
 
-def _line(value: Any) -> str:
+def _safe_line(value: Any) -> str:
     """Return one bounded line of printable ASCII. Another instance wrote the text, and it goes to a terminal."""
     words = value.split() if isinstance(value, str) else []
-    line = "".join(char if " " <= char <= "~" else "?" for char in " ".join(words)[: MAX_REASON + 1])
-    return line if len(line) <= MAX_REASON else f"{line[: MAX_REASON - 3]}..."
+    line = "".join(char if " " <= char <= "~" else "?" for char in " ".join(words)[: MAX_REASON_CHARS + 1])
+    return line if len(line) <= MAX_REASON_CHARS else f"{line[: MAX_REASON_CHARS - 3]}..."

@@ -12,7 +12,7 @@ import contextlib
 import json
 import os
 
-from evernat.kernel.ena_counters import PACKETS, REASONS
+from evernat.kernel.ena_counters import ALLOWANCES, TOTAL_PACKETS_KEY
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-FILE = "/run/evernat-throttled"  # a State as JSON; cleared by a reboot
-INTERVAL = 60.0  # seconds between two readings
+STATE_FILE = "/run/evernat-throttled"  # a State as JSON; cleared by a reboot
+INTERVAL_SECONDS = 60.0  # seconds between two readings
 # A reading reaches a limit if AWS throttled 0.1 % of all packets, where TCP begins to slow down, and at least one
 # packet per second.
-MIN_SHARE, MIN_PACKETS = 0.001, 60
+MIN_FRACTION, MIN_PACKETS = 0.001, 60
 WARN_READINGS, WINDOW_READINGS = 3, 10  # warn if 3 of the last 10 readings reached the same limit
-BULK_LIMITS = ("bw_in", "bw_out", "pps")  # MIN_SHARE applies only here; other limits hit few, vital packets
+BULK_LIMITS = ("bw_in", "bw_out", "pps")  # MIN_FRACTION applies only here; other limits hit few, vital packets
 
 
 class State:
@@ -52,7 +52,7 @@ class State:
 
     def recent_limits(self, now: float) -> list[str]:
         """Return the limits that were reached often enough in the recent readings to warn about."""
-        since = now - WINDOW_READINGS * INTERVAL
+        since = now - WINDOW_READINGS * INTERVAL_SECONDS
         return [name for name in self.reached if sum(since < at <= now for at in self.reached[name]) >= WARN_READINGS]
 
 
@@ -64,20 +64,20 @@ def advance(before: State | None, read: Mapping[int, Mapping[str, int]], now: fl
     """
     links = {str(index): dict(counters) for index, counters in read.items()}
     if before is None:
-        names = [name for name in REASONS if any(name in counters for counters in links.values())]
+        names = [name for name in ALLOWANCES if any(name in counters for counters in links.values())]
         totals = {name: sum(counters.get(name, 0) for counters in links.values()) for name in names}
         return State(now, links, totals, {}) if links else None
-    grown = dict.fromkeys((*before.totals, PACKETS), 0)
+    grown = dict.fromkeys((*before.totals, TOTAL_PACKETS_KEY), 0)
     for index, counters in links.items():
         old = before.links.get(index, counters)
         for name, value in counters.items():
             grown[name] = grown.get(name, 0) + (value - old.get(name, 0) if value >= old.get(name, 0) else value)
-    per_reading = INTERVAL / max(INTERVAL, now - before.at)  # scale a longer gap down to one interval
-    since = now - WINDOW_READINGS * INTERVAL
-    reached = {name: [at for at in before.reached.get(name, []) if at > since] for name in REASONS}
-    packets = grown.pop(PACKETS)
+    per_reading = INTERVAL_SECONDS / max(INTERVAL_SECONDS, now - before.at)  # scale a longer gap down to one interval
+    since = now - WINDOW_READINGS * INTERVAL_SECONDS
+    reached = {name: [at for at in before.reached.get(name, []) if at > since] for name in ALLOWANCES}
+    packets = grown.pop(TOTAL_PACKETS_KEY)
     for name, throttled_packets in grown.items():
-        threshold = max(MIN_PACKETS, MIN_SHARE * packets * per_reading) if name in BULK_LIMITS else MIN_PACKETS
+        threshold = max(MIN_PACKETS, MIN_FRACTION * packets * per_reading) if name in BULK_LIMITS else MIN_PACKETS
         if throttled_packets * per_reading >= threshold:
             reached[name].append(now)
     totals = {name: before.totals.get(name, 0) + throttled_packets for name, throttled_packets in grown.items()}
@@ -87,7 +87,7 @@ def advance(before: State | None, read: Mapping[int, Mapping[str, int]], now: fl
 def load() -> State | None:
     """Return the stored state, or None if there is no reading yet or no link has allowance counters."""
     try:
-        with open(FILE, encoding="utf-8") as file:
+        with open(STATE_FILE, encoding="utf-8") as file:
             known: dict[str, Any] = json.load(file)
         return State(*(known[name] for name in ("at", "links", "totals", "reached")))
     except (OSError, ValueError, KeyError, TypeError):
@@ -96,8 +96,8 @@ def load() -> State | None:
 
 def save(state: State) -> None:
     """Store the state atomically. If /run is full, the next reading tries again."""
-    new = f"{FILE}.{os.getpid()}"
+    new = f"{STATE_FILE}.{os.getpid()}"
     with contextlib.suppress(OSError):
         with open(new, "w", encoding="utf-8") as file:
             json.dump(vars(state), file)
-        os.replace(new, FILE)
+        os.replace(new, STATE_FILE)

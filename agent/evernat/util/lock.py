@@ -14,7 +14,7 @@ import time
 
 from evernat.util.deadline import Deadline
 
-FILE = "/run/evernat-eni-{}.lock"  # {} is `service_id`, the ID of the floating ENI or Elastic IP
+LOCK_FILE = "/run/evernat-eni-{}.lock"  # {} is `service_id`, the ID of the floating ENI or Elastic IP
 
 
 class Lock:
@@ -24,7 +24,7 @@ class Lock:
     """
 
     def __init__(self, service_id: str | None, deadline: Deadline, action: str = "") -> None:
-        self._path = FILE.format(service_id)
+        self._path = LOCK_FILE.format(service_id)
         self._deadline = deadline
         self._action = action
         self._file: int | None = None
@@ -59,7 +59,7 @@ class Lock:
 def is_locked(service_id: str) -> bool:
     """Return True if a start, stop or repair is in progress."""
     try:
-        file = os.open(FILE.format(service_id), os.O_RDONLY | os.O_CLOEXEC)
+        file = os.open(LOCK_FILE.format(service_id), os.O_RDONLY | os.O_CLOEXEC)
     except OSError:
         return False
     try:
@@ -74,7 +74,7 @@ def is_locked(service_id: str) -> bool:
 def last_action(service_id: str) -> str:
     """Return the name of the action that holds or last held the lock, or an empty string if unknown."""
     try:
-        with open(FILE.format(service_id)) as file:
+        with open(LOCK_FILE.format(service_id)) as file:
             return file.read()
     except (OSError, ValueError):
         return ""

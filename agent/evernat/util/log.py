@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-REASON_MAX = 200  # limit for an OCF exit reason, and for the syslog tag
-LINE_MAX = 1500
+MAX_REASON_CHARS = 200  # limit for an OCF exit reason, and for the syslog tag
+MAX_LINE_CHARS = 1500
 
 _PRIORITIES = {"error": 3, "warning": 4, "notice": 5, "info": 6, "debug": 7}
 _FACILITIES = {"user": 1, "daemon": 3, **{f"local{n}": 16 + n for n in range(8)}}
@@ -29,7 +29,7 @@ class Log:
     """
 
     def __init__(self, tag: str, environ: Mapping[str, str], device: str = "/dev/log") -> None:
-        self.tag = one_line(tag)[:REASON_MAX]
+        self.tag = one_line(tag)[:MAX_REASON_CHARS]
         self.debug_on = environ.get("HA_debug", "0").strip() not in ("", "0")
         name = environ.get("HA_LOGFACILITY") or "daemon"
         self.facility = _FACILITIES.get(name)  # None for "none"
@@ -38,7 +38,7 @@ class Log:
     def __call__(self, level: str, **fields: Any) -> None:
         if level == "debug" and not self.debug_on:
             return
-        line = " ".join(f"{key}={quote(value)}" for key, value in fields.items() if value is not None)[:LINE_MAX]
+        line = " ".join(f"{key}={quote(value)}" for key, value in fields.items() if value is not None)[:MAX_LINE_CHARS]
         if sys.stderr.isatty():
             sys.stderr.write(f"{self.tag}: {level}: {line}\n")
         elif self.facility is not None:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-HOLDS = 1.0  # seconds for which a prefetched result stays valid
+VALID_SECONDS = 1.0  # seconds for which a prefetched result stays valid
 
 
 class Prefetch(Generic[Result]):
@@ -32,7 +32,7 @@ class Prefetch(Generic[Result]):
             result = self._query()
         except Exception:  # __call__ repeats the query, so the caller gets any error then
             return
-        self._until = self._now() + HOLDS
+        self._until = self._now() + VALID_SECONDS
         self._results.append(result)
 
     def __call__(self) -> Result:

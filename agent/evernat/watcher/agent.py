@@ -27,9 +27,13 @@ if TYPE_CHECKING:
     from evernat.kernel.data_path import DataPath
 
 
-BEAT_WAIT_SECONDS = 1.5  # after the instance resumes from a pause, the monitor may run just before the next heartbeat
+HEARTBEAT_WAIT_SECONDS = (
+    1.5  # after the instance resumes from a pause, the monitor may run just before the next heartbeat
+)
 TERM_SECONDS = 2.0  # grace period between SIGTERM and SIGKILL
-END_SECONDS = 15.0  # a process that has survived SIGKILL this long is blocked in the kernel; waiting longer is useless
+KILL_WAIT_SECONDS = (
+    15.0  # a process that has survived SIGKILL this long is blocked in the kernel; waiting longer is useless
+)
 CIB_WRITE_SECONDS = 1.0  # time for a new attribute value to reach the CIB
 REPLACE_SECONDS = 10.0  # timeout for replacing the daemon; it starts in 1 or 2 s
 
@@ -43,12 +47,12 @@ def monitor(call: Call) -> int:
     """
     if call.is_probe:
         return _probe(call)
-    trouble = _trouble(call)
+    trouble = _daemon_problem(call)
     if trouble:
-        if lock_holder(_path(call)) is None and read_beat(_path(call)) is None:
+        if lock_holder(_heartbeat_file(call)) is None and read_beat(_heartbeat_file(call)) is None:
             return ocf.OCF_NOT_RUNNING
         _replace_daemon(call, trouble)
-    elif heartbeat.is_outdated(_path(call)):
+    elif heartbeat.is_outdated(_heartbeat_file(call)):
         _renew_daemon(call)
     _restore_attributes(call)
     return _monitor_data_path(call)
@@ -56,9 +60,9 @@ def monitor(call: Call) -> int:
 
 def start(call: Call) -> int:
     """Start the daemon and wait until it has written its first verdict to the node attribute."""
-    path = _path(call)
+    path = _heartbeat_file(call)
     if lock_holder(path) is not None:
-        if heartbeat.fresh_beat(path, call.deadline.part(BEAT_WAIT_SECONDS)) is not None:
+        if heartbeat.fresh_beat(path, call.deadline.part(HEARTBEAT_WAIT_SECONDS)) is not None:
             return ocf.OCF_SUCCESS
         _end_daemon(path, call.deadline)
     from evernat.watcher import daemon
@@ -69,7 +73,7 @@ def start(call: Call) -> int:
         beat = read_beat(path)
         if beat is not None and beat.at >= began and beat.value is not None and lock_holder(path) is not None:
             return ocf.OCF_SUCCESS
-        time.sleep(heartbeat.POLL)
+        time.sleep(heartbeat.POLL_SECONDS)
     running = lock_holder(path) is not None
     _end_daemon(path, Deadline(TERM_SECONDS + 1.0))
     name = call.settings.attribute
@@ -79,8 +83,8 @@ def start(call: Call) -> int:
 
 def stop(call: Call) -> int:
     """Stop the daemon and delete its attributes, because a stale `barred` of 1 would block a failover."""
-    _end_daemon(_path(call), call.deadline)
-    heartbeat.forget_beat(_path(call))
+    _end_daemon(_heartbeat_file(call), call.deadline)
+    heartbeat.forget_beat(_heartbeat_file(call))
     _delete(call, call.settings.attribute)
     for name in (REPLICA, PATH):  # even if their features have just been disabled
         _delete(call, call.settings.attribute_like(name))
@@ -91,7 +95,7 @@ def stop(call: Call) -> int:
 
 def reload_agent(call: Call) -> int:
     """Restart the daemon with the new parameters. Keep the attributes, so that resource placement is unaffected."""
-    _end_daemon(_path(call), call.deadline)
+    _end_daemon(_heartbeat_file(call), call.deadline)
     for name, is_used in ((REPLICA, call.settings.replication), (PATH, call.settings.path_targets)):
         if not is_used:
             _delete(call, call.settings.attribute_like(name))
@@ -126,18 +130,18 @@ def _refresh_findings(settings: Settings) -> None:
     service_id = str(settings.service_id)
     if findings.read(service_id):
         findings.write(service_id, drift.reasons(drift_scan.build_scanner(settings).find()))
-    if findings.read(service_id, findings.TROUBLE):
+    if findings.read(service_id, findings.EC2_ERROR):
         trouble = drift_scan.build_scanner(settings).scan_from_standby().trouble
-        findings.write(service_id, [trouble] if trouble else [], findings.TROUBLE)
+        findings.write(service_id, [trouble] if trouble else [], findings.EC2_ERROR)
 
 
-def _path(call: Call) -> str:
-    return heartbeat.FILE.format(call.settings.attribute)
+def _heartbeat_file(call: Call) -> str:
+    return heartbeat.HEARTBEAT_FILE.format(call.settings.attribute)
 
 
 def _probe(call: Call) -> int:
-    trouble = _trouble(call)
-    if lock_holder(_path(call)) is None:  # checked last, because the daemon may have died meanwhile
+    trouble = _daemon_problem(call)
+    if lock_holder(_heartbeat_file(call)) is None:  # checked last, because the daemon may have died meanwhile
         return ocf.OCF_NOT_RUNNING
     if trouble:
         raise Failure(trouble)
@@ -145,13 +149,13 @@ def _probe(call: Call) -> int:
     return ocf.OCF_SUCCESS
 
 
-def _trouble(call: Call) -> str:
+def _daemon_problem(call: Call) -> str:
     """Return what is wrong with the daemon, or "" if it is healthy."""
-    path = _path(call)
+    path = _heartbeat_file(call)
     if lock_holder(path) is None:
         return "the watcher has died"
-    if heartbeat.fresh_beat(path, call.deadline.part(BEAT_WAIT_SECONDS)) is None:
-        return f"the watcher hangs: no heartbeat for {heartbeat.BEAT_MAX_AGE:.0f} s"
+    if heartbeat.fresh_beat(path, call.deadline.part(HEARTBEAT_WAIT_SECONDS)) is None:
+        return f"the watcher hangs: no heartbeat for {heartbeat.MAX_AGE_SECONDS:.0f} s"
     return ""
 
 
@@ -178,7 +182,7 @@ def _with_short_deadline(call: Call) -> Call:
 
 def _end_daemon(path: str, deadline: Deadline) -> None:
     """Send SIGTERM to the daemon, then SIGKILL to its group to prevent late attribute writes. Raises Failure."""
-    deadline = deadline.part(END_SECONDS)
+    deadline = deadline.part(KILL_WAIT_SECONDS)
     grace = deadline.part(min(TERM_SECONDS, deadline.left() / 2))
     signaled_pid = 0
     while True:
@@ -192,7 +196,7 @@ def _end_daemon(path: str, deadline: Deadline) -> None:
             _signal(0 - pid, signal.SIGKILL)  # the whole process group
         if deadline.left() <= 0:
             raise Failure(f"the watcher (process {pid}) could not be stopped within {deadline.spent():.0f} s")
-        time.sleep(heartbeat.POLL)
+        time.sleep(heartbeat.POLL_SECONDS)
 
 
 def _signal(pid: int, number: signal.Signals) -> None:
@@ -226,7 +230,7 @@ def _restore_attributes(call: Call) -> None:
 
 def _missing_attributes(call: Call) -> dict[str, int]:
     """Return the daemon's attributes that are absent from the CIB or differ there, except those being written."""
-    settings, beat = call.settings, read_beat(_path(call))
+    settings, beat = call.settings, read_beat(_heartbeat_file(call))
     if beat is None:
         return {}
     names = settings.attribute, settings.attribute_like(REPLICA), settings.attribute_like(PATH)

@@ -17,7 +17,7 @@ from evernat.pacemaker.ocf import Call
 from evernat.util.lock import is_locked, last_action
 from evernat.watcher.attributes import Attribute, Replica
 from evernat.watcher.checks import drift_scan
-from evernat.watcher.decision import PARTITIONED, Loss, ProbeThresholds
+from evernat.watcher.decision import PARTITIONED, DetachDetector, ProbeThresholds
 from evernat.watcher.heartbeat import read_beat, write_beat
 from evernat.watcher.loop import Watcher
 from evernat.watcher.modes.select import mode_of
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from typing import Any
 
     from evernat.replication.follower import Follower
-    from evernat.watcher.heartbeat import Beat
+    from evernat.watcher.heartbeat import Heartbeat
 
 
 def spawn(call: Call, path: str) -> None:
@@ -84,7 +84,7 @@ def _run_daemon(call: Call, path: str) -> None:
         settings.interval_ms / 1000,
         thresholds,
         TcpProbe(name, port),
-        Loss(lambda: _may_leave(settings.service_id), thresholds),
+        DetachDetector(lambda: _may_leave(settings.service_id), thresholds),
         barred,
         beat,
         lambda: _is_starting(settings.service_id),
@@ -140,7 +140,7 @@ def _build_uplink_check(call: Call) -> Any:
         TcpProbe(*address_of(ec2_endpoint(settings.endpoint, settings.region))),
         settings.attribute_like(PATH),
     )
-    health = uplink.Health(settings.path_holddown)
+    health = uplink.UplinkState(settings.path_holddown)
     return uplink.UplinkCheck(health, prober.ask, Attribute(settings.attribute_like(PATH), call.log), call.log)
 
 
@@ -166,7 +166,7 @@ def _build_throttling_check() -> Any:
     return throttling.Throttling(throttling.poll_counters)
 
 
-def _build_hold_off(call: Call, last: Beat | None) -> Any:
+def _build_hold_off(call: Call, last: Heartbeat | None) -> Any:
     """Build the hold-off, and resume it if `last`, the previous daemon's heartbeat, shows a network partition."""
     from evernat.pacemaker.commands import sees_others
     from evernat.watcher.partition import eni_witness
@@ -196,7 +196,7 @@ def _build_fast_path_check(call: Call, shares_link: bool) -> Any:
     def run_router(argument: str) -> object:
         return run([str(call.settings.data_path), "fast-path", argument], fast_path.ROUTER_SECONDS)
 
-    is_chosen = fast_path.Choice().is_mine if shares_link else None
+    is_chosen = fast_path.Election().is_mine if shares_link else None
     return fast_path.FastPath(find_link, run_router, call.log, is_chosen=is_chosen)
 
 

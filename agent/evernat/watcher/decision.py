@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-TAKEN_SECONDS = 10.0  # time allowed for the peer to finish taking the ENI; a failover takes about 5 s
+PEER_FAILOVER_SECONDS = 10.0  # time allowed for the peer to finish taking the ENI; a failover takes about 5 s
 
 FREE, BARRED = 0, 1  # values of the node attribute `barred`
 # Reasons for a verdict; "it" is the ENI or Elastic IP. Do not reword them: they are stored in the heartbeat file, and
@@ -97,7 +97,7 @@ def decide(
     return Verdict(BARRED, f"{silent}, but the EC2 endpoint cannot be reached")
 
 
-class Loss:
+class DetachDetector:
     """Detector for an ENI that is detached without a local stop: the peer is taking it and needs time to finish.
 
     Until the next monitor, Pacemaker may consider the ENI active here. If the nodes rejoin before then, Pacemaker keeps
@@ -117,7 +117,7 @@ class Loss:
     def tick(self, here: bool, eni_answers: bool, host_answers: bool) -> bool:
         """Record one round of probes and return whether the ENI is moving to the peer."""
         if self._was_here and not here and not self._was_stopped():
-            self._until = self._now() + TAKEN_SECONDS
+            self._until = self._now() + PEER_FAILOVER_SECONDS
             self._host_silent = 0
         self._was_here = here
         self._host_silent = 0 if host_answers else self._host_silent + 1

@@ -17,14 +17,14 @@ import time
 from evernat.pacemaker.ocf import Failure
 from evernat.util.deadline import Deadline
 
-FILE = "/run/evernat-{}.watch"  # {} is the name of the watcher's node attribute
-BEAT_MAX_AGE = 3.0  # seconds without a heartbeat after which the daemon counts as hung
-POLL = 0.05  # seconds between reads while waiting for the daemon
-WHY_MAX = 80  # characters reserved for the reason
+HEARTBEAT_FILE = "/run/evernat-{}.watch"  # {} is the name of the watcher's node attribute
+MAX_AGE_SECONDS = 3.0  # seconds without a heartbeat after which the daemon counts as hung
+POLL_SECONDS = 0.05  # seconds between reads while waiting for the daemon
+MAX_REASON_CHARS = 80  # characters reserved for the reason
 _FLOCK = "hhqqi4x"  # struct flock: type, whence, start, length, pid
 
 
-class Beat:
+class Heartbeat:
     """One heartbeat: its time (monotonic seconds) and the node attributes, each None until it has been written.
 
     value, why: the attribute `barred` (1 if this node must not become active) and the reason for it.
@@ -76,14 +76,14 @@ def _library_of(process: int | str) -> str:
         return ""
 
 
-def read_beat(path: str) -> Beat | None:
+def read_beat(path: str) -> Heartbeat | None:
     """Return the last heartbeat, or None if there is none yet."""
     try:
         with open(path) as file:
             beat, _unused, why = file.read().partition("\n")
         at, *values = beat.split()
         value, replica, uplink = (int(text) if text.isdigit() else None for text in [*values, "-", "-"][:3])
-        return Beat(float(at), value, replica, uplink, why.strip())
+        return Heartbeat(float(at), value, replica, uplink, why.strip())
     except (OSError, ValueError):
         return None
 
@@ -91,7 +91,7 @@ def read_beat(path: str) -> Beat | None:
 def write_beat(file: int, value: int | None, replica: int | None, path: int | None = None, why: str = "") -> None:
     values = " ".join("-" if each is None else str(each) for each in (value, replica, path))
     # The record has a fixed length, so that it overwrites the previous one completely.
-    os.pwrite(file, f"{time.monotonic():020.3f} {values}\n{why[:WHY_MAX]:{WHY_MAX}}\n".encode(), 0)
+    os.pwrite(file, f"{time.monotonic():020.3f} {values}\n{why[:MAX_REASON_CHARS]:{MAX_REASON_CHARS}}\n".encode(), 0)
 
 
 def forget_beat(path: str) -> None:
@@ -100,11 +100,11 @@ def forget_beat(path: str) -> None:
         os.truncate(path, 0)
 
 
-def fresh_beat(path: str, deadline: Deadline) -> Beat | None:
+def fresh_beat(path: str, deadline: Deadline) -> Heartbeat | None:
     while True:
         beat = read_beat(path)
-        if beat is not None and abs(beat.age()) < BEAT_MAX_AGE:  # a timestamp in the future is invalid too
+        if beat is not None and abs(beat.age()) < MAX_AGE_SECONDS:  # a timestamp in the future is invalid too
             return beat
         if deadline.left() <= 0:
             return None
-        time.sleep(POLL)
+        time.sleep(POLL_SECONDS)

@@ -15,7 +15,7 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import ELASTIC_IP
-from evernat.watcher.decision import FREE, Loss, ProbeThresholds, decide
+from evernat.watcher.decision import FREE, DetachDetector, ProbeThresholds, decide
 from evernat.watcher.probes import Probes, pause
 from evernat.watcher.tcp_probe import TcpProbe
 
@@ -61,7 +61,7 @@ class Watcher:
         interval: float,
         thresholds: ProbeThresholds,
         ec2: TcpProbe,
-        loss: Loss,
+        loss: DetachDetector,
         attribute: Attribute,
         beat: Callable[[int | None, int | None, int | None], None],
         is_starting: Callable[[], bool] = _never,

@@ -14,8 +14,8 @@ def _repairable(text: str) -> str:
     """Validate one item of the parameter `repair_drift`: a kind of AWS drift that the watcher can repair."""
     from _evernat_core import drift  # imported only if repair_drift is set
 
-    if text not in drift.REPAIRABLE:
-        raise ValueError(f"not a list of any of {', '.join(drift.REPAIRABLE)}")
+    if text not in drift.REPAIRABLE_KINDS:
+        raise ValueError(f"not a list of any of {', '.join(drift.REPAIRABLE_KINDS)}")
     return text
 
 

@@ -34,23 +34,23 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
     ApiError,
     Clock,
     MonotonicClock,
-    answered,
-    ask_again,
     backoff,
+    error_from_response,
+    retry_api_call,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
-CALL_TIMEOUT = 10.0
+CALL_TIMEOUT_SECONDS = 10.0
 SLOW_CALL_TIMEOUTS = {"describe_images": 45.0}  # seconds; EC2 searches all public images
 # A boto3 client's timeouts are fixed at creation, so one client is created on demand for each of these values
 # (seconds).
-TIMEOUTS = (*SLOW_CALL_TIMEOUTS.values(), CALL_TIMEOUT, 5.0, 2.0, 1.0, 0.5)
+CLIENT_TIMEOUTS_SECONDS = (*SLOW_CALL_TIMEOUTS.values(), CALL_TIMEOUT_SECONDS, 5.0, 2.0, 1.0, 0.5)
 
 
 # The largest MaxResults that EC2 accepts.
 MAX_PAGE_SIZE = 1000
 SMALLER_PAGE_SIZES = {"describe_route_tables": 100, "describe_instance_types": 100, "describe_launch_templates": 200}
-UNPAGED = (
+UNPAGED_OPERATIONS = (
     "describe_auto_scaling_groups",
     "describe_addresses",
     "describe_availability_zones",
@@ -58,7 +58,7 @@ UNPAGED = (
     "describe_key_pairs",
     "describe_vpn_gateways",
 )
-NO_ENTITY = "NoSuchEntity"
+IAM_NOT_FOUND_CODE = "NoSuchEntity"
 Self = TypeVar("Self", bound="Api")
 
 
@@ -99,8 +99,8 @@ class Api:
 
     def retrying(self, call: Callable[[float], Any]) -> Any:
         """Retry an idempotent call until it succeeds, fails permanently, or the deadline passes."""
-        return ask_again(
-            lambda: call(max(self._deadline - self._clock.now(), TIMEOUTS[-1])),
+        return retry_api_call(
+            lambda: call(max(self._deadline - self._clock.now(), CLIENT_TIMEOUTS_SECONDS[-1])),
             self._clock,
             self._deadline,
             lambda times: backoff(times, self._rng),
@@ -121,7 +121,7 @@ class Api:
 
     def connect(self) -> None:
         """Create the client ahead of any threads: boto3 cannot create two at once, even for different services."""
-        self._client(min(self._deadline - self._clock.now(), CALL_TIMEOUT))
+        self._client(min(self._deadline - self._clock.now(), CALL_TIMEOUT_SECONDS))
 
     def pause(self, seconds: float) -> bool:
         """Sleep and return True, or return False at once if the sleep would reach the deadline."""
@@ -133,7 +133,9 @@ class Api:
     def request_once(self, operation: str, timeout: float, **parameters: Any) -> Any:
         """Make a call without retries and merge the pages of its response. Raise ApiError on failure."""
         try:
-            call = getattr(self._client(min(timeout, SLOW_CALL_TIMEOUTS.get(operation, CALL_TIMEOUT))), operation)
+            call = getattr(
+                self._client(min(timeout, SLOW_CALL_TIMEOUTS.get(operation, CALL_TIMEOUT_SECONDS))), operation
+            )
             response = call(**parameters)
             while response.get("NextToken") and "MaxRecords" not in parameters:
                 more = call(**parameters, NextToken=response["NextToken"])
@@ -148,7 +150,7 @@ class Api:
             raise to_api_error(error) from error
 
     def _client(self, timeout: float) -> Any:
-        cap = next((cap for cap in TIMEOUTS if cap <= timeout), TIMEOUTS[-1])
+        cap = next((cap for cap in CLIENT_TIMEOUTS_SECONDS if cap <= timeout), CLIENT_TIMEOUTS_SECONDS[-1])
         with self._connecting:
             if cap not in self._clients:
                 self._clients[cap] = self._make_client(cap)
@@ -208,7 +210,7 @@ class Ec2(Api):
         self.raw: dict[str, Any] = {}
 
     def region(self) -> str:
-        return str(self._client(CALL_TIMEOUT).meta.region_name)
+        return str(self._client(CALL_TIMEOUT_SECONDS).meta.region_name)
 
     # The `Client` protocol: one call each, no retries.
 
@@ -297,7 +299,7 @@ def describe_parameters(operation: str, filters: Mapping[str, Any]) -> dict[str,
     Even a lookup by ID uses a filter, because EC2 throttles unfiltered reads five times sooner. Calls are paginated
     because EC2 rejects an unpaginated listing in an account with many ENIs.
     """
-    pages = {} if operation in UNPAGED else {"MaxResults": SMALLER_PAGE_SIZES.get(operation, MAX_PAGE_SIZE)}
+    pages = {} if operation in UNPAGED_OPERATIONS else {"MaxResults": SMALLER_PAGE_SIZES.get(operation, MAX_PAGE_SIZE)}
     return {"Filters": ansible_dict_to_boto3_filter_list(dict(filters)), **pages}
 
 
@@ -347,7 +349,7 @@ def to_api_error(error: Exception) -> ApiError:
 
 def _from_response(response: dict[str, Any]) -> ApiError:
     error, metadata = response.get("Error", {}), response.get("ResponseMetadata", {})
-    return answered(
+    return error_from_response(
         metadata.get("HTTPStatusCode", 0),
         str(error.get("Code") or "Unknown"),
         str(error.get("Message") or ""),
@@ -390,7 +392,7 @@ def to_result(raw: dict[str, Any]) -> dict[str, Any]:
 
 def _empty_if_missing(error: ApiError) -> dict[str, Any]:
     """Return an empty dictionary for IAM's NoSuchEntity error. Raise any other error."""
-    if error.code != NO_ENTITY:
+    if error.code != IAM_NOT_FOUND_CODE:
         raise error
     return {}
 

@@ -17,10 +17,10 @@ from typing import Any, Callable, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership, pair_health, pair_info, vpc_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam, describe_parameters
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import UNAUTHORIZED
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import ACCESS_DENIED_CODES
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
-Found = dict[str, Any]
+ResourcesByType = dict[str, Any]
 # AWS calls to run concurrently, by the key of their result.
 Queries = dict[str, Callable[[], Any]]
 
@@ -51,7 +51,7 @@ def describe_pairs(params: Mapping[str, Any], apis: Mapping[str, Any]) -> dict[s
     return {**result, "objects": found} if params["objects"] else result
 
 
-def _clusters(found: Found, owner: Optional[str], expected: dict[str, Any]) -> list[dict[str, Any]]:
+def _clusters(found: ResourcesByType, owner: Optional[str], expected: dict[str, Any]) -> list[dict[str, Any]]:
     """Return the clusters of one owner, or of all if it is None. Those of the `provision` role have an empty owner."""
     terraform = found["terraform"]
     owners = ownership.owners_by_interface([*terraform["interfaces"], *terraform.get("host_interfaces", ())])
@@ -67,9 +67,9 @@ def _clusters(found: Found, owner: Optional[str], expected: dict[str, Any]) -> l
     return clusters
 
 
-def _no_pair(name: str, region: str, found: Found, owner: Optional[str] = "") -> NoPair:
+def _no_pair(name: str, region: str, found: ResourcesByType, owner: Optional[str] = "") -> NoPair:
     owners = ownership.cluster_owners(found["terraform"], name)
-    tags = f"{pair_info.TAG}={name}" + (f" and {pair_info.OWNER_TAG}={owner}" if owner else "")
+    tags = f"{pair_info.PAIR_TAG}={name}" + (f" and {pair_info.OWNER_TAG}={owner}" if owner else "")
     text = f"there is no cluster {name!r} in {region}: no network interface there has the tag {tags}"
     if owners and not owner:
         text = (
@@ -79,13 +79,13 @@ def _no_pair(name: str, region: str, found: Found, owner: Optional[str] = "") ->
     return NoPair(text, code="NoSuchPair")
 
 
-def _without_terraform(found: Found, *kinds: str) -> Found:
+def _without_terraform(found: ResourcesByType, *kinds: str) -> ResourcesByType:
     """Move the resources of Terraform clusters from these kinds to `terraform`."""
     own, terraform = ownership.split({kind: found[kind] for kind in kinds if kind in found})
     return {**found, **own, "terraform": terraform}
 
 
-def describe_pair(name: str, apis: Mapping[str, Any]) -> Found:
+def describe_pair(name: str, apis: Mapping[str, Any]) -> ResourcesByType:
     """Return the AWS resources of an existing cluster. Raise NoPair or another Failure."""
     try:
         found = _read_pairs(apis["ec2"], name, detailed=True)
@@ -101,7 +101,7 @@ def discover_environment(params: Mapping[str, Any], apis: Mapping[str, Any]) -> 
     return {"changed": False, "pairs": [], "objects": discover(params["name"], params["place"], apis)}
 
 
-def discover(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Found:
+def discover(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> ResourcesByType:
     """Return the AWS state needed to plan a cluster, which need not exist yet. Raise Failure on errors.
 
     wanted: the EC2 filters for each resource type, and the private IPs to look up.
@@ -113,18 +113,20 @@ def discover(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> F
         raise Failure(f"AWS could not be read: {error}", code=error.code) from error
 
 
-def _read_environment(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api, scaling: Api) -> Found:
+def _read_environment(
+    name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, sts: Api, scaling: Api
+) -> ResourcesByType:
     def named(operation: str, kind: str) -> Callable[[], list[dict[str, Any]]]:
         return lambda: [each for filters in wanted[kind] for each in ec2.list_all(operation, kind, filters)]
 
     for api in (iam, sts, scaling):
         api.connect()
-    own = {f"tag:{pair_info.TAG}": name}
+    own = {f"tag:{pair_info.PAIR_TAG}": name}
     found = ec2.concurrently(
         {
             "account": lambda: sts.request("get_caller_identity"),
             "zones": lambda: ec2.list_all("describe_availability_zones", "AvailabilityZones", {}),
-            "all_interfaces": lambda: ec2.interfaces({"tag-key": pair_info.TAG}),
+            "all_interfaces": lambda: ec2.interfaces({"tag-key": pair_info.PAIR_TAG}),
             "instances": lambda: ec2.instances(own),
             "addresses": lambda: ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"}),
             "elastic_ip_quota": lambda: _elastic_ip_quota(ec2),
@@ -163,9 +165,9 @@ def _read_environment(name: str, wanted: Mapping[str, Any], ec2: Ec2, iam: Iam, 
     return {**_with_exclusions(ec2, found), "region": ec2.region()}
 
 
-def _read_pairs(ec2: Ec2, name: Optional[str], detailed: bool, groups: bool = True) -> Found:
+def _read_pairs(ec2: Ec2, name: Optional[str], detailed: bool, groups: bool = True) -> ResourcesByType:
     """Read the named cluster, or all clusters. With `detailed`, also read their VPCs and the Elastic IPs."""
-    filters = {f"tag:{pair_info.TAG}": name} if name else {"tag-key": pair_info.TAG}
+    filters = {f"tag:{pair_info.PAIR_TAG}": name} if name else {"tag-key": pair_info.PAIR_TAG}
     first: Queries = {
         "interfaces": lambda: ec2.interfaces(filters),
         "instances": lambda: ec2.instances(filters),
@@ -189,7 +191,7 @@ def _read_pairs(ec2: Ec2, name: Optional[str], detailed: bool, groups: bool = Tr
 
 def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
     """Return the cluster's Auto Scaling groups. If access is denied, derive their names from launch templates."""
-    pair_filter, operation = {f"tag:{pair_info.TAG}": name}, "describe_auto_scaling_groups"
+    pair_filter, operation = {f"tag:{pair_info.PAIR_TAG}": name}, "describe_auto_scaling_groups"
     listed = ec2.list_all("describe_launch_templates", "LaunchTemplates", pair_filter)
     templates = [each for each in listed if not ownership.owner_of(each)]
     try:
@@ -200,7 +202,7 @@ def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
         )
         return [each for each in groups if not ownership.owner_of(each)]
     except ApiError as error:
-        if error.code not in UNAUTHORIZED:
+        if error.code not in ACCESS_DENIED_CODES:
             raise
         return [{"AutoScalingGroupName": each["LaunchTemplateName"]} for each in templates]
 
@@ -214,7 +216,7 @@ def _vpc_queries(ec2: Ec2, vpc_filter: Mapping[str, Any]) -> Queries:
     }
 
 
-def _with_exclusions(ec2: Ec2, found: Found) -> Found:
+def _with_exclusions(ec2: Ec2, found: ResourcesByType) -> ResourcesByType:
     """Add the region's VPC Block Public Access exclusions, which are read only if that feature is on."""
     exclusions: Optional[Sequence[Any]] = []
     if vpc_info.is_blocked(found["subnets"]):

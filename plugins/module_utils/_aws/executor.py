@@ -20,16 +20,16 @@ from fnmatch import fnmatchcase
 from typing import Any, NamedTuple, Optional, Union
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, describe_parameters
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED, ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE, ApiError
 
-Answer = Mapping[str, Any]  # a boto3 response
-INTERVAL = 2.0
-UNAUTHORIZED = (DENIED, "AccessDenied", "AccessDeniedException")
-ANY = "*"  # the pattern that matches every error
+AwsResponse = Mapping[str, Any]  # a boto3 response
+RETRY_INTERVAL_SECONDS = 2.0
+ACCESS_DENIED_CODES = (UNAUTHORIZED_CODE, "AccessDenied", "AccessDeniedException")
+ANY_ERROR = "*"  # the pattern that matches every error
 # Eventual-consistency errors about a resource that was just created. A new instance profile takes longest to reach EC2.
 NOT_YET_VISIBLE = re.compile(r"\.NotFound|\.Unknown\b|does not exist|NoSuchEntity|instance profile", re.IGNORECASE)
 # These operations accept a ClientToken, which makes a retry after a lost response safe.
-TAKES_TOKEN = ("create_network_interface", "run_instances")
+CLIENT_TOKEN_OPERATIONS = ("create_network_interface", "run_instances")
 
 
 class Step(NamedTuple):
@@ -42,7 +42,7 @@ class Step(NamedTuple):
     # The next two fields hold glob patterns for an error code or for "code: message".
     tolerates: Sequence[str] = ()  # errors returned as a response: {"code": code, "refused": message}
     awaits: Sequence[str] = ()  # transient errors, which are retried
-    until: Optional[Callable[[Answer], bool]] = None  # repeat the call until its response passes this test
+    until: Optional[Callable[[AwsResponse], bool]] = None  # repeat the call until its response passes this test
     waits_for: str = ""  # completes "waiting for ..." in a timeout error; if empty, the last response is returned
     seconds: float = 60.0  # time limit, including retries
     unless: Any = None  # a Step that runs before each retry, to check whether the call has already taken effect
@@ -131,7 +131,7 @@ def execute(
     `report` receives each text before its first call. Raise Refused, or an ApiError that belongs to no step.
     """
 
-    def run_steps(steps: Sequence[Step]) -> list[Answer]:
+    def run_steps(steps: Sequence[Step]) -> list[AwsResponse]:
         for service in {step.service for step in steps}:
             apis[service].connect()
         with ThreadPoolExecutor(max(1, len(steps))) as pool:
@@ -142,7 +142,7 @@ def execute(
 
 def walk(
     plan: Plan,
-    run_steps: Callable[[Sequence[Step]], Sequence[Answer]],
+    run_steps: Callable[[Sequence[Step]], Sequence[AwsResponse]],
     report: Callable[[str], None] = lambda text: None,
 ) -> tuple[list[str], Any]:
     """Drive a plan with the responses from `run_steps`. Return the texts of its changes and the plan's result."""
@@ -162,7 +162,7 @@ def walk(
         response = responses[0] if isinstance(yielded, Step) else responses
 
 
-def _run_step(step: Step, api: Api) -> Answer:
+def _run_step(step: Step, api: Api) -> AwsResponse:
     """Repeat a call until its response is acceptable. A new resource may not be visible everywhere yet."""
     api, is_repeated = api.with_deadline(step.seconds), False
     while True:
@@ -172,31 +172,31 @@ def _run_step(step: Step, api: Api) -> Answer:
                 return response
         except ApiError as error:
             is_denied = _is_denied(error)
-            if ANY in step.tolerates or (_matches(step.tolerates, error) and not is_denied):
+            if ANY_ERROR in step.tolerates or (_matches(step.tolerates, error) and not is_denied):
                 return {"refused": error.message or error.code, "code": error.code}
             purpose = f". The call was needed to {step.text}" if step.text else ""
             message = f"{step.permission} failed: {str(error).rstrip('.')}{purpose}"
             if is_denied:
                 raise Denied(message, _missing_permission(step, error)) from error
             is_transient = _matches(step.awaits, error) or NOT_YET_VISIBLE.search(str(error))
-            if not is_transient or not api.pause(INTERVAL):
+            if not is_transient or not api.pause(RETRY_INTERVAL_SECONDS):
                 raise Refused(message) from error
         else:
-            if not api.pause(INTERVAL):
+            if not api.pause(RETRY_INTERVAL_SECONDS):
                 if step.waits_for:
                     raise Refused(f"Timed out waiting for {step.waits_for}")
                 return response
         is_repeated = True
 
 
-def _send(step: Step, api: Api, is_repeated: bool) -> Answer:
+def _send(step: Step, api: Api, is_repeated: bool) -> AwsResponse:
     """Send a step's call. `is_repeated` means that an earlier attempt or another caller may have made the change."""
-    token = {"ClientToken": uuid.uuid4().hex} if step.operation in TAKES_TOKEN else {}
+    token = {"ClientToken": uuid.uuid4().hex} if step.operation in CLIENT_TOKEN_OPERATIONS else {}
 
-    def call(left: float) -> Answer:
+    def call(left: float) -> AwsResponse:
         nonlocal is_repeated
         if is_repeated and step.unless:
-            seen: Answer = api.request_once(step.unless.operation, left, **step.unless.parameters)
+            seen: AwsResponse = api.request_once(step.unless.operation, left, **step.unless.parameters)
             if step.unless.until(seen):
                 return seen
         is_repeated = True
@@ -211,7 +211,7 @@ def _matches(patterns: Sequence[str], error: ApiError) -> bool:
 
 def _is_denied(error: ApiError) -> bool:
     """Detect a permission error. Auto Scaling uses a different code for a forbidden launch template."""
-    return error.code in UNAUTHORIZED or "not authorized" in error.message.lower()
+    return error.code in ACCESS_DENIED_CODES or "not authorized" in error.message.lower()
 
 
 def _missing_permission(step: Step, error: ApiError) -> str:

@@ -15,15 +15,22 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.common.dict_transformations import snake_dict_to_camel_dict
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import ANY, Answer, Plan, Refused, Step, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
+    ANY_ERROR,
+    AwsResponse,
+    Plan,
+    Refused,
+    Step,
+    query,
+)
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
     LIVE_STATES,
     instances_in,
     tag_specifications,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE
 
-PERMITTED = "DryRunOperation"  # the error code of a successful dry run
+DRY_RUN_OK_CODE = "DryRunOperation"  # the error code of a successful dry run
 INSUFFICIENT_CAPACITY = "InsufficientInstanceCapacity"
 
 
@@ -57,17 +64,17 @@ def launch_with_fallback(step: Step) -> Plan:
 
 def dry_run_step(params: Mapping[str, Any]) -> Step:
     """Return a step that checks with DryRun whether EC2 would launch the instance."""
-    return Step("", "ec2", "run_instances", {**launch_parameters(params), "DryRun": True}, tolerates=[ANY])
+    return Step("", "ec2", "run_instances", {**launch_parameters(params), "DryRun": True}, tolerates=[ANY_ERROR])
 
 
-def launch_error(params: Mapping[str, Any], response: Answer) -> str:
+def launch_error(params: Mapping[str, Any], response: AwsResponse) -> str:
     """Return the error message for a failed launch or dry run, or an empty string on success."""
-    code, message = response.get("code", PERMITTED), response.get("refused", "")
+    code, message = response.get("code", DRY_RUN_OK_CODE), response.get("refused", "")
     # Until the cluster's security group exists, EC2 checks the VPC's default group instead. Ignore errors about it.
     is_about_default_group = not params["security_group_ids"] and re.search("security[- ]group", message, re.IGNORECASE)
-    if code == PERMITTED or is_about_default_group:
+    if code == DRY_RUN_OK_CODE or is_about_default_group:
         return ""
-    hint = ". If a policy requires tags, set them in provision_tags." if code == DENIED else ""
+    hint = ". If a policy requires tags, set them in provision_tags." if code == UNAUTHORIZED_CODE else ""
     return f"EC2 refuses to start {params['name']}: {code}: {message.rstrip('.') if hint else message}{hint}"
 
 

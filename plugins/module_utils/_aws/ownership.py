@@ -18,39 +18,39 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     HOST_TAG,
     LIVE_STATES,
     OWNER_TAG,
-    TAG,
+    PAIR_TAG,
     primary_interface,
     tags_of,
 )
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 Resources = dict[str, list[Any]]
 
-UNTAGGED = "terraform"  # the owner of a cluster that the module's first version created
-GENERATED = "[0-9a-f]{26}"  # the suffix that Terraform appends to a name_prefix
+LEGACY_OWNER = "terraform"  # the owner of a cluster that the module's first version created
+NAME_SUFFIX_PATTERN = "[0-9a-f]{26}"  # the suffix that Terraform appends to a name_prefix
 
 
-def owner_of(resource: Raw) -> str:
+def owner_of(resource: AwsObject) -> str:
     """Return the Terraform owner that the resource itself shows, or an empty string."""
     tags = tags_of(resource)
     if OWNER_TAG in tags:
-        return tags[OWNER_TAG] or UNTAGGED
-    name = re.escape(tags.get(TAG) or tags.get(HOST_TAG, ""))
+        return tags[OWNER_TAG] or LEGACY_OWNER
+    name = re.escape(tags.get(PAIR_TAG) or tags.get(HOST_TAG, ""))
     profile = (resource.get("IamInstanceProfile") or {}).get("Arn", "").rpartition("/")[2]
     resource_name = resource.get("AutoScalingGroupName") or resource.get("LaunchTemplateName") or profile
-    is_generated = re.fullmatch(f"{name}(-[a-h])?-{GENERATED}", resource_name)
+    is_generated = re.fullmatch(f"{name}(-[a-h])?-{NAME_SUFFIX_PATTERN}", resource_name)
     descriptions = f"Hosts of {name}|Clients of {name}(-[a-h])?|Host {name}-[a-h]"
     is_described = re.fullmatch(descriptions, resource.get("Description") or "")
-    return UNTAGGED if name and (is_generated or is_described) else ""
+    return LEGACY_OWNER if name and (is_generated or is_described) else ""
 
 
-def owners_by_interface(resources: Iterable[Raw]) -> dict[str, str]:
+def owners_by_interface(resources: Iterable[AwsObject]) -> dict[str, str]:
     """Return the owner of each Terraform ENI among the resources, by ID."""
     interfaces = (each for each in resources if "NetworkInterfaceId" in each and "AllocationId" not in each)
     return {each["NetworkInterfaceId"]: owner for each in interfaces if (owner := owner_of(each))}
 
 
-def resolve_owner(resource: Raw, interface_owners: Mapping[str, str]) -> str:
+def resolve_owner(resource: AwsObject, interface_owners: Mapping[str, str]) -> str:
     """Return the Terraform owner of a resource, or an empty string.
 
     An instance belongs to the owner of its primary ENI: it lacks the tag if it is older than an upgrade of the module.
@@ -60,7 +60,7 @@ def resolve_owner(resource: Raw, interface_owners: Mapping[str, str]) -> str:
     return interface_owners.get(interface.get("NetworkInterfaceId", "")) or owner_of(resource)
 
 
-def split(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
+def split(found: Mapping[str, Sequence[AwsObject]]) -> tuple[Resources, Resources]:
     """Return the resources that are not Terraform's, and those that are. Both have the keys of `found`."""
     owners = owners_by_interface(each for resources in found.values() for each in resources)
     own: Resources = {kind: [] for kind in found}
@@ -71,11 +71,11 @@ def split(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
     return own, terraform
 
 
-def cluster_owners(terraform: Mapping[str, Sequence[Raw]], name: str) -> list[str]:
+def cluster_owners(terraform: Mapping[str, Sequence[AwsObject]], name: str) -> list[str]:
     """Return the owners of the Terraform clusters with this name. EC2 lists terminated instances for another hour."""
     resources = [each for some in terraform.values() for each in some]
     owners = owners_by_interface(resources)
-    named = [each for each in resources if name in (tags_of(each).get(TAG), tags_of(each).get(HOST_TAG))]
+    named = [each for each in resources if name in (tags_of(each).get(PAIR_TAG), tags_of(each).get(HOST_TAG))]
     live = [each for each in named if not _is_instance(each) or each["State"]["Name"] in LIVE_STATES]
     # A cluster of another name may use an Elastic IP that has this name.
     return sorted({owner_of(each) if "AllocationId" in each else resolve_owner(each, owners) for each in live} - {""})
@@ -83,9 +83,9 @@ def cluster_owners(terraform: Mapping[str, Sequence[Raw]], name: str) -> list[st
 
 def describe_clusters(name: str, owners: Sequence[str]) -> str:
     """Return the start of a sentence that reports Terraform clusters with this name."""
-    tagged = [f"{OWNER_TAG}={each}" for each in owners if each != UNTAGGED]
+    tagged = [f"{OWNER_TAG}={each}" for each in owners if each != LEGACY_OWNER]
     return f"A Terraform cluster named {name} exists in this region" + (f" ({', '.join(tagged)})" if tagged else "")
 
 
-def _is_instance(resource: Raw) -> bool:
+def _is_instance(resource: AwsObject) -> bool:
     return "InstanceId" in resource and isinstance(resource.get("State"), Mapping)

@@ -20,7 +20,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift, firewalls
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import led_to
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route_target
 
 CUT_OFF = drift.CUT_OFF
 DRIFT = "drift"
@@ -47,7 +47,7 @@ def find(
 
 def _states(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     states = {host["name"]: host["state"] for host in pair["hosts"]}
-    workload = "the clients for which it is active or standby" if "services" in pair else "the interface"
+    workload = "the clients assigned to that node" if "services" in pair else "the interface"
     for name in expected.get("hosts") or states:
         if states.get(name) != "running":
             yield HOST_LOST, f"{name} is {states.get(name, 'missing')}: no standby could take over {workload}"
@@ -58,13 +58,13 @@ def _services(
 ) -> Iterator[tuple[str, str]]:
     """Check that each Elastic IP and client route points to a node. Any node will do: the cluster chooses."""
     if pair["source_dest_check"]:
-        yield CUT_OFF, drift.CHECK_IS_ON
+        yield CUT_OFF, drift.SOURCE_DEST_CHECK_MESSAGE
     served = {value for each in pair["services"] for value in (each["public_ip"], each["allocation_id"])}
     for address in expected.get("elastic_ips") or ():
         if address and address not in served:
             yield UNSERVED, f"no node serves {address}: it is not associated with any node"
     routed_tables = {route["route_table_id"] for route in pair["routes"]}
-    targets = {table["RouteTableId"]: led_to(table["Routes"]) for table in seen["tables"]}
+    targets = {table["RouteTableId"]: default_route_target(table["Routes"]) for table in seen["tables"]}
     for table in expected.get("route_table_ids") or ():
         route_target = targets.get(table, "")
         if table not in routed_tables or drift.leads_nowhere(route_target):
@@ -91,14 +91,16 @@ def _drift(
     wanted = drift.Expected(
         pair["eni_id"], first["private_ip"], tables=expected.get("route_table_ids") or (), elastic_ip=""
     )
-    routes = {table["RouteTableId"]: led_to(table["Routes"]) for table in seen["tables"]}
+    routes = {table["RouteTableId"]: default_route_target(table["Routes"]) for table in seen["tables"]}
     holder = pair["holder"] or ""
-    shown = drift.Seen(bool(pair["source_dest_check"]), "", holder, bool(pair["delete_on_termination"]), "", (), routes)
+    shown = drift.Observed(
+        bool(pair["source_dest_check"]), "", holder, bool(pair["delete_on_termination"]), "", (), routes
+    )
     for finding in drift.compare(wanted, shown, holder):
         yield (CUT_OFF if finding.cuts_off else DRIFT), finding.text
     for interface in seen["interfaces"]:
         if interface.get("SourceDestCheck") and interface["NetworkInterfaceId"] != pair["eni_id"]:
-            yield CUT_OFF, f"{drift.CHECK_IS_ON} by {interface['NetworkInterfaceId']}"
+            yield CUT_OFF, f"{drift.SOURCE_DEST_CHECK_MESSAGE} by {interface['NetworkInterfaceId']}"
 
 
 def _vpc_routes(
@@ -111,7 +113,7 @@ def _vpc_routes(
     found = [
         finding for subnet_id in sorted(subnets) for finding in drift.egress_route_findings(subnet_id, seen["tables"])
     ]
-    for finding in (*found, *drift.further_routes(seen["tables"], clients, own)):
+    for finding in (*found, *drift.extra_route_findings(seen["tables"], clients, own)):
         yield (CUT_OFF if finding.cuts_off else DRIFT), finding.text
 
 
@@ -121,7 +123,10 @@ def _addresses(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator
     for number, address in enumerate(pair["addresses"]):
         expected_ip = wanted[number] if number < len(wanted) else ""
         if not address["public_ip"]:
-            yield CUT_OFF, f"{drift.NO_ELASTIC_IP} on {address['private_ip']}, and should have {expected_ip or 'one'}"
+            yield (
+                CUT_OFF,
+                f"{drift.NO_ELASTIC_IP_MESSAGE} on {address['private_ip']}, and should have {expected_ip or 'one'}",
+            )
         elif expected_ip not in ("", address["public_ip"], address["allocation_id"]):
             yield (
                 DRIFT,

@@ -16,14 +16,14 @@ from typing import Any, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_health
 
-TAG = "evernat:pair"  # marks a cluster's resources; the value is the cluster name
+PAIR_TAG = "evernat:pair"  # marks a cluster's resources; the value is the cluster name
 HOST_TAG = "evernat:host"  # marks the nodes' primary ENIs instead, which carry no client traffic
 OWNER_TAG = "evernat:owner"  # only on resources of the Terraform module; its value is unique to a cluster
 # Ends the Name tag of a node's primary ENI and of its own Elastic IP. No node or egress IP can have such a name.
-HOST_SUFFIX = " host"
-GONE = "terminated"
+HOST_NAME_SUFFIX = " host"
+TERMINATED_STATE = "terminated"
 LIVE_STATES = ("pending", "running", "stopping", "stopped")  # instance states before termination
-REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
+REGION_PATTERN = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]+")
 
 
 def by_pair(interfaces: list[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
@@ -130,11 +130,11 @@ def _per_zone_fields(
 
 def pair_of(raw: Mapping[str, Any]) -> str:
     """Return the cluster name from a resource's tags, or an empty string."""
-    return tags_of(raw).get(TAG, "")
+    return tags_of(raw).get(PAIR_TAG, "")
 
 
 def _instances_of_pair(instances: list[dict[str, Any]], name: str) -> list[dict[str, Any]]:
-    return [raw for raw in instances if pair_of(raw) == name and raw["State"]["Name"] != GONE]
+    return [raw for raw in instances if pair_of(raw) == name and raw["State"]["Name"] != TERMINATED_STATE]
 
 
 def host(instance: Mapping[str, Any], holder: Optional[str] = None) -> dict[str, Any]:
@@ -198,7 +198,7 @@ def escape_filter(value: Any) -> str:
 def release_parameters(address: Mapping[str, Any]) -> dict[str, str]:
     """Return the parameters for ReleaseAddress, which cannot find a Local Zone's Elastic IP by its ID alone."""
     group = address.get("NetworkBorderGroup") or ""
-    local = {} if not group or REGION.fullmatch(group) else {"NetworkBorderGroup": group}
+    local = {} if not group or REGION_PATTERN.fullmatch(group) else {"NetworkBorderGroup": group}
     return {"AllocationId": address["AllocationId"], **local}
 
 

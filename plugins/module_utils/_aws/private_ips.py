@@ -10,7 +10,7 @@ PRIVATE to the collection.
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Refused, Step, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import AwsResponse, Plan, Refused, Step, query
 
 
 def ensure_count(eni_id: str, count: int, check_mode: bool) -> Plan:
@@ -40,7 +40,7 @@ def _wait_for_count(eni_id: str, count: int) -> Step:
     return query("describe_network_interfaces", filters, until=lambda response: len(_addresses_in(response)) >= count)
 
 
-def _addresses_in(response: Answer) -> list[str]:
+def _addresses_in(response: AwsResponse) -> list[str]:
     """Return the private IPs in a DescribeNetworkInterfaces response, the primary one first."""
     entries = [each for interface in response["NetworkInterfaces"] for each in interface["PrivateIpAddresses"]]
     return [str(each["PrivateIpAddress"]) for each in sorted(entries, key=lambda each: not each["Primary"])]

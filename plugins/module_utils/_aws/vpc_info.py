@@ -15,7 +15,7 @@ from typing import Any, Optional
 
 from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
 
-Found = list[dict[str, Any]]
+AwsObjects = list[dict[str, Any]]
 
 
 def describe(resources: Mapping[str, Any]) -> dict[str, Any]:
@@ -36,12 +36,12 @@ def is_blocked(subnets: Iterable[Mapping[str, Any]]) -> bool:
     return any(state.get("InternetGatewayBlockMode") not in (None, "off") for state in states)
 
 
-def _with_ids(resources: Found, key: str) -> Found:
+def _with_ids(resources: AwsObjects, key: str) -> AwsObjects:
     converted = (
         _snake_case([{name: value for name, value in each.items() if name != "Tags"} for each in resources]) or []
     )
     return [{**each, "id": each[key]} for each in converted]
 
 
-def _snake_case(resources: Optional[Found]) -> Optional[Found]:
+def _snake_case(resources: Optional[AwsObjects]) -> Optional[AwsObjects]:
     return None if resources is None else [camel_dict_to_snake_dict(each) for each in resources]

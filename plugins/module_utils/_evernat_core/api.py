@@ -17,15 +17,17 @@ from typing import Callable, Protocol, TypeVar
 Result = TypeVar("Result")
 
 # Bounds of the delay before a retry, in seconds.
-BACKOFF_MIN = 0.3
-BACKOFF_MAX = 2.0
-CALL_TIMEOUT_MAX = 10.0  # the limit to which a call's timeout grows while EC2 is slow
-DENIED = "UnauthorizedOperation"
+MIN_BACKOFF_SECONDS = 0.3
+MAX_BACKOFF_SECONDS = 2.0
+MAX_CALL_TIMEOUT_SECONDS = 10.0  # the limit to which a call's timeout grows while EC2 is slow
+UNAUTHORIZED_CODE = "UnauthorizedOperation"
 
 # Error codes for a lost response: the call may or may not have taken effect.
-LOST = frozenset({"Timeout", "ConnectionError", "BadAnswer", "RequestTimeout", "InternalError", "InternalFailure"})
+LOST_RESPONSE_CODES = frozenset(
+    {"Timeout", "ConnectionError", "BadAnswer", "RequestTimeout", "InternalError", "InternalFailure"}
+)
 # Error codes for a call that had no effect and can be retried. Includes botocore's throttling codes.
-_BUSY = frozenset(
+_BUSY_CODES = frozenset(
     {
         "RequestLimitExceeded",
         "EC2ThrottledException",
@@ -52,7 +54,7 @@ _CODE_BY_STATUS = {
     504: "InternalError",
 }
 # Error codes for a write that was based on a stale read. The caller must read again.
-_STALE = frozenset(
+_STALE_READ_CODES = frozenset(
     {
         "InvalidNetworkInterface.InUse",
         "InvalidAttachmentID.NotFound",
@@ -76,23 +78,25 @@ class ApiError(Exception):
     @property
     def lost(self) -> bool:
         """True if EC2 may have acted although the call failed."""
-        return self.code in LOST
+        return self.code in LOST_RESPONSE_CODES
 
     @property
     def busy(self) -> bool:
-        return self.code in _BUSY
+        return self.code in _BUSY_CODES
 
     @property
     def stale(self) -> bool:
         """True if EC2 rejected the call because the ENI or Elastic IP changed after it was read."""
-        return self.code in _STALE or (self.code == "InvalidParameterValue" and " in use" in self.message.lower())
+        return self.code in _STALE_READ_CODES or (
+            self.code == "InvalidParameterValue" and " in use" in self.message.lower()
+        )
 
     @property
     def index_taken(self) -> bool:
         return self.code == "InvalidParameterValue" and "at device index" in self.message.lower()
 
 
-def answered(status: int, code: str, message: str = "", request_id: str = "") -> ApiError:
+def error_from_response(status: int, code: str, message: str = "", request_id: str = "") -> ApiError:
     """Build the ApiError for an error response. Use its HTTP status too: EC2 and proxies send unlisted codes."""
     error = ApiError(code, message, request_id)
     if error.lost or error.busy or status not in _CODE_BY_STATUS:
@@ -100,7 +104,9 @@ def answered(status: int, code: str, message: str = "", request_id: str = "") ->
     return ApiError(_CODE_BY_STATUS[status], f"{error} (HTTP status {status})", request_id)
 
 
-def backoff(times: int, rng: random.Random, least: float = BACKOFF_MIN, most: float = BACKOFF_MAX) -> float:
+def backoff(
+    times: int, rng: random.Random, least: float = MIN_BACKOFF_SECONDS, most: float = MAX_BACKOFF_SECONDS
+) -> float:
     """Return the seconds to wait after `times` consecutive failures.
 
     The delay is random: EC2 refills an account's token bucket steadily, and two nodes in lockstep would drain it
@@ -127,7 +133,7 @@ class MonotonicClock:
         time.sleep(seconds)
 
 
-class CallTime:
+class AdaptiveTimeout:
     """An adaptive call timeout that doubles after a timeout and resets after a fast response."""
 
     def __init__(self, usual: float) -> None:
@@ -140,10 +146,10 @@ class CallTime:
     def failed(self, error: ApiError) -> None:
         """Increase the timeout after it expired. Otherwise no call to a slow EC2 would ever succeed."""
         if error.code == "Timeout":
-            self.seconds = max(self.seconds, min(2 * self.seconds, CALL_TIMEOUT_MAX))
+            self.seconds = max(self.seconds, min(2 * self.seconds, MAX_CALL_TIMEOUT_SECONDS))
 
 
-def ask_again(
+def retry_api_call(
     call: Callable[[], Result],
     clock: Clock,
     until: float,

@@ -19,28 +19,30 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Optional
 
 from . import routes as _routes
-from .routes import Gone, Raw, leads_nowhere
+from .routes import AwsObject, DeletedTarget, leads_nowhere
 
 # Kinds of findings.
 SOURCE_DEST_CHECK = "source_dest_check"
 DELETE_ON_TERMINATION = "delete_on_termination"
 ELASTIC_IP = "elastic_ip"
 ROUTE = "route"
-REPAIRABLE = (SOURCE_DEST_CHECK, DELETE_ON_TERMINATION, ELASTIC_IP, ROUTE)
+REPAIRABLE_KINDS = (SOURCE_DEST_CHECK, DELETE_ON_TERMINATION, ELASTIC_IP, ROUTE)
 ATTACHMENT = "attachment"
 SECURITY_GROUPS = "security_groups"
 NETWORK_ACL = "network_acl"
 EGRESS_ROUTE = "way_out"  # the NAT subnet's route to the internet
-DEFAULT_ROUTE = _routes.EVERYWHERE
-CHECK_IS_ON = "the source/dest check is on: EC2 drops packets that are forwarded"
-NO_ELASTIC_IP = "the interface has no Elastic IP"
+DEFAULT_ROUTE = _routes.DEFAULT_ROUTE_CIDR
+SOURCE_DEST_CHECK_MESSAGE = "the source/dest check is on: EC2 drops packets that are forwarded"
+NO_ELASTIC_IP_MESSAGE = "the interface has no Elastic IP"
 CUT_OFF = "cut-off"  # the problem kind, and text prefix, of a finding that blocks client traffic
 # Findings that block client traffic, as earlier releases stored them without the prefix.
-CUTS_OFF = re.compile(r"the source/dest check is on|the interface has no Elastic IP|0\.0\.0\.0/0 of \S+ is missing")
+LEGACY_CUT_OFF_PATTERN = re.compile(
+    r"the source/dest check is on|the interface has no Elastic IP|0\.0\.0\.0/0 of \S+ is missing"
+)
 
 
 # Findings that the `site` playbook does not fix, because the resource does not belong to the cluster.
-NEEDS_MANUAL_FIX = re.compile(
+MANUAL_FIX_PATTERN = re.compile(
     r"the network ACL acl-|the route table of |are outside of vpc-|VPC Block Public Access"
     r"|whose clients used the (cluster|pair)|the clients fell silent"
 )
@@ -66,10 +68,10 @@ class Expected:
         self.may_create_routes = may_create_routes  # False: a missing route is reported, but not repaired
 
 
-class Seen:
+class Observed:
     """The ENI's settings as EC2 reports them. instance_id and elastic_ip are empty if it has none.
 
-    routes: the default route's target (`routes.led_to`) for each route table that was found.
+    routes: the default route's target for each route table that was found.
     """
 
     def __init__(
@@ -83,7 +85,7 @@ class Seen:
         routes: Mapping[str, str],
         vpc_id: str = "",
         subnet_id: str = "",
-        tables: Sequence[Raw] = (),
+        tables: Sequence[AwsObject] = (),
     ) -> None:
         self.source_dest_check = source_dest_check
         self.attachment_id = attachment_id
@@ -117,7 +119,7 @@ class Finding:
         return f"{CUT_OFF}: {self.text}" if self.cuts_off else self.text
 
 
-def compare(expected: Expected, seen: Seen, here: str) -> list[Finding]:
+def compare(expected: Expected, seen: Observed, here: str) -> list[Finding]:
     """Return the differences. `here` is the ID of the instance that has the ENI's network device."""
     found = []
     if seen.instance_id != here:
@@ -125,7 +127,7 @@ def compare(expected: Expected, seen: Seen, here: str) -> list[Finding]:
         found.append(Finding(ATTACHMENT, f"EC2 shows the interface {where}, and its link is on {here}"))
     if seen.source_dest_check:
         repair = _modify(expected, {"SourceDestCheck.Value": "false"})
-        found.append(Finding(SOURCE_DEST_CHECK, CHECK_IS_ON, repair, cuts_off=True))
+        found.append(Finding(SOURCE_DEST_CHECK, SOURCE_DEST_CHECK_MESSAGE, repair, cuts_off=True))
     if seen.delete_on_termination:
         changed = {"Attachment.AttachmentId": seen.attachment_id, "Attachment.DeleteOnTermination": "false"}
         reason = "DeleteOnTermination is on: the interface would be deleted with this instance"
@@ -153,10 +155,10 @@ def _elastic_ip(expected: Expected, other: str) -> Finding:
         "PrivateIpAddress": expected.private_ip,
         "AllowReassociation": "false",
     }
-    return Finding(ELASTIC_IP, f"{NO_ELASTIC_IP}, and should have {expected.elastic_ip}", repair, cuts_off=True)
+    return Finding(ELASTIC_IP, f"{NO_ELASTIC_IP_MESSAGE}, and should have {expected.elastic_ip}", repair, cuts_off=True)
 
 
-def _route(expected: Expected, seen: Seen, table: str) -> list[Finding]:
+def _route(expected: Expected, seen: Observed, table: str) -> list[Finding]:
     if table not in seen.routes:
         return [Finding(ROUTE, f"the route table {table} is gone")]
     led_to = seen.routes[table]
@@ -177,10 +179,10 @@ def _route(expected: Expected, seen: Seen, table: str) -> list[Finding]:
 def describe_default_route(table: str, led_to: str) -> str:
     """Describe the target of a table's default route, for use in a message."""
     where = f"leads to {led_to}" if led_to else "is missing"
-    return f"{DEFAULT_ROUTE} of {table} {where}{', which is gone' if isinstance(led_to, Gone) else ''}"
+    return f"{DEFAULT_ROUTE} of {table} {where}{', which is gone' if isinstance(led_to, DeletedTarget) else ''}"
 
 
-def egress_route_findings(subnet_id: str, tables: Sequence[Raw], is_of_site: bool = True) -> Iterator[Finding]:
+def egress_route_findings(subnet_id: str, tables: Sequence[AwsObject], is_of_site: bool = True) -> Iterator[Finding]:
     """Yield a finding if the cluster's subnet has lost its route to the internet.
 
     is_of_site: the `site` playbook created the resources. It rejects a subnet that routes through another NAT or a
@@ -189,12 +191,14 @@ def egress_route_findings(subnet_id: str, tables: Sequence[Raw], is_of_site: boo
     table = _routes.table_of(subnet_id, tables)
     routes = _routes.field(table, "Routes") or ()
     problem = _routes.internet_route_problem(routes) if table else ""
-    if problem and (is_of_site or leads_nowhere(_routes.led_to(routes))):
+    if problem and (is_of_site or leads_nowhere(_routes.default_route_target(routes))):
         name = _routes.field(table, "RouteTableId")
         yield Finding(EGRESS_ROUTE, f"{name}, the route table of the pair's {subnet_id}, {problem}", cuts_off=True)
 
 
-def further_routes(tables: Iterable[Raw], clients: Sequence[str], interfaces: Sequence[str]) -> Iterator[Finding]:
+def extra_route_findings(
+    tables: Iterable[AwsObject], clients: Sequence[str], interfaces: Sequence[str]
+) -> Iterator[Finding]:
     """Report non-default client routes to the cluster: they let a compromised node intercept VPC traffic."""
     for table in tables:
         name = _routes.field(table, "RouteTableId")
@@ -215,12 +219,12 @@ def reasons(found: Iterable[Finding]) -> list[str]:
 
 def cuts_off(stored: str) -> bool:
     """Return whether stored text, with one or more reasons, reports that client traffic is blocked."""
-    return f"{CUT_OFF}: " in stored or CUTS_OFF.search(stored) is not None
+    return f"{CUT_OFF}: " in stored or LEGACY_CUT_OFF_PATTERN.search(stored) is not None
 
 
-def is_yours(stored: str) -> bool:
+def needs_manual_fix(stored: str) -> bool:
     """Return whether the user must fix a stored finding, because the `site` playbook does not."""
-    return NEEDS_MANUAL_FIX.search(stored) is not None
+    return MANUAL_FIX_PATTERN.search(stored) is not None
 
 
 def calls(found: Iterable[Finding], allowed: Sequence[str]) -> list[tuple[Mapping[str, str], str]]:

@@ -19,16 +19,29 @@ import random
 from collections.abc import Mapping
 from typing import Any, Callable, NamedTuple, Optional, Protocol, Union
 
-from .api import DENIED, LOST, ApiError, CallTime, Clock, backoff
-from .eni_plan import SETTLE, Attach, Attachment, Detach, Done, Facts, Interface, Refuse, Step, Wait, Wanted, plan
+from .api import LOST_RESPONSE_CODES, UNAUTHORIZED_CODE, AdaptiveTimeout, ApiError, Clock, backoff
+from .eni_plan import (
+    MAX_READ_LAG_SECONDS,
+    Attach,
+    Attachment,
+    Detach,
+    Done,
+    Interface,
+    MoveHistory,
+    Refuse,
+    Step,
+    Wait,
+    Wanted,
+    plan,
+)
 
 # The poll interval is this fraction of the time since the last write. EC2 allows 20 filtered Describe calls per second
 # per account and region (burst 100). A wait of 20 s takes about 65 calls, and never more than 10 per second.
-POLL_SHARE = 1 / 20
-POLL_MIN, POLL_MAX = 0.1, 1.0  # seconds from the start of one read to the start of the next
+POLL_FRACTION = 1 / 20
+MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.1, 1.0  # seconds from the start of one read to the start of the next
 POLL_JITTER = 0.1
-MAX_READ_AGE = 30.0  # seconds for which a throttled write is retried without a new read
-PAUSE_MAX = 1.0  # maximum seconds before a retry; short, because the NAT may be down meanwhile
+MAX_READ_AGE_SECONDS = 30.0  # seconds for which a throttled write is retried without a new read
+MAX_RETRY_DELAY_SECONDS = 1.0  # maximum seconds before a retry; short, because the NAT may be down meanwhile
 
 DESCRIBE = "DescribeNetworkInterfaces"
 ATTACH = "AttachNetworkInterface"
@@ -60,7 +73,7 @@ class Action(NamedTuple):
 
     @property
     def may_have_acted(self) -> bool:
-        return self.result in LOST or self.result in ("ok", "predicted")
+        return self.result in LOST_RESPONSE_CODES or self.result in ("ok", "predicted")
 
 
 class Outcome(NamedTuple):
@@ -117,7 +130,7 @@ class MoveError(Exception):
 def predict(interface: Interface, wanted: Wanted) -> tuple[Interface, tuple[Action, ...]]:
     """Simulate a move in which every call succeeds. Return the resulting ENI and the writes, or raise MoveError."""
     actions: list[Action] = []
-    facts = Facts(saw_from=wanted.from_instance_id is not None and wanted.from_instance_id == interface.holder)
+    facts = MoveHistory(saw_from=wanted.from_instance_id is not None and wanted.from_instance_id == interface.holder)
     while True:
         step = plan(interface, wanted._replace(wait=True), facts)
         held = interface.held
@@ -186,10 +199,10 @@ class _Mover:
         self.deadline = deadline
         self.on_event = on_event or (lambda event: None)
         self.may_take = may_take or (lambda attachment: True)
-        self.call_time = CallTime(call_timeout)
+        self.call_time = AdaptiveTimeout(call_timeout)
         self.rng = rng
         self.start = clock.now()
-        self.facts = Facts()
+        self.facts = MoveHistory()
         self.first: Optional[Interface] = None
         self.last: Optional[Interface] = None
         self.actions: list[Action] = []
@@ -237,7 +250,7 @@ class _Mover:
     def _observe(self) -> Optional[Interface]:
         """Read the ENI, or reuse the last read after a throttled write. Return None after a retryable error."""
         reusable_read, self.reusable_read = self.reusable_read, None
-        if reusable_read is not None and self.clock.now() < self.read_at + MAX_READ_AGE:
+        if reusable_read is not None and self.clock.now() < self.read_at + MAX_READ_AGE_SECONDS:
             return reusable_read
         interface = self._read()
         if interface is not None:
@@ -281,7 +294,7 @@ class _Mover:
             self._call(DETACH, lambda left: self.client.detach(step.attachment_id, step.force, left))
         except ApiError as error:
             # A denial after an accepted detach may mean that the attachment is gone and the read was stale.
-            over = error.code == DENIED and held.attachment_id in self.facts.detaching_since
+            over = error.code == UNAUTHORIZED_CODE and held.attachment_id in self.facts.detaching_since
             if step.force and (error.lost or over):
                 self._record_force(held.attachment_id, lost=True)
             self.reusable_read = interface if error.busy else None
@@ -323,7 +336,7 @@ class _Mover:
     def _attach_failed(self, action: Action, step: Attach, error: ApiError) -> None:
         now, lost_at = self.clock.now(), self.facts.attach_lost_at
         # An earlier attach whose response was lost may itself occupy the index or the instance's last ENI slot.
-        perhaps_ours = lost_at is not None and now < lost_at + SETTLE
+        perhaps_ours = lost_at is not None and now < lost_at + MAX_READ_LAG_SECONDS
         if error.lost:
             self._update_facts(attach_lost_at=now)
         if error.stale:
@@ -380,7 +393,7 @@ class _Mover:
     def _update_facts(self, **changes: Any) -> None:
         self.facts = self.facts._replace(**changes)
 
-    def _current_facts(self) -> Facts:
+    def _current_facts(self) -> MoveHistory:
         now = self.clock.now()
         return self.facts._replace(now=now, left=self.deadline - now)
 
@@ -414,13 +427,13 @@ class _Mover:
         self.waiting_for = f"{action} to succeed, which answered {error}"
         if error.stale and times == 1:
             return  # a stale read needs a new read, not a delay
-        self._pause(backoff(times, self.rng, most=PAUSE_MAX), None)
+        self._pause(backoff(times, self.rng, most=MAX_RETRY_DELAY_SECONDS), None)
 
     def _poll_delay(self) -> float:
         """Return the seconds until the next read, or 0 if the last read took longer than the interval."""
         now = self.clock.now()
-        waited = POLL_MAX / POLL_SHARE if self.throttled else now - self.write_at
-        interval = min(POLL_MAX, max(POLL_MIN, waited * POLL_SHARE))
+        waited = MAX_POLL_SECONDS / POLL_FRACTION if self.throttled else now - self.write_at
+        interval = min(MAX_POLL_SECONDS, max(MIN_POLL_SECONDS, waited * POLL_FRACTION))
         interval *= self.rng.uniform(1.0, 1.0 + POLL_JITTER)
         return max(0.0, self.read_at + interval - now)
 

@@ -17,8 +17,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple, Optional, Union
 
-SETTLE = 5.0  # seconds that a read may lag behind a write that EC2 accepted
-ATTACH_RESERVE = 2.0  # seconds reserved for the attach; with less time left, the ENI is not detached
+MAX_READ_LAG_SECONDS = 5.0  # seconds that a read may lag behind a write that EC2 accepted
+ATTACH_RESERVE_SECONDS = 2.0  # seconds reserved for the attach; with less time left, the ENI is not detached
 MAX_DEVICE_INDEX = 31
 
 
@@ -89,7 +89,7 @@ class Wanted(NamedTuple):
     wait: bool = True
 
 
-class Facts(NamedTuple):
+class MoveHistory(NamedTuple):
     """The history of a move, which `plan()` needs in addition to the latest read.
 
     now, left: the current time, and the seconds until the deadline.
@@ -150,7 +150,7 @@ class Refuse(NamedTuple):
 Step = Union[Done, Detach, Attach, Wait, Refuse]
 
 
-def plan(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
+def plan(interface: Interface, wanted: Wanted, facts: MoveHistory) -> Step:
     """Return the next step for this read of the ENI, without side effects."""
     held = interface.held
     if held is None:
@@ -172,7 +172,7 @@ def plan(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
     return _plan_detach(held, wanted, facts)
 
 
-def _plan_free(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
+def _plan_free(interface: Interface, wanted: Wanted, facts: MoveHistory) -> Step:
     if wanted.instance_id is None:
         if interface.status == "available" or not wanted.wait or wanted.from_instance_id is not None:
             return Done()
@@ -181,26 +181,26 @@ def _plan_free(interface: Interface, wanted: Wanted, facts: Facts) -> Step:
         return Refuse("NotHeldBy", f"{interface.interface_id} is detached, not held by {wanted.from_instance_id}")
     if interface.status != "available":
         return Wait(f"it is {interface.status}")
-    if facts.attach_accepted_at is not None and facts.now < facts.attach_accepted_at + SETTLE:
-        return Wait("the attach that EC2 accepted does not show yet", facts.attach_accepted_at + SETTLE)
+    if facts.attach_accepted_at is not None and facts.now < facts.attach_accepted_at + MAX_READ_LAG_SECONDS:
+        return Wait("the attach that EC2 accepted does not show yet", facts.attach_accepted_at + MAX_READ_LAG_SECONDS)
     index = _choose_index(wanted, facts)
     if index is None:
         return Refuse("IndexTaken", f"{wanted.instance_id} has no free device index for {interface.interface_id}")
     return Attach(index)
 
 
-def _choose_index(wanted: Wanted, facts: Facts) -> Optional[int]:
+def _choose_index(wanted: Wanted, facts: MoveHistory) -> Optional[int]:
     taken = facts.taken_indexes | wanted.used_indexes
     choice = range(1, MAX_DEVICE_INDEX + 1) if wanted.device_index is None else (wanted.device_index,)
     return next((index for index in choice if index not in taken), None)
 
 
-def _plan_detach(held: Attachment, wanted: Wanted, facts: Facts) -> Step:
+def _plan_detach(held: Attachment, wanted: Wanted, facts: MoveHistory) -> Step:
     since = facts.detaching_since.get(held.attachment_id)
     begun = since is not None or held.status == "detaching"
     if begun and wanted.instance_id is None and not wanted.wait:
         return Done()
-    if not begun and wanted.instance_id is not None and facts.left < ATTACH_RESERVE:
+    if not begun and wanted.instance_id is not None and facts.left < ATTACH_RESERVE_SECONDS:
         return Refuse("Timeout", f"too little time is left ({facts.left:.1f} s) to take it from {held.instance_id}")
     if held.attachment_id in facts.forced:
         return _plan_forced(held, wanted, facts)
@@ -216,12 +216,12 @@ def _plan_detach(held: Attachment, wanted: Wanted, facts: Facts) -> Step:
     return Wait(f"it is still {held.status}", grace_end)
 
 
-def _plan_forced(held: Attachment, wanted: Wanted, facts: Facts) -> Step:
+def _plan_forced(held: Attachment, wanted: Wanted, facts: MoveHistory) -> Step:
     lost_at = facts.force_lost.get(held.attachment_id)
     if lost_at is None:
         return Wait(f"it is still {held.status}, although Force was accepted")
     # The forced detach may not have reached EC2. Assume so if the attachment outlasts another grace period.
-    again_at = lost_at + max(wanted.detach_grace, SETTLE)
+    again_at = lost_at + max(wanted.detach_grace, MAX_READ_LAG_SECONDS)
     if facts.now >= again_at:
         return Detach(held.attachment_id, force=True)
     return Wait(f"it is still {held.status}, and the reply to Force was lost", again_at)

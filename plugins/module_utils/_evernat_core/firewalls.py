@@ -18,7 +18,7 @@ import ipaddress
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple, Optional
 
-from .routes import Raw, field
+from .routes import AwsObject, field
 
 Cidr = ipaddress.IPv4Network
 # Address ranges that are not part of the internet.
@@ -32,7 +32,7 @@ TCP, UDP = "TCP", "UDP"
 PROTOCOL_NAMES = {TCP: ("6", "tcp"), UDP: ("17", "udp")}  # in network ACLs, and in security groups
 EVERY_PROTOCOL = "-1"
 # Traffic that the nodes must accept from each other: (description, matching security group protocols, port).
-BETWEEN_HOSTS = (
+CLUSTER_TRAFFIC = (
     ("Corosync (UDP 5405)", (EVERY_PROTOCOL, "17", "udp"), 5405),
     ("echo requests (ICMP)", (EVERY_PROTOCOL, "1", "icmp"), 0),
 )
@@ -50,14 +50,14 @@ NAT_SOURCE_PORTS = ports(1024, 65535)  # the source ports of translated connecti
 CLIENT_SOURCE_PORTS = ports(49152, 60999)  # the ephemeral ports that all operating systems have in common
 
 
-class Gap(NamedTuple):
+class BlockedTraffic(NamedTuple):
     """A description of blocked traffic. `cuts_off` is true if clients lose connections as a result."""
 
     text: str
     cuts_off: bool = True
 
 
-class Passing(NamedTuple):
+class AllowedPorts(NamedTuple):
     """The size of an address range, and the outbound and inbound ports that an ACL allows for it."""
 
     addresses: int
@@ -77,7 +77,7 @@ class _Entry(NamedTuple):
 # --- network ACLs ----------------------------------------------------------------------------------------------------
 
 
-def acl_of(subnet_id: str, acls: Iterable[Raw]) -> Raw:
+def acl_of(subnet_id: str, acls: Iterable[AwsObject]) -> AwsObject:
     """Return a subnet's network ACL, or an empty dictionary if it is not in `acls`."""
     for acl in acls:
         if any(field(each, "SubnetId") == subnet_id for each in field(acl, "Associations") or ()):
@@ -85,7 +85,7 @@ def acl_of(subnet_id: str, acls: Iterable[Raw]) -> Raw:
     return {}
 
 
-def acl_of_pair(subnet_id: str, acls: Iterable[Raw], clients: Sequence[str]) -> list[Gap]:
+def acl_of_pair(subnet_id: str, acls: Iterable[AwsObject], clients: Sequence[str]) -> list[BlockedTraffic]:
     """Return the traffic that the network ACL of the cluster's subnet blocks. `clients` holds CIDRs."""
     acl = acl_of(subnet_id, acls)
     if not acl:
@@ -94,31 +94,31 @@ def acl_of_pair(subnet_id: str, acls: Iterable[Raw], clients: Sequence[str]) -> 
     found = [*_internet_gaps(acl, subnet_id, NAT_SOURCE_PORTS, "the pair sends from 1024-65535")]
     blocked_in = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=False, needed=EVERY_PORT)]
     if blocked_in:
-        found.append(Gap(f"{name} lets nothing of the clients {', '.join(blocked_in)} in"))
+        found.append(BlockedTraffic(f"{name} lets nothing of the clients {', '.join(blocked_in)} in"))
     blocked_out = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=True, needed=CLIENT_SOURCE_PORTS)]
     if blocked_out:
-        found.append(Gap(f"{name} lets no answers out to the clients {', '.join(blocked_out)}"))
+        found.append(BlockedTraffic(f"{name} lets no answers out to the clients {', '.join(blocked_out)}"))
     return found
 
 
-def acl_of_clients(subnet_id: str, acls: Iterable[Raw]) -> list[Gap]:
+def acl_of_clients(subnet_id: str, acls: Iterable[AwsObject]) -> list[BlockedTraffic]:
     """Return the traffic that the network ACL of a client subnet blocks."""
     acl = acl_of(subnet_id, acls)
     return [*_internet_gaps(acl, subnet_id, CLIENT_SOURCE_PORTS, "its machines send from such ports")] if acl else []
 
 
-def _acl_name(acl: Raw, subnet_id: str) -> str:
+def _acl_name(acl: AwsObject, subnet_id: str) -> str:
     return f"the network ACL {field(acl, 'NetworkAclId')} of {subnet_id}"
 
 
-def _internet_gaps(acl: Raw, subnet_id: str, needed: int, why: str) -> Iterator[Gap]:
+def _internet_gaps(acl: AwsObject, subnet_id: str, needed: int, why: str) -> Iterator[BlockedTraffic]:
     """Yield blocked internet traffic. Replies are required only for protocols that are allowed out."""
     name = _acl_name(acl, subnet_id)
     missing: dict[int, list[str]] = {}
     for protocol in (TCP, UDP):
         outbound = [each for each in passing(acl, protocol) if each.out]
         if not outbound and protocol == TCP:
-            yield Gap(f"{name} lets no TCP out to the internet")
+            yield BlockedTraffic(f"{name} lets no TCP out to the internet")
         elif outbound:
             blocked = _blocked_reply_ports(outbound, needed)
             if blocked:
@@ -127,12 +127,12 @@ def _internet_gaps(acl: Raw, subnet_id: str, needed: int, why: str) -> Iterator[
         kinds = " and ".join(protocols)
         if blocked == needed:
             fix = ": let them in, or let no UDP out" if protocols == [UDP] else ""
-            yield Gap(f"{name} lets no {kinds} answers in from the internet{fix}")
+            yield BlockedTraffic(f"{name} lets no {kinds} answers in from the internet{fix}")
         else:
-            yield Gap(f"{name} lets no {kinds} answers in to the ports {format_ports(blocked)}: {why}")
+            yield BlockedTraffic(f"{name} lets no {kinds} answers in to the ports {format_ports(blocked)}: {why}")
 
 
-def _blocked_reply_ports(outbound: Sequence[Passing], needed: int) -> int:
+def _blocked_reply_ports(outbound: Sequence[AllowedPorts], needed: int) -> int:
     """Return the blocked reply ports, or 0 if so few addresses are affected that it may be deliberate."""
     counts: dict[int, int] = {}
     for each in outbound:
@@ -143,24 +143,24 @@ def _blocked_reply_ports(outbound: Sequence[Passing], needed: int) -> int:
     return max((addresses, blocked) for blocked, addresses in counts.items() if blocked)[1]
 
 
-def _allows_clients(acl: Raw, cidr: str, egress: bool, needed: int) -> bool:
+def _allows_clients(acl: AwsObject, cidr: str, egress: bool, needed: int) -> bool:
     """Return whether the ACL allows TCP for at least one address in `cidr` on at least one needed port."""
     entries = [*_entries(acl, TCP, egress)]
     return any(_open_ports(entries, start) & needed for start, _unused in _split_ranges([entries], [Cidr(cidr)]))
 
 
-def passing(acl: Raw, protocol: str) -> list[Passing]:
+def passing(acl: AwsObject, protocol: str) -> list[AllowedPorts]:
     """Return the allowed ports for each range of public addresses that the ACL treats alike."""
     directions = [[*_entries(acl, protocol, egress)] for egress in (True, False)]
     public = Cidr(ANY_ADDRESS)
     return [
-        Passing(end - start, *(_open_ports(entries, start) for entries in directions))
+        AllowedPorts(end - start, *(_open_ports(entries, start) for entries in directions))
         for start, end in _split_ranges(directions, [public, *PRIVATE])
         if not any(int(each[0]) <= start <= int(each[-1]) for each in PRIVATE)
     ]
 
 
-def _entries(acl: Raw, protocol: str, egress: bool) -> Iterator[_Entry]:
+def _entries(acl: AwsObject, protocol: str, egress: bool) -> Iterator[_Entry]:
     """Yield the rules for one protocol and direction, in evaluation order."""
     for entry in sorted(field(acl, "Entries"), key=lambda entry: int(field(entry, "RuleNumber"))):
         kind, cidr = str(field(entry, "Protocol")), field(entry, "CidrBlock")
@@ -173,7 +173,7 @@ def _entries(acl: Raw, protocol: str, egress: bool) -> Iterator[_Entry]:
             yield _Entry(first, last, allowed, field(entry, "RuleAction") == "allow")
 
 
-def _span(raw: Raw, first: str, last: str) -> int:
+def _span(raw: AwsObject, first: str, last: str) -> int:
     """Return a rule's port set. A missing port or -1 means all ports."""
     start, end = (int(-1 if field(raw, name) in (None, "") else field(raw, name)) for name in (first, last))
     return EVERY_PORT if start < 0 else ports(start, end)
@@ -218,7 +218,7 @@ def format_ports(mask: int) -> str:
 # --- VPC Block Public Access -----------------------------------------------------------------------------------------
 
 
-def block_public_access(subnet: Raw, leads_to: str, exclusions: Iterable[Raw]) -> str:
+def block_public_access(subnet: AwsObject, leads_to: str, exclusions: Iterable[AwsObject]) -> str:
     """Return a message if VPC Block Public Access blocks a NAT instance in this subnet, or an empty string.
 
     leads_to: the target of the subnet's default route.
@@ -254,7 +254,7 @@ class Rule(NamedTuple):
         return self.protocol == EVERY_PROTOCOL or self.protocol in PROTOCOL_NAMES[protocol]
 
 
-def rules(groups: Iterable[Raw], egress: bool = False) -> list[Rule]:
+def rules(groups: Iterable[AwsObject], egress: bool = False) -> list[Rule]:
     """Return the combined rules of the groups, as they apply to an ENI that has all of them."""
     found = []
     for permission in (each for group in groups for each in field(group, _PERMISSIONS[egress]) or ()):
@@ -270,7 +270,9 @@ def rules(groups: Iterable[Raw], egress: bool = False) -> list[Rule]:
 _PERMISSIONS = {False: "IpPermissions", True: "IpPermissionsEgress"}
 
 
-def groups_of_interface(groups: Sequence[Raw], clients: Sequence[str], is_of_site: bool = False) -> list[Gap]:
+def groups_of_interface(
+    groups: Sequence[AwsObject], clients: Sequence[str], is_of_site: bool = False
+) -> list[BlockedTraffic]:
     """Return the client traffic that the security groups of the cluster's ENI block.
 
     Security groups are stateful, so replies always pass. Inbound rules are not checked if one admits TCP from a group
@@ -281,21 +283,23 @@ def groups_of_interface(groups: Sequence[Raw], clients: Sequence[str], is_of_sit
     into, out, name = rules(groups), rules(groups, egress=True), _group_names(groups)
     found = []
     if not out and any(field(group, "IpPermissionsEgress") is not None for group in groups):
-        found.append(Gap(f"{name} nothing out"))
+        found.append(BlockedTraffic(f"{name} nothing out"))
     if any(rule.cidr is None and rule.lets(TCP) for rule in into):
         return found
     allowing = [rule.cidr for rule in into if rule.lets(TCP) and rule.cidr is not None]
     cut = [cidr for cidr in clients if not any(Cidr(cidr).overlaps(each) for each in allowing)]
     if cut:
-        found.append(Gap(f"{name} nothing of the clients {', '.join(cut)} in"))
+        found.append(BlockedTraffic(f"{name} nothing of the clients {', '.join(cut)} in"))
     elif is_of_site or all(_has_pair_tag(group) for group in groups):
         part = _uncovered(clients, [rule for rule in into if rule.protocol == EVERY_PROTOCOL])
         if part:
-            found.append(Gap(f"{name} only a part of what the clients {', '.join(part)} send in", cuts_off=False))
+            found.append(
+                BlockedTraffic(f"{name} only a part of what the clients {', '.join(part)} send in", cuts_off=False)
+            )
     return found
 
 
-def groups_of_hosts(groups: Sequence[Raw], others: Sequence[str]) -> list[Gap]:
+def groups_of_hosts(groups: Sequence[AwsObject], others: Sequence[str]) -> list[BlockedTraffic]:
     """Return the cluster traffic from the addresses `others` that a node's own security groups block.
 
     A rule that refers to a group is assumed to admit the other nodes, because the nodes share a group.
@@ -303,21 +307,25 @@ def groups_of_hosts(groups: Sequence[Raw], others: Sequence[str]) -> list[Gap]:
     into, name = rules(groups), _group_names(groups)
     closed = [
         what
-        for what, kinds, port in BETWEEN_HOSTS
+        for what, kinds, port in CLUSTER_TRAFFIC
         if _uncovered(others, [rule for rule in into if rule.protocol in kinds and rule.ports >> port & 1])
         and not any(rule.cidr is None and rule.protocol in kinds and rule.ports >> port & 1 for rule in into)
     ]
-    return [Gap(f"{name} no {' and no '.join(closed)} in from the other host", cuts_off=False)] if closed else []
+    return (
+        [BlockedTraffic(f"{name} no {' and no '.join(closed)} in from the other host", cuts_off=False)]
+        if closed
+        else []
+    )
 
 
-def non_client_networks(groups: Sequence[Raw], clients: Sequence[str]) -> list[str]:
+def non_client_networks(groups: Sequence[AwsObject], clients: Sequence[str]) -> list[str]:
     """Return the networks that the groups admit for all protocols although they are not clients."""
     allowing = [rule for rule in rules(groups) if rule.protocol == EVERY_PROTOCOL and rule.cidr is not None]
     own = [Rule(EVERY_PROTOCOL, EVERY_PORT, Cidr(cidr)) for cidr in clients]
     return _uncovered([str(rule.cidr) for rule in allowing], own)
 
 
-def tracking_problem(groups: Sequence[Raw], wanted: Optional[bool] = None) -> str:
+def tracking_problem(groups: Sequence[AwsObject], wanted: Optional[bool] = None) -> str:
     """Check the rules that exempt client flows from security group tracking. Return a message, or an empty string.
 
     wanted: whether the rules should exist. If None, infer that from the rules present, including the one for path MTU
@@ -338,11 +346,11 @@ def tracking_problem(groups: Sequence[Raw], wanted: Optional[bool] = None) -> st
     )
 
 
-def _has_pair_tag(group: Raw) -> bool:
+def _has_pair_tag(group: AwsObject) -> bool:
     return any(field(each, "Key") == PAIR_TAG for each in field(group, "Tags") or ())
 
 
-def _group_names(groups: Sequence[Raw]) -> str:
+def _group_names(groups: Sequence[AwsObject]) -> str:
     names = sorted(str(field(group, "GroupId")) for group in groups)
     return f"the security group {names[0]} lets" if len(names) == 1 else f"the security groups {', '.join(names)} let"
 

@@ -18,57 +18,59 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network
 
-EVERYWHERE = "0.0.0.0/0"
-PROPAGATED = "EnableVgwRoutePropagation"  # the Origin of routes propagated by a VPN gateway
+DEFAULT_ROUTE_CIDR = "0.0.0.0/0"
+PROPAGATED_ORIGIN = "EnableVgwRoutePropagation"  # the Origin of routes propagated by a VPN gateway
 # ID prefixes of NAT devices. A subnet whose default route points to one is private.
-OTHER_NATS = ("nat-", "eni-", "i-")
-TARGET_KEY = re.compile(r"(?!destination|.*owner).*(id|arn)")  # keys that name a route's target, in lowercase
+NAT_ID_PREFIXES = ("nat-", "eni-", "i-")
+TARGET_KEY_PATTERN = re.compile(r"(?!destination|.*owner).*(id|arn)")  # keys that name a route's target, in lowercase
 
 
-class Gone(str):
+class DeletedTarget(str):
     """The ID of a route target that no longer exists. The route is a blackhole: EC2 drops its packets."""
 
 
-def field(raw: Raw, name: str) -> Any:
+def field(raw: AwsObject, name: str) -> Any:
     """Return the value under the CamelCase key `name` or its snake_case form, or None if both are absent."""
     return raw[name] if name in raw else raw.get(re.sub(r"(?<=.)([A-Z])", r"_\1", name).lower())
 
 
-def default_route(routes: Iterable[Raw]) -> Raw:
+def default_route(routes: Iterable[AwsObject]) -> AwsObject:
     """Return the effective route for 0.0.0.0/0, or an empty dictionary.
 
     A static route overrides a propagated route to the same destination. EC2 lists both, in any order.
     """
-    candidates = (each for each in routes if field(each, "DestinationCidrBlock") == EVERYWHERE)
-    return min(candidates, key=lambda each: field(each, "Origin") == PROPAGATED, default={})
+    candidates = (each for each in routes if field(each, "DestinationCidrBlock") == DEFAULT_ROUTE_CIDR)
+    return min(candidates, key=lambda each: field(each, "Origin") == PROPAGATED_ORIGIN, default={})
 
 
-def target(route: Raw) -> str:
+def target(route: AwsObject) -> str:
     """Return the ID of a route's target, or an empty string. For an instance, return the ENI, which EC2 also lists."""
     interface = field(route, "NetworkInterfaceId")
-    named = (value for key, value in route.items() if value and TARGET_KEY.fullmatch(key.replace("_", "").lower()))
+    named = (
+        value for key, value in route.items() if value and TARGET_KEY_PATTERN.fullmatch(key.replace("_", "").lower())
+    )
     return str(interface or next(named, ""))
 
 
-def led_to(routes: Iterable[Raw]) -> str:
+def default_route_target(routes: Iterable[AwsObject]) -> str:
     """Return the default route's target: empty if there is no such route, a `DeletedTarget` for a blackhole."""
     route = default_route(routes)
     if not route:
         return ""
     name = target(route) or "another target"
-    return Gone(name) if field(route, "State") == "blackhole" else name
+    return DeletedTarget(name) if field(route, "State") == "blackhole" else name
 
 
 def leads_nowhere(next_hop: str) -> bool:
-    return not next_hop or isinstance(next_hop, Gone)
+    return not next_hop or isinstance(next_hop, DeletedTarget)
 
 
-def table_of(subnet_id: str, tables: Iterable[Raw]) -> Raw:
+def table_of(subnet_id: str, tables: Iterable[AwsObject]) -> AwsObject:
     """Return a subnet's own route table, else the VPC's main table, or an empty dictionary if `tables` has neither."""
-    main: Raw = {}
+    main: AwsObject = {}
     for table in tables:
         for association in field(table, "Associations") or ():
             if field(association, "SubnetId") == subnet_id:
@@ -78,35 +80,35 @@ def table_of(subnet_id: str, tables: Iterable[Raw]) -> Raw:
     return main
 
 
-def internet_route_problem(routes: Collection[Raw]) -> str:
+def internet_route_problem(routes: Collection[AwsObject]) -> str:
     """Return why these routes keep a NAT instance off the internet, as the end of a sentence, or an empty string."""
-    next_hop = led_to(routes)
+    next_hop = default_route_target(routes)
     if not next_hop and any(target(each).startswith("igw-") for each in routes):
         return ""  # several narrower routes may cover the internet together
-    if next_hop and not isinstance(next_hop, Gone) and not next_hop.startswith(OTHER_NATS):
+    if next_hop and not isinstance(next_hop, DeletedTarget) and not next_hop.startswith(NAT_ID_PREFIXES):
         return ""
     if not next_hop:
-        return f"has no route for {EVERYWHERE}"
-    gone = ", which is gone" if isinstance(next_hop, Gone) else ""
-    return f"sends {EVERYWHERE} to {next_hop}{gone}, and not to an internet gateway"
+        return f"has no route for {DEFAULT_ROUTE_CIDR}"
+    gone = ", which is gone" if isinstance(next_hop, DeletedTarget) else ""
+    return f"sends {DEFAULT_ROUTE_CIDR} to {next_hop}{gone}, and not to an internet gateway"
 
 
-def non_default_routes(routes: Iterable[Raw], interface_ids: Collection[str]) -> list[tuple[str, str]]:
+def non_default_routes(routes: Iterable[AwsObject], interface_ids: Collection[str]) -> list[tuple[str, str]]:
     """Return (destination, ENI ID) for each non-default route to one of these ENIs."""
     targets = ((_destination(each), field(each, "NetworkInterfaceId")) for each in routes)
     return [
         (destination, interface)
         for destination, interface in targets
-        if destination != EVERYWHERE and interface and interface in interface_ids
+        if destination != DEFAULT_ROUTE_CIDR and interface and interface in interface_ids
     ]
 
 
-def _destination(route: Raw) -> str:
+def _destination(route: AwsObject) -> str:
     names = ("DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId")
     return str(next((value for value in (field(route, name) for name in names) if value), ""))
 
 
-def return_route_problem(client: Cidr, vpc_id: str, table_id: str, subnet_id: str, routes: Iterable[Raw]) -> str:
+def return_route_problem(client: Cidr, vpc_id: str, table_id: str, subnet_id: str, routes: Iterable[AwsObject]) -> str:
     """Return why replies from this subnet cannot reach clients outside the VPC, or an empty string if they can."""
     candidates = _candidate_routes(client, routes)
     if any(_leads_back(route) for route in candidates):
@@ -122,9 +124,9 @@ def return_route_problem(client: Cidr, vpc_id: str, table_id: str, subnet_id: st
     )
 
 
-def _candidate_routes(client: Cidr, routes: Iterable[Raw]) -> list[Raw]:
+def _candidate_routes(client: Cidr, routes: Iterable[AwsObject]) -> list[AwsObject]:
     """Return the routes that packets to these clients may take, longest prefix first."""
-    found: list[tuple[int, Raw]] = []
+    found: list[tuple[int, AwsObject]] = []
     prefix_list_routes = []
     for route in routes:
         destination = field(route, "DestinationCidrBlock")
@@ -138,5 +140,5 @@ def _candidate_routes(client: Cidr, routes: Iterable[Raw]) -> list[Raw]:
     return [*parts, *whole, *(route for route in prefix_list_routes if not target(route).startswith("vpce-"))]
 
 
-def _leads_back(route: Raw) -> bool:
+def _leads_back(route: AwsObject) -> bool:
     return field(route, "State") != "blackhole" and not target(route).startswith(("igw-", "eigw-", "nat-", "pcx-"))

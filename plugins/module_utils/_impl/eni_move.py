@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple, Optional, Protocol
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import (
-    CALL_TIMEOUT,
+    CALL_TIMEOUT_SECONDS,
     Ec2,
     Failure,
     to_interface,
@@ -31,7 +31,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface, Wanted
 
-MODIFY = "ModifyNetworkInterfaceAttribute"
+MODIFY_ACTION = "ModifyNetworkInterfaceAttribute"
 
 
 class Module(Protocol):
@@ -81,8 +81,8 @@ def run(module: Module, ec2: Ec2, clock: Clock, deadline: float) -> dict[str, An
         else:
             refuse_other_index(interface, wanted)
         if module.check_mode:
-            return predicted(module.params, before, after, actions, raw_before)
-        outcome = move(ec2, clock, wanted, deadline, call_timeout=CALL_TIMEOUT, seen=interface)
+            return check_mode_result(module.params, before, after, actions, raw_before)
+        outcome = move(ec2, clock, wanted, deadline, call_timeout=CALL_TIMEOUT_SECONDS, seen=interface)
     except MoveError as error:
         raise Failure(str(error), **failure_details(error)) from error
     except ApiError as error:
@@ -193,18 +193,18 @@ def refuse_other_index(interface: Interface, wanted: Wanted) -> None:
         )
 
 
-def predicted(
+def check_mode_result(
     params: dict[str, Any], before: Interface, after: Interface, actions: tuple[Action, ...], raw: dict[str, Any]
 ) -> dict[str, Any]:
     """Return the result for check mode. Its `interface` is the current ENI with the predicted attachment."""
     results = [as_result(action) for action in actions]
     held = after.held
-    if held is not None and wrong_flag(params, held):
-        results.append(flag_action(after, held, "predicted"))
+    if held is not None and delete_on_termination_differs(params, held):
+        results.append(delete_on_termination_action(after, held, "predicted"))
         after = after._replace(attachment=held._replace(delete_on_termination=params["delete_on_termination"]))
     return {
         "changed": bool(results),
-        "interface": described(raw, after),
+        "interface": interface_result(raw, after),
         "instance_id": after.holder,
         "previous_instance_id": before.holder,
         "forced": any(action.force for action in actions),
@@ -218,7 +218,7 @@ def finish(params: dict[str, Any], ec2: Ec2, outcome: Outcome) -> dict[str, Any]
     """Set delete_on_termination after the move and return the module's result."""
     interface, results = outcome.interface, [as_result(action) for action in outcome.actions]
     held, changed = interface.held, outcome.changed
-    if held is not None and wrong_flag(params, held):
+    if held is not None and delete_on_termination_differs(params, held):
         wanted_flag = params["delete_on_termination"]
         try:
             ec2.set_delete_on_termination(interface.interface_id, held.attachment_id, wanted_flag)
@@ -230,11 +230,11 @@ def finish(params: dict[str, Any], ec2: Ec2, outcome: Outcome) -> dict[str, Any]
                 changed=changed,
                 actions=results,
             ) from error
-        results.append(flag_action(interface, held, "ok"))
+        results.append(delete_on_termination_action(interface, held, "ok"))
         changed = True
     return {
         "changed": changed,
-        "interface": described(ec2.raw, interface),
+        "interface": interface_result(ec2.raw, interface),
         "instance_id": interface.holder,
         "previous_instance_id": outcome.previous_instance_id,
         "forced": outcome.forced,
@@ -244,7 +244,7 @@ def finish(params: dict[str, Any], ec2: Ec2, outcome: Outcome) -> dict[str, Any]
     }
 
 
-def described(raw: dict[str, Any], interface: Interface) -> dict[str, Any]:
+def interface_result(raw: dict[str, Any], interface: Interface) -> dict[str, Any]:
     """Convert EC2's last description to a result, with the attachment of `interface` if that differs."""
     result = to_result(raw)
     if to_interface(raw).held != interface.held:
@@ -255,12 +255,12 @@ def described(raw: dict[str, Any], interface: Interface) -> dict[str, Any]:
     return result
 
 
-def wrong_flag(params: dict[str, Any], held: Attachment) -> bool:
+def delete_on_termination_differs(params: dict[str, Any], held: Attachment) -> bool:
     return params["state"] == "attached" and held.delete_on_termination != params["delete_on_termination"]
 
 
-def flag_action(interface: Interface, held: Attachment, result: str) -> dict[str, Any]:
-    return as_result(Action(MODIFY, result, held.instance_id, held.attachment_id or None))
+def delete_on_termination_action(interface: Interface, held: Attachment, result: str) -> dict[str, Any]:
+    return as_result(Action(MODIFY_ACTION, result, held.instance_id, held.attachment_id or None))
 
 
 def as_result(action: Action) -> dict[str, Any]:

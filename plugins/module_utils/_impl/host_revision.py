@@ -38,7 +38,7 @@ RUNTIME_PROPERTIES = {
     "maintenance-mode",
 }
 MANUAL_CONSTRAINT_PREFIX = "cli-"  # starts the ID of each constraint that crm_resource creates
-LAST_HOLDER_PREFIX = "holder"  # starts the names of the properties that record the last active node
+LAST_HOLDER_PROPERTY_PREFIX = "holder"  # starts the names of the properties that record the last active node
 
 
 def revision(packages: Iterable[str], paths: Iterable[str], cib: str) -> str:
@@ -87,7 +87,7 @@ def _remove_runtime_state(element: ElementTree.Element) -> None:
 def _is_runtime_state(element: ElementTree.Element) -> bool:
     if element.tag == "nvpair":
         name = element.get("name", "")
-        return name in RUNTIME_PROPERTIES or name.startswith(LAST_HOLDER_PREFIX)
+        return name in RUNTIME_PROPERTIES or name.startswith(LAST_HOLDER_PROPERTY_PREFIX)
     return element.get("id", "").startswith(MANUAL_CONSTRAINT_PREFIX)
 
 

@@ -20,20 +20,20 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from urllib.parse import urlsplit
 
-Answer = dict[str, Any]  # a command's result: rc, stdout and stderr
+CommandResult = dict[str, Any]  # a command's result: rc, stdout and stderr
 
-TIMEOUT = 10.0  # for each step of a connection to the internet
+EGRESS_TIMEOUT_SECONDS = 10.0  # for each step of a connection to the internet
 # `evernat trace` simulates a client connection. It is blocked until AWS has applied a failover, so it is retried.
-BLOCKED = 2
-TRIES = 4
-PAUSE = 2.0
-NOT_RUN = 127  # the exit code reported for a command that cannot be started
+TRACE_BLOCKED_EXIT_CODE = 2
+TRACE_ATTEMPTS = 4
+TRACE_RETRY_SECONDS = 2.0
+NOT_STARTED_EXIT_CODE = 127  # the exit code reported for a command that cannot be started
 # Problem kinds that do not fail a verification. A switchover, which itself starts with a verification, fixes some of
 # them, and "rights" means missing IAM permissions that the cluster can work without.
 NON_FATAL_KINDS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
 
 
-def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, Answer]:
+def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, CommandResult]:
     """Run the checks and return their results by name.
 
     checks: `commands` (each with its argv), and optionally `status` and `egress`.
@@ -43,7 +43,7 @@ def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.
         futures = {name: pool.submit(_run, command, pause) for name, command in checks["commands"].items()}
         output = _run(status, pause) if status else {}
         egress = checks.get("egress")
-        if egress and serves(parse_status(output), checks["host"]):
+        if egress and is_active_node(parse_status(output), checks["host"]):
             futures["egress"] = pool.submit(_egress, egress["url"], egress["source"])
         results = {name: each.result() for name, each in futures.items()}
     if status:
@@ -52,19 +52,22 @@ def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.
 
 
 def _wait_until_settled(
-    output: Answer, read_status: Callable[[], Answer], settle_seconds: float, pause: Callable[[float], None]
-) -> Answer:
+    output: CommandResult,
+    read_status: Callable[[], CommandResult],
+    settle_seconds: float,
+    pause: Callable[[float], None],
+) -> CommandResult:
     """Return the status once transient problems, as after a boot or failover, have cleared or the time is up.
 
     The first retry is immediate, because the dry run among the commands clears problems that are already fixed.
     """
-    if faults(parse_status(output)):
+    if fatal_troubles(parse_status(output)):
         output = read_status()
     left = settle_seconds
     while (
         left > 0
-        and faults(parse_status(output))
-        and all(each.get("passes", True) for each in faults(parse_status(output)))
+        and fatal_troubles(parse_status(output))
+        and all(each.get("passes", True) for each in fatal_troubles(parse_status(output)))
     ):
         pause(1.0)
         left -= 1.0
@@ -72,7 +75,7 @@ def _wait_until_settled(
     return output
 
 
-def parse_status(output: Answer) -> dict[str, Any]:
+def parse_status(output: CommandResult) -> dict[str, Any]:
     """Parse the output of `evernat status --json`. Return an empty dictionary if it is missing or invalid."""
     try:
         return dict(json.loads(output.get("stdout") or "{}"))
@@ -80,21 +83,21 @@ def parse_status(output: Answer) -> dict[str, Any]:
         return {}
 
 
-def faults(pair: Mapping[str, Any]) -> list[dict[str, Any]]:
+def fatal_troubles(pair: Mapping[str, Any]) -> list[dict[str, Any]]:
     """Return the problems in a status that fail a verification."""
     return [each for each in pair.get("troubles") or [] if each["kind"] not in NON_FATAL_KINDS]
 
 
-def serves(pair: Mapping[str, Any], host: str) -> bool:
+def is_active_node(pair: Mapping[str, Any], host: str) -> bool:
     """Return whether a node is active for its own zone's egress IP, or for the floating ENI."""
     if pair.get("services"):
         return any(each["name"] == host == each["holder"] for each in pair["services"])
     return bool(pair.get("holder") == host)
 
 
-def _run(command: Mapping[str, Any], pause: Callable[[float], None]) -> Answer:
+def _run(command: Mapping[str, Any], pause: Callable[[float], None]) -> CommandResult:
     environment = {**os.environ, **command.get("environment", {})}
-    for left in reversed(range(TRIES)):
+    for left in reversed(range(TRACE_ATTEMPTS)):
         try:
             done = subprocess.run(
                 command["argv"],
@@ -105,19 +108,21 @@ def _run(command: Mapping[str, Any], pause: Callable[[float], None]) -> Answer:
                 check=False,
             )
         except OSError as error:
-            return {"rc": NOT_RUN, "stdout": "", "stderr": f"{command['argv'][0]}: {error.strerror}"}
-        if done.returncode != BLOCKED or not left or not command.get("is_repeated"):
+            return {"rc": NOT_STARTED_EXIT_CODE, "stdout": "", "stderr": f"{command['argv'][0]}: {error.strerror}"}
+        if done.returncode != TRACE_BLOCKED_EXIT_CODE or not left or not command.get("is_repeated"):
             break
-        pause(PAUSE)
+        pause(TRACE_RETRY_SECONDS)
     return {"rc": done.returncode, "stdout": done.stdout.strip(), "stderr": done.stderr.strip()}
 
 
-def _egress(url: str, source: str) -> Answer:
+def _egress(url: str, source: str) -> CommandResult:
     """Fetch the URL from the given source address, and return the outcome as a command result."""
     target = urlsplit(url)
     kind = http.client.HTTPSConnection if target.scheme == "https" else http.client.HTTPConnection
     try:
-        connection = kind(target.hostname or "", target.port, timeout=TIMEOUT, source_address=(source, 0))
+        connection = kind(
+            target.hostname or "", target.port, timeout=EGRESS_TIMEOUT_SECONDS, source_address=(source, 0)
+        )
         connection.request("GET", target._replace(scheme="", netloc="", path=target.path or "/", fragment="").geturl())
         response = connection.getresponse()
         body = response.read(1024).decode(errors="replace").strip()

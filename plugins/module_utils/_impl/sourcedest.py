@@ -15,7 +15,7 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
-READ_BACK_INTERVAL = 0.5
+READ_BACK_INTERVAL_SECONDS = 0.5
 
 
 def run(params: dict[str, Any], check_mode: bool, ec2: Ec2) -> dict[str, Any]:
@@ -74,7 +74,7 @@ def read_back(ec2: Ec2, found: dict[str, dict[str, Any]], done: list[str], wante
         wrong = [eni_id for eni_id in done if eni_id not in right]
         if not wrong:
             return
-        if not ec2.pause(READ_BACK_INTERVAL):
+        if not ec2.pause(READ_BACK_INTERVAL_SECONDS):
             message = f"EC2 accepted source/dest check {wanted} for {', '.join(wrong)}, but does not show it in time"
             raise Failure(message, **result(found, done, wanted))
 

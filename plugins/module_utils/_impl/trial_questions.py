@@ -16,14 +16,18 @@ from typing import Any, Callable
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, Clock
-from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import INTERVAL, VISIBLE_TIMEOUT, measure
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import (
+    POLL_INTERVAL_SECONDS,
+    VISIBLE_TIMEOUT_SECONDS,
+    measure,
+)
 
-DRY_RUN = "DryRunOperation"
-TAG = "evernat:trial-change"  # set to a sequence number, to time how soon a tag becomes visible
+DRY_RUN_OK_CODE = "DryRunOperation"
+SEQUENCE_TAG = "evernat:trial-change"  # set to a sequence number, to time how soon a tag becomes visible
 UNUSED_CIDR = "192.0.2.0/24"  # reserved for documentation, so a route to it carries no traffic
 
 # The behavior under test ("question") and the observed outcome ("seen").
-Answer = dict[str, str]
+ProbeResult = dict[str, str]
 
 
 def run(ec2: Ec2, clock: Clock, deadline: float, subnet_id: str, tags: dict[str, str]) -> dict[str, Any]:
@@ -85,7 +89,7 @@ def _associate(ec2: Ec2, scratch: ScratchResources, number: int, reassociate: bo
     return str(answer["AssociationId"])
 
 
-def _probe_associations(ec2: Ec2, clock: Clock, scratch: ScratchResources) -> list[Answer]:
+def _probe_associations(ec2: Ec2, clock: Clock, scratch: ScratchResources) -> list[ProbeResult]:
     stale = _retry_until_visible(clock, lambda: _associate(ec2, scratch, 0, reassociate=False))
     found = [
         _answer(
@@ -118,7 +122,7 @@ def _changes(
         return dict(next(iter(ec2.request("describe_addresses", Filters=wanted)["Addresses"]), {}))
 
     def tag(number: int) -> str:
-        ec2.request("create_tags", Resources=[scratch.address], Tags=[{"Key": TAG, "Value": str(number)}])
+        ec2.request("create_tags", Resources=[scratch.address], Tags=[{"Key": SEQUENCE_TAG, "Value": str(number)}])
         return str(number)
 
     def put_route(number: int) -> str:
@@ -138,7 +142,7 @@ def _changes(
         (
             "a new tag on an Elastic IP",
             tag,
-            lambda: {each["Key"]: each["Value"] for each in address().get("Tags", [])}.get(TAG),
+            lambda: {each["Key"]: each["Value"] for each in address().get("Tags", [])}.get(SEQUENCE_TAG),
         ),
         (
             "an Elastic IP that has moved",
@@ -156,15 +160,15 @@ def _retry_until_visible(clock: Clock, call: Callable[[], Any]) -> Any:
         try:
             return call()
         except ApiError as error:
-            if not error.code.endswith(".NotFound") or clock.now() - began > VISIBLE_TIMEOUT:
+            if not error.code.endswith(".NotFound") or clock.now() - began > VISIBLE_TIMEOUT_SECONDS:
                 raise
-        clock.sleep(INTERVAL)
+        clock.sleep(POLL_INTERVAL_SECONDS)
 
 
-def _answer(question: str, call: Callable[[], Any]) -> Answer:
+def _answer(question: str, call: Callable[[], Any]) -> ProbeResult:
     """Make one call and return its outcome together with the question."""
     try:
         call()
     except ApiError as error:
-        return {"question": question, "seen": "it is allowed" if error.code == DRY_RUN else f"no: {error.code}"}
+        return {"question": question, "seen": "it is allowed" if error.code == DRY_RUN_OK_CODE else f"no: {error.code}"}
     return {"question": question, "seen": "yes"}

@@ -14,16 +14,16 @@ from typing import Any, Callable, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import Clock
 
-CHANGES = 5
-INTERVAL = 0.1  # seconds between reads
-VISIBLE_TIMEOUT = 30.0  # seconds to wait for a change to become visible
+MAX_CHANGES = 5
+POLL_INTERVAL_SECONDS = 0.1  # seconds between reads
+VISIBLE_TIMEOUT_SECONDS = 30.0  # seconds to wait for a change to become visible
 STALE_WATCH_SECONDS = 3.0  # how long to keep polling after that, in case the old value reappears
 
 
 def measure(
     clock: Clock, deadline: float, what: str, change: Callable[[int], Any], read: Callable[[], Any]
 ) -> dict[str, Any]:
-    """Change a value up to CHANGES times before the deadline, and return the longest lags.
+    """Change a value up to MAX_CHANGES times before the deadline, and return the longest lags.
 
     what: a label for the report.
     change: takes a sequence number, writes a new value and returns it.
@@ -32,10 +32,10 @@ def measure(
     visible_after: list[float] = []
     stale_ages: list[float] = []
     change_count = 0
-    while change_count < CHANGES and clock.now() + STALE_WATCH_SECONDS < deadline:
+    while change_count < MAX_CHANGES and clock.now() + STALE_WATCH_SECONDS < deadline:
         change_count += 1
         new_value, changed_at = change(change_count), clock.now()
-        visible_at = _wait_until_visible(clock, min(deadline, changed_at + VISIBLE_TIMEOUT), new_value, read)
+        visible_at = _wait_until_visible(clock, min(deadline, changed_at + VISIBLE_TIMEOUT_SECONDS), new_value, read)
         if visible_at is not None:
             visible_after.append(visible_at - changed_at)
             stale_ages.append(_last_stale_age(clock, visible_at, new_value, read, changed_at))
@@ -53,7 +53,7 @@ def _wait_until_visible(clock: Clock, deadline: float, wanted: Any, read: Callab
     while clock.now() < deadline:
         if read() == wanted:
             return clock.now()
-        clock.sleep(INTERVAL)
+        clock.sleep(POLL_INTERVAL_SECONDS)
     return None
 
 
@@ -64,7 +64,7 @@ def _last_stale_age(clock: Clock, first: float, wanted: Any, read: Callable[[], 
         read_at = clock.now()
         if read() != wanted:
             age = read_at - changed
-        clock.sleep(INTERVAL)
+        clock.sleep(POLL_INTERVAL_SECONDS)
     return age
 
 

@@ -16,9 +16,9 @@ from typing import Any, Callable, Optional
 from .._evernat_core.api import Clock
 from .._traffic.record import Record, from_moment, parse, summarise
 from .._traffic.timeline import runs
-from .._traffic.waiting import is_established, is_over
+from .._traffic.waiting import has_recovered, is_established
 
-INTERVAL = 1.0  # seconds between reads of the record
+POLL_INTERVAL_SECONDS = 1.0  # seconds between reads of the record
 
 
 def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: Clock) -> dict[str, Any]:
@@ -32,13 +32,13 @@ def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: 
         events = parse(read())
         now = max((event["t"] for event in events), default=0.0)
         record = summarise(events if since is None else from_moment(events, since))
-        done = is_established(record, now) if since is None else is_over(record, now)
+        done = is_established(record, now) if since is None else has_recovered(record, now)
         if done or clock.now() >= deadline:
-            return {"settled": done, "moment": now, **figures(record, since or now)}
-        clock.sleep(INTERVAL)
+            return {"settled": done, "moment": now, **traffic_statistics(record, since or now)}
+        clock.sleep(POLL_INTERVAL_SECONDS)
 
 
-def figures(record: Record, since: float) -> dict[str, Any]:
+def traffic_statistics(record: Record, since: float) -> dict[str, Any]:
     """Return downtime and connection statistics. `outage_ms` is None while an outage is still in progress."""
     alive, connections = record.survived()
     is_still_down = any(outage.end is None for outage in record.outages)

@@ -33,14 +33,14 @@ from .protocol import (
     wait_for_end_of_input,
 )
 
-LOST_AFTER = 2.0
-CONNECT_SECONDS = 1.0
+REPLY_TIMEOUT_SECONDS = 2.0
+CONNECT_TIMEOUT_SECONDS = 1.0
 ECHO_SECONDS = 0.1  # between messages of an echo flow
-FLOW_GAP = 0.25  # seconds without data that are logged as a gap
+FLOW_GAP_SECONDS = 0.25  # seconds without data that are logged as a gap
 LOG_SECONDS, LOG_BULK_SECONDS = 1.0, 0.1  # between "alive" lines of a flow
-STALL = 0.05  # seconds of client delay that are logged
+STALL_SECONDS = 0.05  # seconds of client delay that are logged
 DRAIN_SECONDS = 0.5  # wait for late replies at exit
-FAILED = (OSError, asyncio.TimeoutError)  # distinct in Python 3.9
+NETWORK_ERRORS = (OSError, asyncio.TimeoutError)  # distinct in Python 3.9
 
 
 class Log:
@@ -126,7 +126,7 @@ class Flow(asyncio.Protocol):
 
     def data_received(self, _data: bytes) -> None:
         now = time.monotonic()
-        if now - self._last >= FLOW_GAP:
+        if now - self._last >= FLOW_GAP_SECONDS:
             self.log("gap", now, **{"from": self._last}, last=now)
         self._last = now
         if now - self._logged >= self.log_seconds:
@@ -231,13 +231,13 @@ class Client:
         turns = itertools.cycle(_turns(self._echoes, max(1, round(ECHO_SECONDS / interval))))
         while True:
             now = time.monotonic()
-            if now - due > STALL:
+            if now - due > STALL_SECONDS:
                 self._log.add("stall", now, seconds=now - due)
                 due = now
             self._probes.send()
             for flow in next(turns):
                 flow.send()
-            self._probes.expire(now - LOST_AFTER)
+            self._probes.expire(now - REPLY_TIMEOUT_SECONDS)
             self._log.flush()
             due += interval
             await asyncio.sleep(max(0.0, due - time.monotonic()))
@@ -258,8 +258,8 @@ class Client:
         with socket.socket() as connection:
             connection.setblocking(False)
             try:
-                seen = await asyncio.wait_for(_fetch(connection, server), CONNECT_SECONDS)
-            except FAILED as error:
+                seen = await asyncio.wait_for(_fetch(connection, server), CONNECT_TIMEOUT_SECONDS)
+            except NETWORK_ERRORS as error:
                 self._log.add("tcp", start=start, ok=False, server=server, error=_describe(error))
                 return
         self._log.add("tcp", start=start, ok=bool(seen), server=server, seen=seen)
@@ -284,11 +284,11 @@ class Client:
                 probe.connect((server, CLOSED_PORT))
                 try:
                     probe.send(b"?")
-                    await asyncio.wait_for(loop.sock_recv(probe, 1), CONNECT_SECONDS)
+                    await asyncio.wait_for(loop.sock_recv(probe, 1), CONNECT_TIMEOUT_SECONDS)
                 except ConnectionRefusedError:
                     came = True
-                except FAILED:
-                    await asyncio.sleep(CONNECT_SECONDS)
+                except NETWORK_ERRORS:
+                    await asyncio.sleep(CONNECT_TIMEOUT_SECONDS)
             self._log.add("icmp", came=came)
 
     async def _drain(self) -> None:
@@ -307,8 +307,8 @@ async def _connect(flow: Flow, server: str, port: int) -> None:
     """Retry until connected. Measurement starts when the flow is open."""
     loop = asyncio.get_running_loop()
     while True:
-        with contextlib.suppress(*FAILED):
-            await asyncio.wait_for(loop.create_connection(lambda: flow, server, port), CONNECT_SECONDS)
+        with contextlib.suppress(*NETWORK_ERRORS):
+            await asyncio.wait_for(loop.create_connection(lambda: flow, server, port), CONNECT_TIMEOUT_SECONDS)
             return
         await asyncio.sleep(0.05)
 

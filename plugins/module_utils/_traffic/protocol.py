@@ -10,14 +10,14 @@ import struct
 
 ECHO_PORT, DOWNLOAD_PORT, BULK_PORT, HTTP_PORT = 7, 19, 20, 80
 CLOSED_PORT = 9  # no server listens here, so the host returns an ICMP error
-BLOCK = 1024  # each bulk download block repeats its own number
+BLOCK_BYTES = 1024  # each bulk download block repeats its own number
 
 
 def content(offset: int, length: int) -> bytes:
     """Return `length` bytes of the bulk download from `offset`. They depend on the offset, to detect lost data."""
-    first, end = offset // BLOCK, -(-(offset + length) // BLOCK)
-    blocks = b"".join(struct.pack("!Q", number) * (BLOCK // 8) for number in range(first, end))
-    return blocks[offset - first * BLOCK :][:length]
+    first, end = offset // BLOCK_BYTES, -(-(offset + length) // BLOCK_BYTES)
+    blocks = b"".join(struct.pack("!Q", number) * (BLOCK_BYTES // 8) for number in range(first, end))
+    return blocks[offset - first * BLOCK_BYTES :][:length]
 
 
 async def wait_for_end_of_input(seconds: float) -> None:

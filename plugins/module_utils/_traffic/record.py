@@ -27,9 +27,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-MINIMUM_GAP = 0.03  # a shorter gap counts as packet loss, not as an outage
-FLOW_SILENCE = 1.5  # seconds without data after which a long flow counts as dead
-MINIMUM_FLOW_OUTAGE = 0.25  # a shorter outage fits between two messages of a long flow
+MIN_OUTAGE_SECONDS = 0.03  # a shorter gap counts as packet loss, not as an outage
+FLOW_TIMEOUT_SECONDS = 1.5  # seconds without data after which a long flow counts as dead
+MIN_FLOW_OUTAGE_SECONDS = 0.25  # a shorter outage fits between two messages of a long flow
 
 
 @dataclass(frozen=True)
@@ -68,7 +68,7 @@ class Outage:
     @property
     def is_felt(self) -> bool:
         """True if the outage is too long to fit between two messages of a long flow."""
-        return self.end is None or self.end - self.start >= MINIMUM_FLOW_OUTAGE
+        return self.end is None or self.end - self.start >= MIN_FLOW_OUTAGE_SECONDS
 
 
 @dataclass(frozen=True)
@@ -180,7 +180,7 @@ class Record:
         }
 
 
-def read(path: Path, minimum_gap: float = MINIMUM_GAP) -> Record:
+def read(path: Path, minimum_gap: float = MIN_OUTAGE_SECONDS) -> Record:
     """Read and summarize a record file."""
     return summarise(parse(path.read_text()), minimum_gap)
 
@@ -203,7 +203,7 @@ def from_moment(events: Iterable[dict[str, Any]], moment: float) -> list[dict[st
     ]
 
 
-def summarise(events: Iterable[dict[str, Any]], minimum_gap: float = MINIMUM_GAP) -> Record:
+def summarise(events: Iterable[dict[str, Any]], minimum_gap: float = MIN_OUTAGE_SECONDS) -> Record:
     """Build a Record. A gap shorter than `minimum_gap` seconds is not an outage, but its packets count as lost."""
     events = list(events)
     probes = sorted(map(_probe, _events_of_kind(events, "udp", "lost")), key=lambda probe: probe.number)
@@ -229,7 +229,7 @@ def summarise(events: Iterable[dict[str, Any]], minimum_gap: float = MINIMUM_GAP
     )
 
 
-def outages(probes: Iterable[Probe], minimum_gap: float = MINIMUM_GAP) -> list[Outage]:
+def outages(probes: Iterable[Probe], minimum_gap: float = MIN_OUTAGE_SECONDS) -> list[Outage]:
     """Return the runs of lost probes that lasted at least `minimum_gap` seconds. `probes` must be in send order."""
     found: list[Outage] = []
     start, lost = 0.0, 0
@@ -264,7 +264,7 @@ def _flow(name: str, events: list[dict[str, Any]], last: float) -> Flow:
     data = [event["last"] for event in events if event.get("last") is not None]
     last_data = max(data, default=opened)
     gaps = tuple((event["from"], event["t"]) for event in events if event["event"] == "gap")
-    alive = opened is not None and closed is None and last_data is not None and last - last_data < FLOW_SILENCE
+    alive = opened is not None and closed is None and last_data is not None and last - last_data < FLOW_TIMEOUT_SECONDS
     arrivals = tuple((event["t"], event["bytes"]) for event in events if "bytes" in event)
     return Flow(name, opened, last_data, gaps, alive, closed["error"] if closed else None, arrivals)
 
@@ -277,7 +277,7 @@ def _udp_flow(probes: list[Probe], pauses: list[Outage], last: float) -> list[Fl
     seen = list(dict.fromkeys(source for _moment, source in answers))
     last_data = max((moment for moment, _source in answers), default=None)
     gaps = tuple((pause.start, pause.end) for pause in pauses if pause.end is not None and pause.is_felt)
-    alive = len(seen) == 1 and last_data is not None and last - last_data < FLOW_SILENCE
+    alive = len(seen) == 1 and last_data is not None and last - last_data < FLOW_TIMEOUT_SECONDS
     error = f"seen as {', then as '.join(map(str, seen))}" if len(seen) > 1 else None
     return [Flow("udp", probes[0].sent, last_data, gaps, alive, error)]
 

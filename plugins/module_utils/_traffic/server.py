@@ -22,11 +22,11 @@ from typing import ClassVar, cast
 
 from .protocol import BULK_PORT, DOWNLOAD_PORT, ECHO_PORT, HTTP_PORT, content, wait_for_end_of_input
 
-PUSH_INTERVAL = 0.1
-BULK_INTERVAL = 0.02
+PUSH_INTERVAL_SECONDS = 0.1
+BULK_INTERVAL_SECONDS = 0.02
 BULK_RATE = 20.0  # Mbit/s; leaves CPU time for the nodes on a small machine
-MAXIMUM_SECONDS = 4 * 3600.0
-UNREAD_LIMIT = 65536  # for an unresponsive peer
+MAX_RUN_SECONDS = 4 * 3600.0
+MAX_BUFFER_BYTES = 65536  # for an unresponsive peer
 
 
 class UdpEcho(asyncio.DatagramProtocol):
@@ -73,10 +73,10 @@ class Download(Stream):
         number = 0
         while True:
             for peer in cls.peers:
-                if peer.transport.get_write_buffer_size() < UNREAD_LIMIT:
+                if peer.transport.get_write_buffer_size() < MAX_BUFFER_BYTES:
                     peer.transport.write(struct.pack("!Q", number))
             number += 1
-            await asyncio.sleep(PUSH_INTERVAL)
+            await asyncio.sleep(PUSH_INTERVAL_SECONDS)
 
 
 class Bulk(Stream):
@@ -93,18 +93,18 @@ class Bulk(Stream):
         self.peers.discard(self)
 
     def send(self, length: int) -> None:
-        if self.transport.get_write_buffer_size() < UNREAD_LIMIT:
+        if self.transport.get_write_buffer_size() < MAX_BUFFER_BYTES:
             self.transport.write(content(self._sent, length))
             self._sent += length
 
     @classmethod
     async def push(cls, rate: float) -> None:
         """Send to each peer at `rate` Mbit/s."""
-        length = round(rate * 1e6 / 8 * BULK_INTERVAL)
+        length = round(rate * 1e6 / 8 * BULK_INTERVAL_SECONDS)
         while True:
             for peer in cls.peers:
                 peer.send(length)
-            await asyncio.sleep(BULK_INTERVAL)
+            await asyncio.sleep(BULK_INTERVAL_SECONDS)
 
 
 async def serve(addresses: list[str], bulk_rate: float) -> None:
@@ -122,7 +122,7 @@ async def serve(addresses: list[str], bulk_rate: float) -> None:
     pushing = [asyncio.create_task(Download.push()), asyncio.create_task(Bulk.push(bulk_rate))]
     sys.stdout.write("ready\n")
     sys.stdout.flush()
-    await wait_for_end_of_input(MAXIMUM_SECONDS)
+    await wait_for_end_of_input(MAX_RUN_SECONDS)
     for task in pushing:
         task.cancel()
 

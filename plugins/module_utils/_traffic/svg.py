@@ -15,9 +15,9 @@ GREEN = "#2a9d5c"
 RED = "#d1495b"
 BLUE = "#3d6fb4"
 GREY = "#c9ced6"
-MUTED = "#52606d"
-INK = "#1f2933"
-GRID = "#e4e7eb"
+MUTED_TEXT_COLOR = "#52606d"
+TEXT_COLOR = "#1f2933"
+GRID_COLOR = "#e4e7eb"
 
 
 def document(width: float, height: float, shapes: Iterable[str]) -> str:
@@ -35,7 +35,9 @@ def document(width: float, height: float, shapes: Iterable[str]) -> str:
 
 
 def text(x: float, y: float, words: str, **style: str) -> str:
-    attributes = "".join(f' {name.replace("_", "-")}="{value}"' for name, value in {"fill": INK, **style}.items())
+    attributes = "".join(
+        f' {name.replace("_", "-")}="{value}"' for name, value in {"fill": TEXT_COLOR, **style}.items()
+    )
     return f'<text x="{x}" y="{y}"{attributes}>{escape(words)}</text>'
 
 

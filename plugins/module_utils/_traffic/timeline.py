@@ -17,11 +17,11 @@ from dataclasses import dataclass, field
 from . import svg
 
 # Chart width, margins and row height, in pixels.
-WIDTH = 1080
-LEFT = 190
-RIGHT = 30
-NOTE = 290  # the right margin if any row has a note
-ROW = 26
+WIDTH_PX = 1080
+LEFT_MARGIN_PX = 190
+RIGHT_MARGIN_PX = 30
+NOTE_MARGIN_PX = 290  # the right margin if any row has a note
+ROW_HEIGHT_PX = 26
 
 
 @dataclass(frozen=True)
@@ -73,45 +73,47 @@ def runs(events: Iterable[tuple[float, bool]]) -> list[tuple[float, float, bool]
 def timeline_svg(line: Timeline) -> str:
     """Return the SVG chart, with the client's packets above the phases of the failover."""
     first, last = line.window
-    right = NOTE if any(lane.note for lane in line.lanes) else RIGHT
-    scale = (WIDTH - LEFT - right) / (last - first)
+    right = NOTE_MARGIN_PX if any(lane.note for lane in line.lanes) else RIGHT_MARGIN_PX
+    scale = (WIDTH_PX - LEFT_MARGIN_PX - right) / (last - first)
 
     def x(moment: float) -> float:
-        return round(LEFT + (min(max(moment, first), last) - first) * scale, 1)
+        return round(LEFT_MARGIN_PX + (min(max(moment, first), last) - first) * scale, 1)
 
     def width(start: float, end: float, least: float = 0) -> float:
         return max(round(x(end) - x(start), 1), least)
 
     top = 86
-    lanes_end = top + ROW * len(line.lanes)
+    lanes_end = top + ROW_HEIGHT_PX * len(line.lanes)
     phases_top = lanes_end + 24
-    bottom = phases_top + ROW * len(line.phases) + 8
+    bottom = phases_top + ROW_HEIGHT_PX * len(line.phases) + 8
     height = bottom + 40
     out = [
         svg.text(20, 28, line.title, font_size="18", font_weight="bold"),
-        svg.text(20, 50, line.subtitle, fill=svg.MUTED),
+        svg.text(20, 50, line.subtitle, fill=svg.MUTED_TEXT_COLOR),
     ]
     if line.outage:
         start, end = line.outage
         out.append(svg.rectangle(x(start), top - 6, width(start, end), bottom - top + 6, svg.RED, opacity=0.1))
     for second in range(math.ceil(first), math.floor(last) + 1):
-        out.append(svg.line(x(second), top - 6, x(second), bottom, svg.GRID))
-        out.append(svg.text(x(second), bottom + 18, f"{second} s", fill=svg.MUTED, text_anchor="middle"))
+        out.append(svg.line(x(second), top - 6, x(second), bottom, svg.GRID_COLOR))
+        out.append(svg.text(x(second), bottom + 18, f"{second} s", fill=svg.MUTED_TEXT_COLOR, text_anchor="middle"))
     for row, lane in enumerate(line.lanes):
-        y = top + ROW * row
-        out.append(svg.text(LEFT - 10, y + 14, lane.name, text_anchor="end"))
+        y = top + ROW_HEIGHT_PX * row
+        out.append(svg.text(LEFT_MARGIN_PX - 10, y + 14, lane.name, text_anchor="end"))
         for begin, end, good in runs([event for event in lane.events if first <= event[0] <= last]):
             colour = svg.GREEN if good else svg.RED
-            out.append(svg.rectangle(x(begin), y + 3, width(begin, end, least=2), ROW - 10, colour))
+            out.append(svg.rectangle(x(begin), y + 3, width(begin, end, least=2), ROW_HEIGHT_PX - 10, colour))
         if lane.note:
-            out.append(svg.text(WIDTH - 20, y + 14, lane.note, text_anchor="end"))
-    out.append(svg.line(20, lanes_end + 12, WIDTH - RIGHT, lanes_end + 12, svg.GREY))
+            out.append(svg.text(WIDTH_PX - 20, y + 14, lane.note, text_anchor="end"))
+    out.append(svg.line(20, lanes_end + 12, WIDTH_PX - RIGHT_MARGIN_PX, lanes_end + 12, svg.GREY))
     for row, phase in enumerate(line.phases):
-        y = phases_top + ROW * row
-        out.append(svg.text(LEFT - 10, y + 14, phase.name, text_anchor="end"))
-        out.append(svg.rectangle(x(phase.start), y + 3, width(phase.start, phase.end, least=2), ROW - 10, svg.BLUE))
-        out.append(svg.text(x(phase.end) + 6, y + 14, f"{phase.milliseconds} ms", fill=svg.MUTED))
+        y = phases_top + ROW_HEIGHT_PX * row
+        out.append(svg.text(LEFT_MARGIN_PX - 10, y + 14, phase.name, text_anchor="end"))
+        out.append(
+            svg.rectangle(x(phase.start), y + 3, width(phase.start, phase.end, least=2), ROW_HEIGHT_PX - 10, svg.BLUE)
+        )
+        out.append(svg.text(x(phase.end) + 6, y + 14, f"{phase.milliseconds} ms", fill=svg.MUTED_TEXT_COLOR))
     for moment, label in line.marks:
-        out.append(svg.line(x(moment), top - 10, x(moment), bottom, svg.INK, dashes="4 3"))
+        out.append(svg.line(x(moment), top - 10, x(moment), bottom, svg.TEXT_COLOR, dashes="4 3"))
         out.append(svg.text(x(moment) + 4, top - 12, label, font_size="12"))
-    return svg.document(WIDTH, height, out)
+    return svg.document(WIDTH_PX, height, out)

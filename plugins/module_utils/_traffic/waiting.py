@@ -13,7 +13,7 @@ from __future__ import annotations
 from .record import Flow, Record
 
 ESTABLISHED_SECONDS = 3.0  # conntrack treats a UDP flow as a stream after 2 s; younger flows are not replicated
-FLOWS_SECONDS = 5.0  # extra time for connections to resume on a busy machine
+RESUME_MARGIN_SECONDS = 5.0  # extra time for connections to resume on a busy machine
 
 
 def recovery_timeout(outage: float) -> float:
@@ -21,7 +21,7 @@ def recovery_timeout(outage: float) -> float:
 
     TCP doubles its retransmission timeout, so the next attempt follows the outage by at most the outage's length.
     """
-    return outage + FLOWS_SECONDS
+    return outage + RESUME_MARGIN_SECONDS
 
 
 def is_established(record: Record, now: float) -> bool:
@@ -39,11 +39,11 @@ def _is_flow_established(flow: Flow, now: float) -> bool:
     return flow.alive and flow.opened is not None and now - flow.opened >= ESTABLISHED_SECONDS
 
 
-def is_over(record: Record, now: float) -> bool:
+def has_recovered(record: Record, now: float) -> bool:
     """Return whether probes are answered again and the long connections have had time to resume."""
     if not record.probes or record.probes[-1].answered is None:
         return False
     last = record.outages[-1] if record.outages else None
     if last is None or last.end is None:
-        return last is None and now - record.probes[0].sent >= FLOWS_SECONDS
+        return last is None and now - record.probes[0].sent >= RESUME_MARGIN_SECONDS
     return now - last.end >= recovery_timeout(last.end - last.start)

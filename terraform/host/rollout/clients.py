@@ -41,7 +41,9 @@ class Vpc(NamedTuple):
 
     def default_targets(self) -> dict[str, str]:
         """Return the target of each table's default route, even if it is a blackhole."""
-        return {table["RouteTableId"]: str(routes.led_to(table.get("Routes") or ())) for table in self.tables}
+        return {
+            table["RouteTableId"]: str(routes.default_route_target(table.get("Routes") or ())) for table in self.tables
+        }
 
 
 def interface_ids(variables: Json) -> set[str]:
@@ -77,7 +79,7 @@ def resolve(variables: Json, vpc: Vpc, once_routed: Collection[str]) -> Json:
             "cluster_route_table_ids": [table for table in variables["cluster_route_table_ids"] if table in routed],
         }
     homes = [node for node in variables["cluster_nodes"] if "route_table_ids" in node]
-    cidrs = _assign(homes, vpc)
+    cidrs = _assign_client_cidrs(homes, vpc)
     resolved = {
         node["name"]: {
             **node,
@@ -89,7 +91,7 @@ def resolve(variables: Json, vpc: Vpc, once_routed: Collection[str]) -> Json:
     return {**variables, "cluster_nodes": [resolved.get(node["name"], node) for node in variables["cluster_nodes"]]}
 
 
-def _assign(homes: Sequence[Json], vpc: Vpc) -> dict[str, list[str]]:
+def _assign_client_cidrs(homes: Sequence[Json], vpc: Vpc) -> dict[str, list[str]]:
     """Return each zone's listed networks, followed by the subnets of its route tables that no list covers.
 
     A zone without route tables gives up listed networks in which another zone has subnets. That happens with one route

@@ -17,10 +17,10 @@ from evernat.aws.boto_format import from_xml
 from evernat.aws.imds import Metadata
 from evernat.resources.eip import association
 from rollout.clients import Vpc
-from rollout.model import Json, Wait
+from rollout.model import Json, WaitCondition
 
-CALL_SECONDS = 15.0
-LONGEST_REASON = 700  # CloudFormation shortens the reason of a stack event to about a thousand characters
+API_TIMEOUT_SECONDS = 15.0
+MAX_REASON_CHARS = 700  # CloudFormation shortens the reason of a stack event to about a thousand characters
 
 
 class Cloud:
@@ -45,28 +45,30 @@ class Cloud:
 
     def associate(self, allocation_id: str, interface_id: str, private_ip: str) -> None:
         """Associate an Elastic IP with a private address, in place of the one that is there."""
-        self._ec2.ask(association.associate(allocation_id, interface_id, private_ip, from_other=True), CALL_SECONDS)
+        self._ec2.ask(
+            association.associate(allocation_id, interface_id, private_ip, from_other=True), API_TIMEOUT_SECONDS
+        )
 
     def disassociate(self, association_id: str) -> None:
-        self._ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, CALL_SECONDS)
+        self._ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, API_TIMEOUT_SECONDS)
 
     def replace_route(self, table_id: str, interface_id: str) -> None:
-        self._ec2.ask(association.default_route("ReplaceRoute", table_id, interface_id), CALL_SECONDS)
+        self._ec2.ask(association.default_route("ReplaceRoute", table_id, interface_id), API_TIMEOUT_SECONDS)
 
     def membership(self) -> tuple[str, str]:
         """Return this instance's Auto Scaling group and its lifecycle state there. Both are empty without a group."""
         request = {"Action": "DescribeAutoScalingInstances", "InstanceIds.member.1": self._instance_id}
-        found = next(iter(_members(self._autoscaling.ask(request, CALL_SECONDS), "AutoScalingInstances")), {})
+        found = next(iter(_members(self._autoscaling.ask(request, API_TIMEOUT_SECONDS), "AutoScalingInstances")), {})
         return found.get("AutoScalingGroupName", ""), found.get("LifecycleState", "")
 
     def group(self, name: str) -> Json:
         """Describe an Auto Scaling group. The result is empty if the group does not exist."""
         request = {"Action": "DescribeAutoScalingGroups", "AutoScalingGroupNames.member.1": name}
-        return next(iter(_members(self._autoscaling.ask(request, CALL_SECONDS), "AutoScalingGroups")), {})
+        return next(iter(_members(self._autoscaling.ask(request, API_TIMEOUT_SECONDS), "AutoScalingGroups")), {})
 
     def last_launch_error(self, group: str) -> str:
         request = {"Action": "DescribeScalingActivities", "AutoScalingGroupName": group, "MaxRecords": "3"}
-        activities = _members(self._autoscaling.ask(request, CALL_SECONDS), "Activities")
+        activities = _members(self._autoscaling.ask(request, API_TIMEOUT_SECONDS), "Activities")
         return next((str(each["StatusMessage"]) for each in activities if each.get("StatusMessage")), "")
 
     def complete_launch(self, group: str, hook: str) -> None:
@@ -78,12 +80,14 @@ class Cloud:
     def terminate(self) -> None:
         """Have Auto Scaling replace this instance."""
         request = {"InstanceId": self._instance_id, "ShouldDecrementDesiredCapacity": "false"}
-        self._autoscaling.ask({"Action": "TerminateInstanceInAutoScalingGroup", **request}, CALL_SECONDS)
+        self._autoscaling.ask({"Action": "TerminateInstanceInAutoScalingGroup", **request}, API_TIMEOUT_SECONDS)
 
-    def wait_condition(self, stack: str) -> Wait | None:
+    def wait_condition(self, stack: str) -> WaitCondition | None:
         """Return the wait condition of a stack, or None while there is none."""
         try:
-            response = self._cloudformation.ask({"Action": "DescribeStackResources", "StackName": stack}, CALL_SECONDS)
+            response = self._cloudformation.ask(
+                {"Action": "DescribeStackResources", "StackName": stack}, API_TIMEOUT_SECONDS
+            )
         except ApiError as error:
             if error.code != "ValidationError":  # the stack does not exist
                 raise
@@ -94,14 +98,18 @@ class Cloud:
             return None
         status = condition["ResourceStatus"]
         since = datetime.fromisoformat(condition["Timestamp"].replace("Z", "+00:00")).timestamp()
-        return Wait(condition["StackId"], status == "CREATE_IN_PROGRESS", status == "CREATE_FAILED", url, since)
+        return WaitCondition(
+            condition["StackId"], status == "CREATE_IN_PROGRESS", status == "CREATE_FAILED", url, since
+        )
 
-    def signal(self, wait: Wait, host: str, problem: str = "") -> None:
+    def signal(self, wait: WaitCondition, host: str, problem: str = "") -> None:
         """Signal success, or a failure whose reason Terraform prints."""
-        reason = " ".join(problem.split())[:LONGEST_REASON] or "ready"
+        reason = " ".join(problem.split())[:MAX_REASON_CHARS] or "ready"
         body = {"Status": "FAILURE" if problem else "SUCCESS", "Reason": reason, "UniqueId": host, "Data": reason[:100]}
         url = urlsplit(wait.url)
-        server = HTTPSConnection(url.netloc, timeout=CALL_SECONDS)  # urllib adds a Content-Type, which is not signed
+        server = HTTPSConnection(
+            url.netloc, timeout=API_TIMEOUT_SECONDS
+        )  # urllib adds a Content-Type, which is not signed
         try:
             server.request("PUT", f"{url.path}?{url.query}", json.dumps(body).encode())
             response = server.getresponse()
@@ -112,12 +120,12 @@ class Cloud:
 
     def _lifecycle(self, action: str, group: str, hook: str, **more: str) -> None:
         request = {"AutoScalingGroupName": group, "LifecycleHookName": hook, "InstanceId": self._instance_id}
-        self._autoscaling.ask({"Action": action, **request, **more}, CALL_SECONDS)
+        self._autoscaling.ask({"Action": action, **request, **more}, API_TIMEOUT_SECONDS)
 
     def _describe(self, action: str, result: str, name: str, value: str) -> list[Json]:
         request, found = {"Action": action, "Filter.1.Name": name, "Filter.1.Value.1": value}, []
         while True:
-            response = self._ec2.ask(request, CALL_SECONDS)
+            response = self._ec2.ask(request, API_TIMEOUT_SECONDS)
             found += [from_xml(item) for item in response.iterfind(f"./{{*}}{result}/{{*}}item")]
             token = response.findtext("./{*}nextToken")
             if not token:
@@ -126,12 +134,12 @@ class Cloud:
 
 
 def _members(response: Element, name: str) -> list[Json]:
-    return [_value(member) for member in response.iterfind(f"./*/{{*}}{name}/{{*}}member")]
+    return [_parse_query_xml(member) for member in response.iterfind(f"./*/{{*}}{name}/{{*}}member")]
 
 
-def _value(element: Element) -> Any:
+def _parse_query_xml(element: Element) -> Any:
     """Convert XML of the Query protocol to lists, dictionaries and strings."""
-    children = [(child.tag.rpartition("}")[2], _value(child)) for child in element]
+    children = [(child.tag.rpartition("}")[2], _parse_query_xml(child)) for child in element]
     if not children:
         return (element.text or "").strip()
     return [value for _name, value in children] if children[0][0] == "member" else dict(children)

@@ -11,7 +11,7 @@ import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 
-LONGEST_SECONDS = 1200
+COMMAND_TIMEOUT_SECONDS = 1200
 ENVIRONMENT = {"HOME": "/root", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
 
 
@@ -19,11 +19,11 @@ class CommandError(Exception):
     """A program has failed. The message is its reason in one line."""
 
     def __init__(self, program: str, output: str) -> None:
-        super().__init__(reason_in(output) or f"{program} failed without output")
+        super().__init__(failure_reason(output) or f"{program} failed without output")
         self.output = output
 
 
-def reason_in(output: str) -> str:
+def failure_reason(output: str) -> str:
     """Return the message of Ansible's failed task, or else the last lines."""
     for result in reversed(re.findall(r"^fatal: .*? => (\{.*\})$", output, re.MULTILINE)):
         try:
@@ -37,7 +37,7 @@ def run(*argv: str, folder: Path | None = None, environment: Mapping[str, str] |
     """Run a program with its output in the journal. Raises CommandError."""
     lines = []
     with subprocess.Popen(
-        ["timeout", "--verbose", "--kill-after=10", str(LONGEST_SECONDS), *argv], cwd=folder,
+        ["timeout", "--verbose", "--kill-after=10", str(COMMAND_TIMEOUT_SECONDS), *argv], cwd=folder,
         env={**os.environ, **ENVIRONMENT, **(environment or {})}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT, text=True, errors="replace",
     ) as process:  # fmt: skip

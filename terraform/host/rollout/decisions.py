@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from rollout import layout, readiness
-from rollout.model import ACTIVE, APPLIED, CHECKED, PREPARED, Config, Failure, Layout, Report, Target, Wait
+from rollout.model import ACTIVE, APPLIED, CHECKED, PREPARED, Config, Failure, Layout, Report, Target, WaitCondition
 
-TRIES = 2  # before a failure counts, because a locked package database or a busy cluster is transient
+MAX_ATTEMPTS = 2  # before a failure counts, because a locked package database or a busy cluster is transient
 
 
 class Step(enum.Enum):
@@ -44,7 +44,7 @@ class Decision(NamedTuple):
 
 
 @dataclass(frozen=True)
-class View:
+class ClusterView:
     """One instance's view of the cluster. `reports` has the live instances, including this one."""
 
     host: str  # this instance's node name
@@ -71,7 +71,7 @@ class View:
         return sorted(layout.names(self.target.layout), key=lambda name: name in active)
 
 
-def is_rejected(desired: Config, failure: Failure, wait: Wait | None) -> bool:
+def is_rejected(desired: Config, failure: Failure, wait: WaitCondition | None) -> bool:
     """Return whether the desired revision has failed. Another `terraform apply` is another attempt."""
     is_new_attempt = wait is not None and wait.is_open and wait.stack_id != failure.attempt
     return failure.revision == desired.revision and not is_new_attempt
@@ -95,10 +95,10 @@ def follows_last_good(
     if any(report.progress(desired) >= PREPARED for report in others):
         return False
     # The old configuration may refer to something that is gone, so a new instance tries both in turns.
-    return errors // TRIES % 2 == 0
+    return errors // MAX_ATTEMPTS % 2 == 0
 
 
-def next_step(view: View) -> Decision:
+def next_step(view: ClusterView) -> Decision:
     """Return the step that brings this instance closer to the target configuration."""
     own, target = view.own, view.target
     if own.outdated and not own.layout and own.role != ACTIVE:
@@ -116,7 +116,7 @@ def next_step(view: View) -> Decision:
     return _replace(view) if own.outdated else Decision(Step.IDLE)
 
 
-def _join(view: View) -> Decision:
+def _join(view: ClusterView) -> Decision:
     """Start only when the others know this instance. Otherwise it would be a cluster of its own, and take addresses."""
     differing = [name for name, report in view.reports.items() if report.layout not in ([], view.target.layout)]
     remaining = [name for name in view.known_members if name in view.peers]
@@ -129,11 +129,11 @@ def _join(view: View) -> Decision:
     return _wait_for(awaited, "to apply the new list of members")
 
 
-def _change_together(view: View) -> Decision:
+def _change_together(view: ClusterView) -> Decision:
     progress = view.own.progress(view.target)
     if progress < CHECKED:
         # The standby of an egress IP may change, so it must not hold that address.
-        return Decision(Step.FAIL_BACK if readiness.is_away(view.own.status, view.host) else Step.CHECK)
+        return Decision(Step.FAIL_BACK if readiness.is_failed_over(view.own.status, view.host) else Step.CHECK)
     behind = view.behind(progress, view.peers)
     if behind:
         return _wait_for(behind, "to get ready for the change of members or addresses")
@@ -144,13 +144,13 @@ def _change_together(view: View) -> Decision:
     return Decision(Step.APPLY)
 
 
-def _change_in_turn(view: View) -> Decision:
+def _change_in_turn(view: ClusterView) -> Decision:
     order = view.in_order()
     behind = view.behind(APPLIED, order[: order.index(view.host)])
     return _wait_for(behind, "to apply the change first") if behind else Decision(Step.APPLY_IN_TURN)
 
 
-def _replace(view: View) -> Decision:
+def _replace(view: ClusterView) -> Decision:
     behind = view.behind(APPLIED, view.peers)
     if behind:
         return _wait_for(behind, "to apply the change")

@@ -21,7 +21,7 @@ class Instance(NamedTuple):
     key_name: str | None  # the EC2 key pair
 
 
-def adopt(instance: Instance, config: Config) -> Json:
+def infer_launch_values(instance: Instance, config: Config) -> Json:
     """Return launch values for an instance of an earlier version of the module, which recorded none.
 
     Upgrading the module does not replace it: only inputs that the user has set to something else count.
@@ -33,7 +33,7 @@ def adopt(instance: Instance, config: Config) -> Json:
     }
 
 
-def differences(instance: Instance, launched_with: Json, config: Config) -> list[str]:
+def changed_inputs(instance: Instance, launched_with: Json, config: Config) -> list[str]:
     """Return the inputs that have changed since the launch.
 
     An instance that got a fallback type for lack of capacity stays, until the preferred type changes.

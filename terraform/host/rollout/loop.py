@@ -18,46 +18,48 @@ from _evernat_core.api import ApiError
 from rollout import clients, decisions, launch, layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError
-from rollout.decisions import TRIES, Decision, Step, View
-from rollout.model import ACTIVE, APPLIED, IN_SERVICE, TERMINATING, WAITING, Config, Failure, LastGood, Target
-from rollout.node import FOR_STATUS, LOCAL_PLAY, STATE, Node, write
+from rollout.decisions import MAX_ATTEMPTS, ClusterView, Decision, Step
+from rollout.model import ACTIVE, APPLIED, IN_SERVICE, PENDING_WAIT, TERMINATING, Config, Failure, LastGood, Target
+from rollout.node import LOCAL_CONNECTION_VARS, ROLLOUT_STATUS_FILE, STATE_DIR, Node, write_atomically
 from rollout.packages import Packages
 from rollout.steps import Steps
 from rollout.store import Store
-from rollout.waits import Waits
+from rollout.waits import WaitConditions
 
-PAUSE = 3.0  # between two rounds while something is pending
-LONGEST_RUN = 1500.0  # systemd ends a run after an hour
-IDLE_INTERVAL = 50.0  # between two rounds otherwise, unless pair.json changes
-STATUS_AGE = 10.0  # `evernat status` takes about a second of CPU time, so its output is cached
-STATUS_AGE_WAITING = 40.0  # applies instead while a peer is busy or gone
-REPORT_LIFETIME = 240.0  # an instance that publishes no report for this long counts as gone
-STEP_LIFETIME = 1500.0  # applies instead while the instance runs a step
-CONVERSION = 300.0  # time for a running peer to pick up this version of the program
-MISROUTED = 10.0  # a route may lag behind its Elastic IP for this long during a failover
-SETTLED = STATE / "settled"  # the revision with which the last run had nothing left to do
-ERRORS = (CommandError, ApiError, OSError, ValueError)
+POLL_SECONDS = 3.0  # between two rounds while something is pending
+MAX_RUN_SECONDS = 1500.0  # systemd ends a run after an hour
+IDLE_POLL_SECONDS = 50.0  # between two rounds otherwise, unless pair.json changes
+STATUS_CACHE_SECONDS = 10.0  # `evernat status` takes about a second of CPU time, so its output is cached
+WAITING_STATUS_CACHE_SECONDS = 40.0  # applies instead while a peer is busy or gone
+REPORT_TTL_SECONDS = 240.0  # an instance that publishes no report for this long counts as gone
+STEP_REPORT_TTL_SECONDS = 1500.0  # applies instead while the instance runs a step
+PEER_UPGRADE_SECONDS = 300.0  # time for a running peer to pick up this version of the program
+ROUTE_GRACE_SECONDS = 10.0  # a route may lag behind its Elastic IP for this long during a failover
+SETTLED_REVISION_FILE = STATE_DIR / "settled"  # the revision with which the last run had nothing left to do
+RETRYABLE_ERRORS = (CommandError, ApiError, OSError, ValueError)
 
 
 def main(url: str, region: str, host: str) -> int:
     """Apply the configuration in the bucket at `url` on the node named `host`. Return the exit code."""
-    STATE.mkdir(mode=0o700, exist_ok=True)
+    STATE_DIR.mkdir(mode=0o700, exist_ok=True)
     store = Store(Bucket(url, region), host)
     desired = store.desired()
     if desired is None:  # Terraform writes it after the collection and the Auto Scaling groups
         return 0
-    is_recent = SETTLED.exists() and 0 <= time.time() - SETTLED.stat().st_mtime < IDLE_INTERVAL
-    if is_recent and SETTLED.read_text() == desired.revision:
+    is_recent = (
+        SETTLED_REVISION_FILE.exists() and 0 <= time.time() - SETTLED_REVISION_FILE.stat().st_mtime < IDLE_POLL_SECONDS
+    )
+    if is_recent and SETTLED_REVISION_FILE.read_text() == desired.revision:
         return 0
     try:
         Run(store, url.rpartition("/")[2], region, host, desired).follow()
-    except ERRORS as error:
+    except RETRYABLE_ERRORS as error:
         print(f"The configuration could not be followed, and will be tried again: {error}")
         return 1
     return 0
 
 
-def complete(config: Config, last_good: LastGood, vpc: clients.Vpc) -> Target:
+def build_target(config: Config, last_good: LastGood, vpc: clients.Vpc) -> Target:
     """Complete Terraform's configuration with the running cluster's node order and the VPC's client networks."""
     nodes = layout.arrange(config.variables["cluster_nodes"], last_good.layout)
     variables = clients.resolve({**config.variables, "cluster_nodes": nodes}, vpc, last_good.route_table_ids)
@@ -71,13 +73,13 @@ class Run:
         self._store, self._bucket, self._host, self._desired = store, bucket, host, desired
         self._node = Node(host, store)
         self._cloud = Cloud(region, self._node.instance.id)
-        self._packages = Packages(store.bucket, STATE, self._node.instance.image_id)
-        self._waits = Waits(self._cloud, bucket, host)
+        self._packages = Packages(store.bucket, STATE_DIR, self._node.instance.image_id)
+        self._waits = WaitConditions(self._cloud, bucket, host)
         self._report = self._node.load_report()
         self._steps = Steps(host, self._report, self._node, store, self._cloud, self._packages)
         self._began = time.monotonic()
         self._status_at = self._published_at = self._heartbeat_at = float("-inf")
-        self._status_age = STATUS_AGE
+        self._status_age = STATUS_CACHE_SECONDS
         self._published = self._scaling_group = ""
         self._errors, self._last_error, self._attempt = 0, "", ""
         self._has_failed_back = False
@@ -87,9 +89,9 @@ class Run:
         self._node.install_drop_ins()
         self._convert()
         collection = self._desired.collection_version
-        while time.monotonic() - self._began < LONGEST_RUN:
+        while time.monotonic() - self._began < MAX_RUN_SECONDS:
             if not self._round():
-                write(SETTLED, self._desired.revision.encode())
+                write_atomically(SETTLED_REVISION_FILE, self._desired.revision.encode())
                 self._save_mirror()
                 return
             self._desired = self._store.desired() or self._desired
@@ -101,7 +103,9 @@ class Run:
         variables = self._node.earlier_variables()
         if variables:
             self._report.layout = layout.describe(variables["cluster_nodes"])
-            self._node.record_applied({name: value for name, value in variables.items() if name not in LOCAL_PLAY})
+            self._node.record_applied(
+                {name: value for name, value in variables.items() if name not in LOCAL_CONNECTION_VARS}
+            )
             first = LastGood("", self._report.layout, clients.route_table_ids(variables))
             self._store.save_last_good(first, only_first=True)
         self._node.save_report(self._report)
@@ -119,13 +123,17 @@ class Run:
             decision = Decision(Step.WAIT, "the last change has failed")  # and there is no earlier one to return to
 
         is_peer_busy = any(name not in view.reports or view.reports[name].is_busy() for name in view.peers)
-        self._status_age = STATUS_AGE_WAITING if is_peer_busy and self._report.lifecycle == IN_SERVICE else STATUS_AGE
+        self._status_age = (
+            WAITING_STATUS_CACHE_SECONDS
+            if is_peer_busy and self._report.lifecycle == IN_SERVICE
+            else STATUS_CACHE_SECONDS
+        )
         self._inform_status(failure if rejected else None)
         self._answer_launch_hook()
         self._publish(decision)
         self._save_last_good(view, last_good, failure)
         self._repair_routes(view.target, vpc)
-        if rejected or self._errors >= TRIES:
+        if rejected or self._errors >= MAX_ATTEMPTS:
             self._waits.fail(f"{failure.host}: {failure.reason}" if rejected else f"{self._host}: {self._last_error}")
         elif view.target.config is self._desired:
             self._answer_waits(view, vpc)
@@ -133,7 +141,7 @@ class Run:
         if decision.step in (Step.IDLE, Step.WAIT):
             is_pending = decision.step is Step.WAIT or not self._waits.is_over or self._report.lifecycle != IN_SERVICE
             is_pending = bool(self._misrouted_since) or (is_pending and not rejected and self._is_fresh())
-            time.sleep(PAUSE if is_pending else 0)
+            time.sleep(POLL_SECONDS if is_pending else 0)
             return is_pending
         self._take(decision, view.target)
         return True
@@ -151,12 +159,12 @@ class Run:
             and self._node.has_all_connections(report.status, report.layout)
         )
         self._scaling_group, report.lifecycle = self._cloud.membership()
-        report.outdated = launch.differences(instance, self._node.launched_with(self._desired), self._desired)
+        report.outdated = launch.changed_inputs(instance, self._node.launched_with(self._desired), self._desired)
         if report.outdated and launch.would_launch_the_same(instance, self._cloud.group(self._scaling_group)):
             report.outdated = []
 
-    def _view(self, last_good: LastGood, vpc: clients.Vpc, rejected: bool) -> View:
-        desired = complete(self._desired, last_good, vpc)
+    def _view(self, last_good: LastGood, vpc: clients.Vpc, rejected: bool) -> ClusterView:
+        desired = build_target(self._desired, last_good, vpc)
         earlier = (
             self._store.config(last_good.version) if last_good.version not in ("", self._desired.version) else None
         )
@@ -166,12 +174,12 @@ class Run:
         reports[self._host] = self._report
         target = desired
         if earlier:
-            fallback = complete(earlier, last_good, vpc)
+            fallback = build_target(earlier, last_good, vpc)
             if decisions.follows_last_good(self._host, reports, desired, fallback, rejected, self._errors):
                 target = fallback
-        is_early = time.monotonic() - self._began < CONVERSION
+        is_early = time.monotonic() - self._began < PEER_UPGRADE_SECONDS
         unconverted = [name for name, report in published.items() if not report.expires and is_early]
-        return View(self._host, reports, target, layout.names(last_good.layout), unconverted)
+        return ClusterView(self._host, reports, target, layout.names(last_good.layout), unconverted)
 
     def _reset_on_new_attempt(self) -> None:
         wait = self._waits.instances
@@ -181,11 +189,13 @@ class Run:
 
     def _is_fresh(self) -> bool:
         """Return whether polling quickly is still worth its CPU time. A peer may stay away for days."""
-        wait, file = self._waits.instances, STATE / "first-seen"
+        wait, file = self._waits.instances, STATE_DIR / "first-seen"
         if not file.exists() or file.read_text() != self._desired.revision:
-            write(file, self._desired.revision.encode())
+            write_atomically(file, self._desired.revision.encode())
         is_awaited = any(each and each.is_open for each in (wait, self._waits.routes))
-        return is_awaited or self._report.lifecycle == WAITING or time.time() - file.stat().st_mtime < LONGEST_RUN
+        return (
+            is_awaited or self._report.lifecycle == PENDING_WAIT or time.time() - file.stat().st_mtime < MAX_RUN_SECONDS
+        )
 
     # -- publishing
 
@@ -196,9 +206,9 @@ class Run:
         if activity != report.activity:
             print(f"{activity[:1].upper()}{activity[1:]}.", flush=True)
         report.activity, report.in_step = activity, in_step
-        lifetime = STEP_LIFETIME if in_step else REPORT_LIFETIME
+        lifetime = STEP_REPORT_TTL_SECONDS if in_step else REPORT_TTL_SECONDS
         fingerprint = json.dumps(vars(dataclasses.replace(report, updated="", expires=0.0, status={})))
-        if fingerprint != self._published or time.monotonic() - self._published_at > IDLE_INTERVAL:
+        if fingerprint != self._published or time.monotonic() - self._published_at > IDLE_POLL_SECONDS:
             report.updated, report.expires = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), time.time() + lifetime
             self._node.save_report(report)
             self._store.publish(report)
@@ -207,13 +217,13 @@ class Run:
     def _inform_status(self, failure: Failure | None) -> None:
         failed = failure and {"revision": failure.revision, "host": failure.host, "reason": failure.reason}
         facts = {"bucket": self._bucket, "groups": self._desired.groups, "checked": time.time(), "failed": failed}
-        if not FOR_STATUS.exists() or json.loads(FOR_STATUS.read_text()).get("failed") != failed:
+        if not ROLLOUT_STATUS_FILE.exists() or json.loads(ROLLOUT_STATUS_FILE.read_text()).get("failed") != failed:
             self._status_at = float("-inf")
         self._node.inform_status(facts)
         if not failure and not self._errors:
             self._report.failed = self._report.output = ""
 
-    def _save_last_good(self, view: View, last_good: LastGood, failure: Failure) -> None:
+    def _save_last_good(self, view: ClusterView, last_good: LastGood, failure: Failure) -> None:
         target = view.target
         if target.config is not self._desired or view.behind(APPLIED, layout.names(target.layout)):
             return
@@ -228,7 +238,7 @@ class Run:
         if self._report.digest:
             try:
                 self._packages.save_mirror(self._report.digest)
-            except ERRORS as error:
+            except RETRYABLE_ERRORS as error:
                 print(f"The packages were not saved in the bucket, so a replacement may need Debian's mirrors: {error}")
 
     # -- acting
@@ -236,17 +246,17 @@ class Run:
     def _answer_launch_hook(self) -> None:
         """An instance that keeps failing sends no heartbeat, so that Auto Scaling replaces it."""
         report = self._report
-        if report.lifecycle != WAITING:
+        if report.lifecycle != PENDING_WAIT:
             return
         # An instance that carries traffic must never be abandoned.
         if report.could_take_over or report.role == ACTIVE:
             self._cloud.complete_launch(self._scaling_group, self._desired.hook)
             self._store.end_turn()
-        elif self._errors < TRIES and time.monotonic() - self._heartbeat_at > IDLE_INTERVAL:
+        elif self._errors < MAX_ATTEMPTS and time.monotonic() - self._heartbeat_at > IDLE_POLL_SECONDS:
             self._cloud.extend_launch(self._scaling_group, self._desired.hook)
             self._heartbeat_at = time.monotonic()
 
-    def _answer_waits(self, view: View, vpc: clients.Vpc) -> None:
+    def _answer_waits(self, view: ClusterView, vpc: clients.Vpc) -> None:
         waits, report = self._waits, self._report
         if waits.instances and waits.needs_answer(waits.instances):
             unready = readiness.unready_instances(view.target, view.reports, report.status)
@@ -266,7 +276,7 @@ class Run:
     def _fail_back_once(self, target: Target) -> None:
         """Take the own egress IP back now, instead of after cluster_home_after. No packet is lost."""
         is_wanted = str(target.variables.get("cluster_home_after")) != "0" and not self._has_failed_back
-        if is_wanted and readiness.is_away(self._report.status, self._host):
+        if is_wanted and readiness.is_failed_over(self._report.status, self._host):
             self._has_failed_back, self._status_at = True, float("-inf")
             try:
                 self._node.fail_back()
@@ -288,26 +298,26 @@ class Run:
                 tables += clients.misrouted(node, interface_id, own, vpc)
         now = time.monotonic()
         self._misrouted_since = {table: self._misrouted_since.get(table, now) for table in tables}
-        for table in [table for table, since in self._misrouted_since.items() if now - since > MISROUTED]:
+        for table in [table for table, since in self._misrouted_since.items() if now - since > ROUTE_GRACE_SECONDS]:
             print(f"Pointing the default route of {table} at this instance, which has its Elastic IP.")
             self._cloud.replace_route(table, str(interface_id))
 
     def _take(self, decision: Decision, target: Target) -> None:
         step = decision.step
         if step in (Step.APPLY_IN_TURN, Step.REPLACE) and not self._store.take_turn(time.time()):
-            time.sleep(PAUSE)
+            time.sleep(POLL_SECONDS)
             return
         self._publish(decision, in_step=True)
         try:
             self._steps.run(step, target)
-        except ERRORS as error:
+        except RETRYABLE_ERRORS as error:
             self._failed(step, target, error)
         else:
             self._errors = 0
             if step in (Step.REPLACE, Step.DISCARD):
                 self._report.could_take_over, self._report.lifecycle, self._report.role = False, TERMINATING, ""
                 self._publish(decision)
-                time.sleep(REPORT_LIFETIME)  # until the shutdown ends this program
+                time.sleep(REPORT_TTL_SECONDS)  # until the shutdown ends this program
         self._status_at = float("-inf")
 
     def _failed(self, step: Step, target: Target, error: Exception) -> None:
@@ -318,7 +328,7 @@ class Run:
             self._report.failed = target.config.revision
             self._report.output = getattr(error, "output", str(error))[-4000:]
             is_change = target.config is self._desired and self._report.applied != target.config.revision
-            if is_change and self._errors >= TRIES and self._store.last_good().version != self._desired.version:
+            if is_change and self._errors >= MAX_ATTEMPTS and self._store.last_good().version != self._desired.version:
                 attempt = self._waits.instances.stack_id if self._waits.instances else ""
                 self._store.save_failure(Failure(target.config.revision, attempt, self._host, str(error)[:1000]))
-        time.sleep(PAUSE if self._errors <= TRIES else IDLE_INTERVAL)
+        time.sleep(POLL_SECONDS if self._errors <= MAX_ATTEMPTS else IDLE_POLL_SECONDS)

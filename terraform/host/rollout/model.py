@@ -18,7 +18,7 @@ Record = TypeVar("Record")
 
 ACTIVE, STANDBY = "active", "standby"  # roles of a node
 # Lifecycle states of an instance in its Auto Scaling group.
-IN_SERVICE, WAITING, TERMINATING = "InService", "Pending:Wait", "Terminating"
+IN_SERVICE, PENDING_WAIT, TERMINATING = "InService", "Pending:Wait", "Terminating"
 CHECKED, PREPARED, APPLIED = 1, 2, 3  # stages of a change that all instances apply together
 
 
@@ -120,7 +120,7 @@ class Failure:
 
 
 @dataclass(frozen=True)
-class Wait:
+class WaitCondition:
     """A CloudFormation wait condition by which `terraform apply` waits for the instances."""
 
     stack_id: str

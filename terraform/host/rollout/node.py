@@ -21,16 +21,20 @@ from rollout.commands import CommandError, output_of, run
 from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
 from rollout.store import Store
 
-STATE = Path("/var/lib/evernat-apply")
+STATE_DIR = Path("/var/lib/evernat-apply")
 # The Terraform inputs with which this instance was launched. The user data writes the file.
-LAUNCH = Path("/usr/local/lib/evernat-apply/launch.json")
+LAUNCH_VALUES_FILE = Path("/usr/local/lib/evernat-apply/launch.json")
 # The applied role variables, for the playbooks verify, switchover, trial and upgrade.
-FOR_PLAYBOOKS = Path("/etc/evernat/inventory.json")
-FOR_STATUS = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
-EVERNAT = "/usr/local/bin/evernat"
-SECRETS = ("cluster_authkey", "monitoring_webhook", "monitoring_webhook_token")
-ATTACH_SECONDS = 60.0  # an instance that is shutting down may still have the ENI
-LOCAL_PLAY = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "/usr/bin/python3"}
+APPLIED_INVENTORY_FILE = Path("/etc/evernat/inventory.json")
+ROLLOUT_STATUS_FILE = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
+EVERNAT_COMMAND = "/usr/local/bin/evernat"
+SECRET_VARIABLES = ("cluster_authkey", "monitoring_webhook", "monitoring_webhook_token")
+ATTACH_TIMEOUT_SECONDS = 60.0  # an instance that is shutting down may still have the ENI
+LOCAL_CONNECTION_VARS = {
+    "ansible_connection": "local",
+    "ansible_become": False,
+    "ansible_python_interpreter": "/usr/bin/python3",
+}
 # systemd drop-ins by unit. They are not in the user data, so that instances of earlier module versions get them too.
 DROP_INS = {
     "evernat-apply.timer": "[Timer]\nOnUnitInactiveSec=30s\nAccuracySec=2s\n",
@@ -38,16 +42,16 @@ DROP_INS = {
 }
 
 
-def as_text(value: Any) -> Any:
+def mark_unsafe(value: Any) -> Any:
     """Mark strings that look like templates, so that Ansible does not evaluate them."""
     if isinstance(value, dict):
-        return {key: as_text(each) for key, each in value.items()}
+        return {key: mark_unsafe(each) for key, each in value.items()}
     if isinstance(value, list):
-        return [as_text(each) for each in value]
+        return [mark_unsafe(each) for each in value]
     return {"__ansible_unsafe": value} if isinstance(value, str) and re.search(r"\{[{%#]", value) else value
 
 
-def write(file: Path, data: bytes, mode: int = 0o600) -> None:
+def write_atomically(file: Path, data: bytes, mode: int = 0o600) -> None:
     """Replace a file atomically."""
     file.parent.mkdir(parents=True, exist_ok=True)
     temporary = file.with_name(f".{file.name}")
@@ -71,36 +75,38 @@ class Node:
         files = {Path(f"/etc/systemd/system/{unit}.d/evernat.conf"): text for unit, text in DROP_INS.items()}
         changed = {file: text for file, text in files.items() if not file.exists() or file.read_text() != text}
         for file, text in changed.items():
-            write(file, text.encode(), 0o644)
+            write_atomically(file, text.encode(), 0o644)
         if changed:
             run("systemctl", "daemon-reload")
 
     def load_report(self) -> Report:
-        file = STATE / "report.json"
+        file = STATE_DIR / "report.json"
         return load(Report, file.read_bytes()) if file.exists() else Report(instance_id=self.instance.id)
 
     def save_report(self, report: Report) -> None:
-        write(STATE / "report.json", dump(report))
+        write_atomically(STATE_DIR / "report.json", dump(report))
 
     def earlier_variables(self) -> Json | None:
         """Return what an earlier version of this program has applied, if this version has not run yet."""
-        if (STATE / "report.json").exists() or not FOR_PLAYBOOKS.with_name("hosts.json").exists():
+        if (STATE_DIR / "report.json").exists() or not APPLIED_INVENTORY_FILE.with_name("hosts.json").exists():
             return None
-        return dict(json.loads((STATE / "inventory.json").read_text())["evernat_hosts"]["vars"])
+        return dict(json.loads((STATE_DIR / "inventory.json").read_text())["evernat_hosts"]["vars"])
 
     def launched_with(self, config: Config) -> Json:
-        if not LAUNCH.exists():
-            write(LAUNCH, json.dumps(launch.adopt(self.instance, config)).encode(), 0o644)
-        return dict(json.loads(LAUNCH.read_text()))
+        if not LAUNCH_VALUES_FILE.exists():
+            write_atomically(
+                LAUNCH_VALUES_FILE, json.dumps(launch.infer_launch_values(self.instance, config)).encode(), 0o644
+            )
+        return dict(json.loads(LAUNCH_VALUES_FILE.read_text()))
 
     def inform_status(self, facts: Json) -> None:
-        write(FOR_STATUS, json.dumps(facts).encode(), 0o644)
+        write_atomically(ROLLOUT_STATUS_FILE, json.dumps(facts).encode(), 0o644)
 
     def record_applied(self, variables: Json) -> None:
-        write(FOR_PLAYBOOKS, json.dumps(_inventory(variables), indent=2).encode())
+        write_atomically(APPLIED_INVENTORY_FILE, json.dumps(_inventory(variables), indent=2).encode())
 
     def differs_only_in_route_tables(self, target: Target) -> bool:
-        inventories = json.loads(FOR_PLAYBOOKS.read_text()), _inventory(target.variables)
+        inventories = json.loads(APPLIED_INVENTORY_FILE.read_text()), _inventory(target.variables)
         applied, wanted = (clients.without_route_tables(each["evernat_hosts"]["vars"]) for each in inventories)
         return applied == wanted
 
@@ -108,14 +114,21 @@ class Node:
 
     def configure(self, target: Target, *options: str) -> None:
         """Run the playbook on this instance alone, with the roles that belong to the target."""
-        secrets = {name: target.variables[name] for name in SECRETS if name in target.variables}
-        extra = {**as_text(secrets), **LOCAL_PLAY, "cluster_authkey": self._store.authkey(), "__cluster_waits": False}
+        secrets = {name: target.variables[name] for name in SECRET_VARIABLES if name in target.variables}
+        extra = {
+            **mark_unsafe(secrets),
+            **LOCAL_CONNECTION_VARS,
+            "cluster_authkey": self._store.authkey(),
+            "__cluster_waits": False,
+        }
         # Apart from the inventory, because Ansible quotes the lines around a value that it rejects.
-        write(STATE / "extra.json", json.dumps(extra, indent=2).encode())
-        write(STATE / "inventory.json", json.dumps(as_text(_inventory(target.variables)), indent=2).encode())
+        write_atomically(STATE_DIR / "extra.json", json.dumps(extra, indent=2).encode())
+        write_atomically(
+            STATE_DIR / "inventory.json", json.dumps(mark_unsafe(_inventory(target.variables)), indent=2).encode()
+        )
         run(
-            "ansible-playbook", "--inventory", str(STATE / "inventory.json"), "--extra-vars", f"@{STATE}/extra.json",
-            "--limit", self._host, *options, "evernat.aws.configure",
+            "ansible-playbook", "--inventory", str(STATE_DIR / "inventory.json"),
+            "--extra-vars", f"@{STATE_DIR}/extra.json", "--limit", self._host, *options, "evernat.aws.configure",
             environment={
                 "ANSIBLE_COLLECTIONS_PATH": str(self._collection(target.config.collection_version)),
                 "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "0",
@@ -126,7 +139,7 @@ class Node:
         )  # fmt: skip
 
     def _collection(self, version: str) -> Path:
-        path = STATE / "collections" / short_hash(version.encode())
+        path = STATE_DIR / "collections" / short_hash(version.encode())
         folder = path / "ansible_collections/evernat/aws"
         if not folder.exists():
             archive = self._store.bucket.get("collection.json.gz", version)
@@ -147,14 +160,14 @@ class Node:
         if own.get("mac_address", "").lower() in {"", *present}:
             return
         wanted = {**own, "region": target.variables["cluster_region"]}
-        if attach.bring(wanted, Deadline(ATTACH_SECONDS), Log("evernat-attach", os.environ)):
+        if attach.attach_and_wait(wanted, Deadline(ATTACH_TIMEOUT_SECONDS), Log("evernat-attach", os.environ)):
             raise CommandError("attach", f"{own['interface_id']} was not attached: see journalctl -t evernat-attach")
 
     # -- the cluster
 
     def status(self) -> Json:
         with contextlib.suppress(ValueError):
-            return dict(json.loads(output_of(EVERNAT, "status", "--json")))
+            return dict(json.loads(output_of(EVERNAT_COMMAND, "status", "--json")))
         return {}
 
     def has_all_connections(self, status: Json, nodes: Layout) -> bool:
@@ -163,18 +176,18 @@ class Node:
             return True
         own: Json = next((node["addresses"] for node in nodes if node["name"] == self._host), {})
         services = [node["allocation_id"] for node in nodes if node["name"] in own]
-        return all(markers.read_state(service) for service in services or [""])
+        return all(markers.is_replica_complete(service) for service in services or [""])
 
     def blocked_traffic(self) -> list[str]:
         """Open a connection as a client would, and return what blocks it."""
-        results = json.loads(output_of(EVERNAT, "trace", "--json") or "[]")
+        results = json.loads(output_of(EVERNAT_COMMAND, "trace", "--json") or "[]")
         return [f"{each['text']}. To fix it: {each['remedy']}" for each in results if not each["passes"]]
 
     def hand_over(self) -> None:
-        run(EVERNAT, "move", "--from", self._host)
+        run(EVERNAT_COMMAND, "move", "--from", self._host)
 
     def fail_back(self) -> None:
-        run(EVERNAT, "move", self._host, "--service", self._host)
+        run(EVERNAT_COMMAND, "move", self._host, "--service", self._host)
 
     def allow_serving_alone(self) -> None:
         """Rerun the check by which a lone instance may take the floating ENI. At first it had no configuration."""
@@ -193,7 +206,7 @@ class Node:
 
     def forget_connections_of_former_addresses(self, target: Target) -> None:
         """Delete conntrack entries that use a former egress IP. A busy UDP flow would keep its dead entry for ever."""
-        applied = json.loads(FOR_PLAYBOOKS.read_text())["evernat_hosts"]["vars"]
+        applied = json.loads(APPLIED_INVENTORY_FILE.read_text())["evernat_hosts"]["vars"]
         before, after = (
             {node.get("public_ip") for node in each["cluster_nodes"]} for each in (applied, target.variables)
         )
@@ -215,7 +228,7 @@ def _set_meta_attribute(home: str, name: str, value: str) -> None:
 
 
 def _inventory(variables: Json) -> Json:
-    public = {name: value for name, value in variables.items() if name not in SECRETS}
+    public = {name: value for name, value in variables.items() if name not in SECRET_VARIABLES}
     return {"evernat_hosts": {"hosts": {node["name"]: {} for node in variables["cluster_nodes"]}, "vars": public}}
 
 

@@ -26,9 +26,9 @@ from bucket import Bucket
 from rollout.commands import CommandError, output_of, run
 
 APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300", "-o", "Dpkg::Use-Pty=0"]
-UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "-o", "Acquire::http::Timeout=15", "update"]
-FALLBACK = Path("/var/cache/evernat-mirror")
-KEYRINGS = ("usr/share/keyrings/debian-archive-keyring.gpg", "etc/apt/trusted.gpg.d/*.[ga][ps][gc]")
+APT_UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "-o", "Acquire::http::Timeout=15", "update"]
+FALLBACK_MIRROR_DIR = Path("/var/cache/evernat-mirror")
+KEYRING_GLOBS = ("usr/share/keyrings/debian-archive-keyring.gpg", "etc/apt/trusted.gpg.d/*.[ga][ps][gc]")
 
 
 class Packages:
@@ -48,19 +48,19 @@ class Packages:
             self._image_packages_file.write_text(json.dumps(sorted(_installed())))
         self.end_fallback()
         try:
-            run(*UPDATE)
+            run(*APT_UPDATE)
         except CommandError:
             saved = self._bucket.get(self._mirror_key)
             if saved is None:
                 raise
             print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
-            os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK, Path("/"), _suites()))
-            run(*UPDATE)
+            os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK_MIRROR_DIR, Path("/"), _suites()))
+            run(*APT_UPDATE)
         run(*APT, "install", "--no-install-recommends", "ansible-core")
 
     def end_fallback(self) -> None:
         os.environ.pop("APT_CONFIG", None)
-        shutil.rmtree(FALLBACK, ignore_errors=True)
+        shutil.rmtree(FALLBACK_MIRROR_DIR, ignore_errors=True)
 
     def save_mirror(self, digest: str) -> None:
         """Save the partial mirror, with one try for each applied configuration. Raises CommandError and OSError."""
@@ -69,7 +69,7 @@ class Packages:
         self._saved_digest_file.write_text(digest)
         added = _installed() - set(json.loads(self._image_packages_file.read_text()))
         names = sorted({each.partition("=")[0] for each in added if not each.startswith("linux-image")})
-        run(*UPDATE)
+        run(*APT_UPDATE)
         with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
             mirror, archive = Path(name, "mirror"), Path(name, "mirror.tar.gz")
             _copy_indexes(mirror)
@@ -93,7 +93,7 @@ def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -
                     path.write_bytes(content.read())
     except (tarfile.TarError, EOFError) as error:
         raise CommandError("tar", f"The packages in the bucket cannot be unpacked: {error}") from error
-    keys = ",".join(str(file) for pattern in KEYRINGS for file in sorted(root.glob(pattern)))
+    keys = ",".join(str(file) for pattern in KEYRING_GLOBS for file in sorted(root.glob(pattern)))
     options = f"signed-by={keys} check-valid-until=no by-hash=no target=Packages"
     present = [suite for suite in suites if (folder / "mirror/dists" / suite).is_dir()]
     (folder / "sources.list").write_text("".join(f"deb [{options}] file:{folder}/mirror {s} main\n" for s in present))

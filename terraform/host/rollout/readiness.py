@@ -15,7 +15,7 @@ from rollout import clients, layout
 from rollout.model import ACTIVE, APPLIED, IN_SERVICE, STANDBY, Json, Report, Target
 
 # Problems of an instance with which a failover to it would fail, or would break connections.
-BLOCKING = {"broken", "no-cluster", "not-forwarding", "replication", "unprepared", "watcher"}
+BLOCKING_PROBLEM_KINDS = {"broken", "no-cluster", "not-forwarding", "replication", "unprepared", "watcher"}
 
 
 def _node(status: Json, host: str) -> Json:
@@ -30,7 +30,9 @@ def role(status: Json, host: str) -> str:
 
 def could_take_over(status: Json, host: str) -> bool:
     """Return whether the node is ready and has no problem that blocks a failover."""
-    problems = [each for each in status.get("troubles") or () if each["kind"] in BLOCKING and each["host"] == host]
+    problems = [
+        each for each in status.get("troubles") or () if each["kind"] in BLOCKING_PROBLEM_KINDS and each["host"] == host
+    ]
     return bool(_node(status, host).get("ready")) and not problems
 
 
@@ -39,7 +41,7 @@ def is_in_service(host: str, report: Report, own_status: Json) -> bool:
     return report.lifecycle == IN_SERVICE and report.could_take_over and could_take_over(own_status, host)
 
 
-def is_away(status: Json, host: str) -> bool:
+def is_failed_over(status: Json, host: str) -> bool:
     """Return whether the egress IP of `host` has failed over to another instance."""
     return any(each["name"] == host and each["holder"] not in (host, "", None) for each in status.get("services") or ())
 
@@ -50,11 +52,11 @@ def problems(status: Json) -> list[str]:
 
 def unready_instances(target: Target, reports: Mapping[str, Report], status: Json) -> dict[str, str]:
     """Return what each instance lacks before the routes may change. Empty if all are ready."""
-    reasons = {name: _lack(name, reports.get(name), target, status) for name in layout.names(target.layout)}
+    reasons = {name: _unready_reason(name, reports.get(name), target, status) for name in layout.names(target.layout)}
     return {name: text for name, text in reasons.items() if text}
 
 
-def _lack(name: str, report: Report | None, target: Target, status: Json) -> str:
+def _unready_reason(name: str, report: Report | None, target: Target, status: Json) -> str:
     if report is None:
         return f"{name} has not reported"
     if report.progress(target) < APPLIED or report.digest != target.digest or report.outdated:

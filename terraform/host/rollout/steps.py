@@ -20,7 +20,7 @@ from rollout.node import Node
 from rollout.packages import Packages
 from rollout.store import Store
 
-RECOVERY_SECONDS = 180.0  # within which an instance must be able to take over again after a change
+RECOVERY_TIMEOUT_SECONDS = 180.0  # within which an instance must be able to take over again after a change
 SETTLE_SECONDS = 3.0  # pause after a change or a switchover, and between status checks
 
 
@@ -67,7 +67,7 @@ class Steps:
         """Apply a change, and count it as applied only if the instance could take over afterwards."""
         try:
             self._configure(target)
-            deadline = time.monotonic() + RECOVERY_SECONDS
+            deadline = time.monotonic() + RECOVERY_TIMEOUT_SECONDS
             while True:
                 time.sleep(SETTLE_SECONDS)
                 status = self._node.status()

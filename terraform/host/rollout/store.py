@@ -16,11 +16,11 @@ from bucket import Bucket
 
 from rollout.model import Config, Failure, LastGood, Report, dump, load, parse_config
 
-TURN_SECONDS = 1800.0  # the lock expires, so that an instance that dies with it does not block the others
-AUTHKEY = "hosts/authkey"  # Corosync's authentication key
-TURN = "hosts/turn"  # the lock that lets one instance at a time apply a change or replace itself
-LAST_GOOD = "hosts/last-good.json"  # the last configuration that all instances have applied
-FAILED = "hosts/failed.json"  # the last revision that an instance could not apply
+LOCK_TTL_SECONDS = 1800.0  # the lock expires, so that an instance that dies with it does not block the others
+AUTHKEY_OBJECT = "hosts/authkey"  # Corosync's authentication key
+LOCK_OBJECT = "hosts/turn"  # the lock that lets one instance at a time apply a change or replace itself
+LAST_GOOD_OBJECT = "hosts/last-good.json"  # the last configuration that all instances have applied
+FAILURE_OBJECT = "hosts/failed.json"  # the last revision that an instance could not apply
 
 
 class Store:
@@ -57,45 +57,45 @@ class Store:
         self.bucket.put(f"hosts/{self._host}.json", json.dumps(fields, indent=2).encode())
 
     def last_good(self) -> LastGood:
-        return load(LastGood, self._body(LAST_GOOD))
+        return load(LastGood, self._body(LAST_GOOD_OBJECT))
 
     def save_last_good(self, last_good: LastGood, only_first: bool = False) -> None:
-        (self.bucket.put_first if only_first else self.bucket.put)(LAST_GOOD, dump(last_good))
+        (self.bucket.put_first if only_first else self.bucket.put)(LAST_GOOD_OBJECT, dump(last_good))
 
     def failure(self) -> Failure:
-        return load(Failure, self._body(FAILED))
+        return load(Failure, self._body(FAILURE_OBJECT))
 
     def save_failure(self, failure: Failure) -> None:
-        self.bucket.put(FAILED, dump(failure))
+        self.bucket.put(FAILURE_OBJECT, dump(failure))
 
     def authkey(self) -> str:
         """Return Corosync's key. The first instance creates it. Raises ValueError if the object is no such key."""
-        if not self._body(AUTHKEY):
-            self.bucket.put_first(AUTHKEY, secrets.token_hex(128).encode())
-        key = self._body(AUTHKEY)
+        if not self._body(AUTHKEY_OBJECT):
+            self.bucket.put_first(AUTHKEY_OBJECT, secrets.token_hex(128).encode())
+        key = self._body(AUTHKEY_OBJECT)
         if not re.fullmatch(b"[0-9a-f]{256}", key):
             raise ValueError(
-                f"{AUTHKEY} in the bucket is not 256 hex digits, so someone has changed it."
+                f"{AUTHKEY_OBJECT} in the bucket is not 256 hex digits, so someone has changed it."
                 ' See "After an intrusion" in docs/security.md.'
             )
         return key.decode()
 
     def take_turn(self, now: float) -> bool:
         """Take the cluster-wide lock for a change or a replacement. Return False if another instance has it."""
-        own_lock = json.dumps({"host": self._host, "until": now + TURN_SECONDS}).encode()
-        stored = self.bucket.get(TURN)
+        own_lock = json.dumps({"host": self._host, "until": now + LOCK_TTL_SECONDS}).encode()
+        stored = self.bucket.get(LOCK_OBJECT)
         if stored is None:
-            return self.bucket.put_first(TURN, own_lock)
+            return self.bucket.put_first(LOCK_OBJECT, own_lock)
         lock = json.loads(stored.body)
         return (lock["host"] == self._host or lock["until"] < now) and self.bucket.put_first(
-            TURN, own_lock, stored.etag
+            LOCK_OBJECT, own_lock, stored.etag
         )
 
     def end_turn(self) -> None:
         """Release the lock if this instance, or its predecessor of the same name, has it."""
-        stored = self.bucket.get(TURN)
+        stored = self.bucket.get(LOCK_OBJECT)
         if stored and json.loads(stored.body)["host"] == self._host:
-            self.bucket.put_first(TURN, json.dumps({"host": self._host, "until": 0}).encode(), stored.etag)
+            self.bucket.put_first(LOCK_OBJECT, json.dumps({"host": self._host, "until": 0}).encode(), stored.etag)
 
     def _body(self, key: str) -> bytes:
         stored = self.bucket.get(key)

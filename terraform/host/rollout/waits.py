@@ -12,29 +12,29 @@ import time
 from collections.abc import Callable
 
 from rollout.cloud import Cloud
-from rollout.model import Config, Wait
+from rollout.model import Config, WaitCondition
 
-INSTANCES = "instances"
-ROUTES = "routes"
-MARGIN_SECONDS = 75.0  # signal a failure this long before CloudFormation's timeout, which gives no reason
-ROUTES_SECONDS = 600.0  # the instances are already ready, so a problem that lasts longer is not transient
+INSTANCES_STACK_SUFFIX = "instances"
+ROUTES_STACK_SUFFIX = "routes"
+TIMEOUT_MARGIN_SECONDS = 75.0  # signal a failure this long before CloudFormation's timeout, which gives no reason
+ROUTES_TIMEOUT_SECONDS = 600.0  # the instances are already ready, so a problem that lasts longer is not transient
 
 
-class Waits:
+class WaitConditions:
     """The two wait conditions of the current revision. Each is None while its stack does not exist."""
 
     def __init__(self, cloud: Cloud, bucket: str, host: str) -> None:
         self._cloud, self._bucket, self._host = cloud, bucket, host
         self._signaled: set[str] = set()  # IDs of the stacks that this run has signaled
-        self.instances: Wait | None = None
-        self.routes: Wait | None = None
+        self.instances: WaitCondition | None = None
+        self.routes: WaitCondition | None = None
         self._timeout = 0.0
 
     def refresh(self, config: Config) -> None:
         self._timeout = config.timeout
         self.instances, self.routes = (
             self._cloud.wait_condition(f"{self._bucket}-{config.revision}-{name}") if config.timeout else None
-            for name in (INSTANCES, ROUTES)
+            for name in (INSTANCES_STACK_SUFFIX, ROUTES_STACK_SUFFIX)
         )
 
     @property
@@ -44,7 +44,7 @@ class Waits:
             return True
         return all(wait and not wait.is_open for wait in (self.instances, self.routes))
 
-    def needs_answer(self, wait: Wait | None) -> bool:
+    def needs_answer(self, wait: WaitCondition | None) -> bool:
         return wait is not None and wait.is_open and wait.stack_id not in self._signaled
 
     def fail(self, reason: str) -> None:
@@ -53,11 +53,11 @@ class Waits:
                 self._cloud.signal(wait, f"{self._host}-error", reason)  # a second signal with one ID is ignored
                 self._signaled |= {wait.stack_id, f"{wait.stack_id} failed"}
 
-    def answer(self, wait: Wait, missing: list[str], explain: Callable[[], list[str]] = list) -> None:
+    def answer(self, wait: WaitCondition, missing: list[str], explain: Callable[[], list[str]] = list) -> None:
         """Signal success if nothing is missing, or a failure if time is running out."""
-        limit = self._timeout - MARGIN_SECONDS
+        limit = self._timeout - TIMEOUT_MARGIN_SECONDS
         if wait is self.routes:
-            limit = min(limit, ROUTES_SECONDS)
+            limit = min(limit, ROUTES_TIMEOUT_SECONDS)
         if not missing:
             self._cloud.signal(wait, self._host)
             self._signaled.add(wait.stack_id)

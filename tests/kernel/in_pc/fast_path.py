@@ -49,7 +49,9 @@ def configure(mac, address, gateway, mark, public_ip):
     from evernat.kernel import netconfig
 
     netconfig.configure(
-        netconfig.OwnLink(mac, address, ("10.0.1.0", 24), gateway, 100, 100, mark=int(mark), nat_ip=public_ip)
+        netconfig.PermanentLinkConfig(
+            mac, address, ("10.0.1.0", 24), gateway, 100, 100, mark=int(mark), nat_ip=public_ip
+        )
     )
 
 

@@ -78,14 +78,14 @@ def restart():
 
 
 def replica():
-    if not markers.read_state():
+    if not markers.is_replica_complete():
         return []
     return subprocess.run(["conntrackd", "-e"], capture_output=True, text=True).stdout.splitlines()
 
 
 if os.fork() == 0:
     watch = call_of(WATCH)
-    daemon._run_daemon(watch, heartbeat.FILE.format(watch.settings.attribute))
+    daemon._run_daemon(watch, heartbeat.HEARTBEAT_FILE.format(watch.settings.attribute))
 print("ready", flush=True)
 for order in sys.stdin:
     print(json.dumps({"start": start, "restart": restart, "replica": replica}[order.strip()]()), flush=True)

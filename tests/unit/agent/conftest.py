@@ -66,15 +66,15 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     from evernat.util import lock
 
     monkeypatch.setattr(imds, "METADATA_URL", "http://127.0.0.1:9")
-    monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
-    monkeypatch.setattr(managed, "FILE", str(tmp_path / "managed_by"))
-    monkeypatch.setattr(terraform, "FILE", str(tmp_path / "terraform.json"))
-    monkeypatch.setattr(snapshot, "SYNC_PORTS", str(tmp_path / "sync_ports"))
-    monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
+    monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(managed, "MANAGED_BY_FILE", str(tmp_path / "managed_by"))
+    monkeypatch.setattr(terraform, "STATUS_FILE", str(tmp_path / "terraform.json"))
+    monkeypatch.setattr(snapshot, "SYNC_PORTS_FILE", str(tmp_path / "sync_ports"))
+    monkeypatch.setattr(data_path, "STATE_FILE", str(tmp_path / "{}.path"))
     monkeypatch.setattr(directory, "PATH", str(tmp_path))
-    monkeypatch.setattr(moves, "FILE", f"{tmp_path}/moves")
-    monkeypatch.setattr(api_errors, "FILE", f"{tmp_path}/errors")
-    monkeypatch.setattr(throttling, "FILE", f"{tmp_path}/throttled")
+    monkeypatch.setattr(moves, "HISTORY_FILE", f"{tmp_path}/moves")
+    monkeypatch.setattr(api_errors, "COUNTS_FILE", f"{tmp_path}/errors")
+    monkeypatch.setattr(throttling, "STATE_FILE", f"{tmp_path}/throttled")
 
 
 @pytest.fixture

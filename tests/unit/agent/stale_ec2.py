@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-from _evernat_core.api import DENIED, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 
 EIP, TABLE = "eipalloc-0123456789abcdef0", "rtb-0aaaaaaaaaaaaaaaa"
 A, B = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
@@ -86,12 +86,12 @@ class StaleEc2:
     def _answer(self, parameters: Any) -> ElementTree.Element:
         action = parameters["Action"]
         if self.denied & {action, parameters.get("Tag.1.Key")}:
-            raise ApiError(DENIED, f"not authorized to perform: ec2:{action}")
+            raise ApiError(UNAUTHORIZED_CODE, f"not authorized to perform: ec2:{action}")
         return ElementTree.fromstring(getattr(self, action)(parameters))
 
     def dry_run(self, parameters: Any, timeout: float) -> None:
         if self.denied & {parameters["Action"], parameters.get("Tag.1.Key")}:
-            raise ApiError(DENIED, f"not authorized to perform: ec2:{parameters['Action']}")
+            raise ApiError(UNAUTHORIZED_CODE, f"not authorized to perform: ec2:{parameters['Action']}")
         if parameters["Action"] in self.refusals:
             raise self.refusals[parameters["Action"]]
 

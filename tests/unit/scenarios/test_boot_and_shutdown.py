@@ -96,12 +96,14 @@ def test_the_data_path_is_applied_once_the_link_is_here(
     code, ran = (0, [["/bin/router", "apply"]]) if link else (1, [])
     attaches, to_ec2, run = Mock(), Mock(), Mock(return_value=subprocess.CompletedProcess([], applied, "", "no nft"))
     monkeypatch.setattr(session, "ec2_client", to_ec2)
-    monkeypatch.setattr(imds, "find_instance_id", lambda service, seconds: seconds <= attach.ID_SECONDS and OWN)
+    monkeypatch.setattr(
+        imds, "find_instance_id", lambda service, seconds: seconds <= attach.INSTANCE_ID_SECONDS and OWN
+    )
     monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: link)
     monkeypatch.setattr(attach, "attach", attaches)
     monkeypatch.setattr(attach, "run", run)
     parameters = {**services("10.0.1.4")[0], "data_path": "/bin/router", "endpoint": "https://ec2.example"}
-    assert attach.bring(parameters, Deadline(60.0), log) == code
+    assert attach.attach_and_wait(parameters, Deadline(60.0), log) == code
     assert attaches.call_args.args[2:4] == (parameters["interface_id"], OWN)
     assert [call.args[0] for call in run.call_args_list] == ran
     assert [level for level, _fields in log.lines] == levels
@@ -120,7 +122,7 @@ def test_an_attachment_needs_no_data_path_and_its_failure_is_told(
     monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: "ens6")
     monkeypatch.setattr(attach, "attach", Mock(side_effect=error))
     parameters = {"interface_id": ENI, "mac_address": "02:00:00:00:00:01", "region": "eu-west-1"}
-    assert attach.bring(parameters, Deadline(60.0), log) == bool(error)
+    assert attach.attach_and_wait(parameters, Deadline(60.0), log) == bool(error)
     assert str(error or "") in log.last().get("reason", "")
 
 
@@ -297,8 +299,8 @@ def test_answers_of_aws() -> None:
 
 
 def test_a_host_reads_what_it_serves_from_its_disk(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(saved_cib, "STORED_CIB", str(PACEMAKER / "zones_cib.xml"))
-    monkeypatch.setattr(saved_cib, "MACHINES", str(tmp_path / "hosts.json"))
+    monkeypatch.setattr(saved_cib, "CIB_FILE", str(PACEMAKER / "zones_cib.xml"))
+    monkeypatch.setattr(saved_cib, "HOSTS_FILE", str(tmp_path / "hosts.json"))
     monkeypatch.setattr(Netlink, "addresses", lambda self: [Mock(ip="10.0.1.4")])
     assert saved_cib.read() == []
     for damaged in ("[", "[{}]", "null"):
@@ -316,7 +318,7 @@ def test_a_boot_fails_while_an_interface_is_missing(
     wanted, bring = services("10.0.1.4"), Mock(return_value=brought)
     monkeypatch.setattr(saved_cib, "read", lambda: wanted)
     monkeypatch.setattr(Netlink, "links", lambda self: [Mock(mac=wanted[0]["mac_address"] if is_here else None)])
-    monkeypatch.setattr(attach, "bring", bring)
+    monkeypatch.setattr(attach, "attach_and_wait", bring)
     assert (attach.main(), bring.call_count) == (code, not is_here)
     assert all([type(each) for each in call.args] == [dict, Deadline, Log] for call in bring.call_args_list)
     assert all(call.args[1].at - call.args[1].began > attach.LINK_SECONDS for call in bring.call_args_list)

@@ -26,11 +26,11 @@ def lately() -> object:
     return known and known.recent_limits(time.monotonic())
 
 
-# The module whose FILE it is, who reads it, and a sound one.
+# The module that owns the file, a reader, and valid content.
 THROTTLED = b'{"at": 9.5, "links": {"2": {"pps": 7}}, "totals": {"pps": 7}, "reached": {"pps": [9.5]}}'
 FILES: dict[str, tuple[Any, Callable[[], object], bytes]] = {
     "api errors": (api_errors, lambda: [api_errors.read(), api_errors.count("other")], b"Unavailable 7\nother 1\n"),
-    "failed starts": (failed_starts, lambda: failed_starts.begin("eni-1"), b"3 995\n"),
+    "failed starts": (failed_starts, lambda: failed_starts.record_start("eni-1"), b"3 995\n"),
     "findings": (findings, lambda: findings.worst_first("eni-1"), b"the source/dest check is on\n"),
     "lock": (lock, lambda: lock.last_action("eni-1"), b"start"),
     "moves": (moves, lambda: moves.record({"seconds": 1.5}), b'{"number": 7, "seconds": 1.5}\n'),
@@ -40,7 +40,7 @@ FILES: dict[str, tuple[Any, Callable[[], object], bytes]] = {
         lambda: data_path.DataPath(None, "eni-1").repair_warnings(),
         b"990 995 999\nnft 12\nrule 100",
     ),
-    "heartbeat": (heartbeat, lambda: heartbeat.read_beat(heartbeat.FILE), b"0999.900 0 1 -\n"),
+    "heartbeat": (heartbeat, lambda: heartbeat.read_beat(heartbeat.HEARTBEAT_FILE), b"0999.900 0 1 -\n"),
 }
 
 
@@ -50,7 +50,8 @@ def test_a_file_is_read_or_ignored(name: str, tmp_path: Path, data: Any) -> None
     module, read, sound = FILES[name]
     (tmp_path / "file").write_bytes(data.draw(broken(sound)))
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(module, "FILE", str(tmp_path / "file"))
+        [constant] = [each for each in vars(module) if each.endswith("_FILE")]
+        patch.setattr(module, constant, str(tmp_path / "file"))
         read()
 
 
@@ -58,5 +59,5 @@ def test_a_file_is_read_or_ignored(name: str, tmp_path: Path, data: Any) -> None
 def test_a_mark_is_a_time_or_refused(tmp_path: Path, text: bytes) -> None:
     (tmp_path / "mark").write_bytes(text)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(markers, "MARK", str(tmp_path / "mark"))
-        assert isinstance(outcome(ValueError, markers.marked), (float, ValueError))
+        patch.setattr(markers, "START_TIME_FILE", str(tmp_path / "mark"))
+        assert isinstance(outcome(ValueError, markers.read_start_time), (float, ValueError))

@@ -174,7 +174,7 @@ def test_who_doubts_does_not_believe_that_a_stranger_has_it(
 def test_without_the_right_to_mark_a_host_waits(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     """A role that an earlier release has made may write the claims' tag alone."""
     ec2 = StaleEc2(time, 5)
-    ec2.denied = {claim_tags.MARK}
+    ec2.denied = {claim_tags.MARK_TAG_KEY}
     time.sleep(60)
     serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
     serving.claim(30)
@@ -284,7 +284,7 @@ def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.Monk
 
     monkeypatch.setattr(ec2, "ask", ask)
     Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
-    until = int(ec2.state["tags"][claim_tags.TAG].split()[1])
+    until = int(ec2.state["tags"][claim_tags.CLAIM_TAG_KEY].split()[1])
     assert abs(until - (time.time() + 300 + 30)) < 1
 
 
@@ -293,7 +293,14 @@ def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.Monk
 
 @pytest.mark.parametrize(
     "action",
-    ["AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", claim_tags.TAG, claim_tags.MARK],
+    [
+        "AssociateAddress",
+        "DisassociateAddress",
+        "ReplaceRoute",
+        "CreateRoute",
+        claim_tags.CLAIM_TAG_KEY,
+        claim_tags.MARK_TAG_KEY,
+    ],
 )
 def test_each_right_that_is_missing_is_named(time: VirtualClock, action: str) -> None:
     ec2: Any = StaleEc2(time, 0)
@@ -420,7 +427,7 @@ def test_a_move_to_the_host_that_serves_already_is_done(
     for module, name, stand_in in (
         (migrate, "Lock", lambda *_unused: contextlib.nullcontext()),
         (migrate, "_record_success", ended.append),
-        (migrate, "_want_no_more", lambda *_unused: None),
+        (migrate, "_withdraw_request", lambda *_unused: None),
         (migrate.netconfig, "read_view", lambda _config: SimpleNamespace(link=1)),
         (migrate.netconfig, "faults", lambda *_unused: []),
         (migrate.netconfig, "tear_down", lambda _config: None),

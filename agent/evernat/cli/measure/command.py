@@ -42,10 +42,10 @@ USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--o
   Run the command on the active node. Without --interrupt it only checks whether EC2 would allow the move.
   In multi-AZ it measures each egress IP that is active on this node, or only the named one.
 """
-RUNS, RUNS_MAX = 10, 100  # for the option --runs
-PAUSE = 2.0  # seconds of working NAT between two runs
+DEFAULT_RUNS, MAX_RUNS = 10, 100  # for the option --runs
+PAUSE_SECONDS = 2.0  # seconds of working NAT between two runs
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)  # SIGHUP: the SSH connection was lost
-MAINTENANCE = ["crm_attribute", "--type", "crm_config", "--name", "maintenance-mode"]
+MAINTENANCE_COMMAND = ["crm_attribute", "--type", "crm_config", "--name", "maintenance-mode"]
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -53,7 +53,7 @@ def main(arguments: Sequence[str]) -> int:
         return usage.help_or_problem(arguments, USAGE)
     try:
         options = _options(arguments)
-        measurements = _open(options["service"])
+        measurements = _build_measurements(options["service"])
         for measurement in measurements:
             measurement.dry_run()
         if not options["interrupt"]:
@@ -93,7 +93,7 @@ def _save(result: Mapping[str, Any], path: str) -> int:
 
 
 def _options(arguments: Sequence[str]) -> dict[str, Any]:
-    options: dict[str, Any] = {"runs": RUNS, "interrupt": False, "out": "", "service": ""}
+    options: dict[str, Any] = {"runs": DEFAULT_RUNS, "interrupt": False, "out": "", "service": ""}
     left = parsers.words(arguments)
     while left:
         name = left.pop(0)
@@ -103,8 +103,8 @@ def _options(arguments: Sequence[str]) -> dict[str, Any]:
             options[name[2:]] = left.pop(0)
         elif name == "--runs" and left:
             runs = parsers.number(left.pop(0))
-            if runs is None or not 1 <= runs <= RUNS_MAX:
-                raise Refused(f"--runs takes a number from 1 to {RUNS_MAX}")
+            if runs is None or not 1 <= runs <= MAX_RUNS:
+                raise Refused(f"--runs takes a number from 1 to {MAX_RUNS}")
             options["runs"] = runs
         else:
             raise Refused(f"unknown option {name!r}\n{USAGE}")
@@ -114,7 +114,7 @@ def _options(arguments: Sequence[str]) -> dict[str, Any]:
     return options
 
 
-def _open(service: str) -> list[Measurement]:
+def _build_measurements(service: str) -> list[Measurement]:
     """Return a measurement for each selected service. Raises Refused unless the cluster is healthy."""
     if os.geteuid() != 0:
         raise Refused("this needs root")
@@ -164,7 +164,7 @@ def _measure(found: Sequence[Measurement], runs: int) -> list[list[dict[str, flo
                 each.bring_back()
                 name = f" of {each.name}" if each.name else ""
                 sys.stderr.write(f"run {number} of {runs}{name}: {_line(done[-1])}\n")
-                time.sleep(PAUSE)
+                time.sleep(PAUSE_SECONDS)
     except KeyboardInterrupt:
         raise Refused(f"interrupted after {len(measured[-1])} runs; everything was restored") from None
     finally:
@@ -195,7 +195,7 @@ def _interrupt(number: int, frame: Any) -> None:
 
 
 def _set_maintenance(*change: str) -> None:
-    done = run([*MAINTENANCE, *change], 30.0)
+    done = run([*MAINTENANCE_COMMAND, *change], 30.0)
     if done.returncode != 0:
         raise Refused(f"Pacemaker's maintenance mode could not be changed: {one_line(done.stderr)}")
 

@@ -20,12 +20,12 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
 
 
-OFF_SECONDS, ON_SECONDS = 20.0, 120.0  # timeouts for traffic to stop and to resume
-PACKET_SECONDS = 0.1  # timeout for a test connection to EC2
+TRAFFIC_STOP_SECONDS, TRAFFIC_RESUME_SECONDS = 20.0, 120.0  # timeouts for traffic to stop and to resume
+CONNECT_SECONDS = 0.1  # timeout for a test connection to EC2
 RESTORE_SECONDS = 120.0  # how long to retry EC2 errors while restoring the Elastic IP
 RETRY_SECONDS = 1.0  # between those retries
 # The timed steps of one run, each with its label in the report.
-STEPS = {
+STEP_DESCRIPTIONS = {
     "call": "duration of the AssociateAddress call",
     "off": "from EC2's response until packets stop",
     "on": "from EC2's response until packets flow again",
@@ -36,7 +36,7 @@ STEPS = {
 class Measurement:
     """The measurement of one Elastic IP that is active on this node. Methods raise ApiError or Refused."""
 
-    steps = STEPS
+    steps = STEP_DESCRIPTIONS
 
     def __init__(
         self,
@@ -71,14 +71,14 @@ class Measurement:
             self.client.ec2.dry_run(call, CALL_SECONDS)
 
     def move_off_and_on(self) -> dict[str, float]:
-        """Perform one run, and return the seconds for each of STEPS."""
+        """Perform one run, and return the seconds for each of STEP_DESCRIPTIONS."""
         settings = self.settings
         self.client.disassociate(self._association(), CALL_SECONDS)
-        off = self._until(False, OFF_SECONDS)
+        off = self._until(False, TRAFFIC_STOP_SECONDS)
         called = self._now()
         self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
         call = self._now() - called
-        on = self._until(True, ON_SECONDS)
+        on = self._until(True, TRAFFIC_RESUME_SECONDS)
         called = self._now()
         self._put_routes()
         route = (self._now() - called) / len(settings.route_tables) if settings.route_tables else 0.0
@@ -133,7 +133,7 @@ class Measurement:
         settings = self.settings
         server = address_of(ec2_endpoint(settings.endpoint, settings.region))
         try:
-            socket.create_connection(server, PACKET_SECONDS, (str(settings.private_ip), 0)).close()
+            socket.create_connection(server, CONNECT_SECONDS, (str(settings.private_ip), 0)).close()
         except OSError:
             return False
         return True

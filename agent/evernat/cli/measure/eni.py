@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 STEP_SECONDS = 120.0  # timeout for each step
 # The timed steps of one run, each with its label in the report.
-STEPS = {
+STEP_DESCRIPTIONS = {
     "call": "duration of the AttachNetworkInterface call",
     "detach": "from EC2's response until the ENI is available",
     "attach": "from EC2's response until it is attached",
@@ -32,7 +32,7 @@ class Measurement:
     """The measurement of the floating ENI on this node, in EC2 and in the kernel. Methods raise ApiError."""
 
     what = "detach and attach the floating ENI"  # describes the measurement in messages
-    steps = STEPS
+    steps = STEP_DESCRIPTIONS
 
     def __init__(self, name: str, settings: Settings) -> None:
         metadata = Metadata()
@@ -57,7 +57,7 @@ class Measurement:
         ec2.check_permitted(lambda: self.client.may_attach(interface_id, self.instance_id, self.index, CALL_SECONDS))
 
     def move_off_and_on(self) -> dict[str, float]:
-        """Perform one run, and return the seconds for each of STEPS."""
+        """Perform one run, and return the seconds for each of STEP_DESCRIPTIONS."""
         interface_id = self.settings.interface_id
         held = self.client.describe(interface_id, CALL_SECONDS).held
         if held is None:

@@ -15,10 +15,10 @@ if TYPE_CHECKING:
 
 
 # Error text for an Elastic IP that is associated outside the cluster.
-STRANGER = "it was moved to an address outside this cluster"
+OUTSIDE_CLUSTER_MESSAGE = "it was moved to an address outside this cluster"
 # Results of next_step(): already associated here, take it over, read it again, lost the race.
 # The values appear in the debug log as the field `step`.
-HERE, TAKE, REREAD, LOST = "here", "take", "read again", "lost"
+ALREADY_HERE, TAKE_OVER, REREAD, LOST_RACE = "here", "take", "read again", "lost"
 
 
 class Association:
@@ -69,10 +69,10 @@ def next_step(seen: Association, is_here: bool, first_id: str | None, reads: int
     reads: consecutive reads that showed this association. A single read may be stale and show an earlier holder.
     """
     if is_here:
-        return HERE
+        return ALREADY_HERE
     if first_id is None or seen.association_id in ("", first_id):
-        return TAKE
-    return REREAD if reads < 2 else LOST
+        return TAKE_OVER
+    return REREAD if reads < 2 else LOST_RACE
 
 
 def associate(allocation_id: str, interface_id: str, private_ip: str, from_other: bool = False) -> Mapping[str, str]:

@@ -19,15 +19,15 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 
-TAG = "evernat:serves"  # key of the claim tag
-MARK = "evernat:asked"  # a separate key, so that marks and claims do not overwrite each other
+CLAIM_TAG_KEY = "evernat:serves"  # key of the claim tag
+MARK_TAG_KEY = "evernat:asked"  # a separate key, so that marks and claims do not overwrite each other
 MAX_CLAIM_SECONDS = 120  # an expiry further ahead comes from a wrong clock and is ignored
 MARK_VALID_SECONDS = 15.0  # the start action trusts a response that has this node's mark up to this age
 
 
 def write(allocation_id: str, instance_id: str, until: float) -> Mapping[str, str]:
     """Build the call that writes a claim. `until` is its expiry in epoch seconds by EC2's clock; 0 releases it."""
-    return _tag(allocation_id, TAG, f"{instance_id} {until:.0f}")
+    return _tag(allocation_id, CLAIM_TAG_KEY, f"{instance_id} {until:.0f}")
 
 
 def seconds_left(claim: str, own_id: str, now: float) -> float:
@@ -41,7 +41,7 @@ def seconds_left(claim: str, own_id: str, now: float) -> float:
 
 def mark(allocation_id: str, own_id: str, now: float) -> Mapping[str, str]:
     """Build the call that writes a mark. `now` is in epoch seconds by the local clock."""
-    return _tag(allocation_id, MARK, f"{own_id} {int(now * 1000)}")
+    return _tag(allocation_id, MARK_TAG_KEY, f"{own_id} {int(now * 1000)}")
 
 
 def age(mark: str, own_id: str, now: float) -> float | None:

@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
 
 
-FILE = "/run/evernat-{}.moved"  # one per Elastic IP; holds the name of the source node
-STOPPED_SECONDS = 10.0  # by then Pacemaker has long recorded the stop on the source node
+SOURCE_NODE_FILE = "/run/evernat-{}.moved"  # one per Elastic IP; holds the name of the source node
+CLEANUP_DELAY_SECONDS = 10.0  # by then Pacemaker has long recorded the stop on the source node
 # Matches only if a successful stop followed; until then the switchover is still in progress.
 MIGRATE_TO_XPATH = (
     "//node_state[@uname='{host}']//lrm_resource[@id='{resource}']/lrm_rsc_op[@operation='migrate_to']"
@@ -31,19 +31,19 @@ def record_switchover(call: Call) -> None:
     """Record the source node of a switchover for `clear`. If /run is full, the cleanup is skipped."""
     source = call.environ.get("OCF_RESKEY_CRM_meta_migrate_source")
     if source:
-        with contextlib.suppress(OSError), open(FILE.format(call.settings.service_id), "w") as file:
+        with contextlib.suppress(OSError), open(SOURCE_NODE_FILE.format(call.settings.service_id), "w") as file:
             file.write(source)
 
 
 def clear(call: Call) -> None:
-    """Refresh the source node's resource history, once, STOPPED_SECONDS after a switchover.
+    """Refresh the source node's resource history, once, CLEANUP_DELAY_SECONDS after a switchover.
 
     The refresh makes Pacemaker probe the resource on that node again. Editing the history with `cibadmin` instead would
     trigger a DC election, which would delay a failover.
     """
-    path = FILE.format(call.settings.service_id)
+    path = SOURCE_NODE_FILE.format(call.settings.service_id)
     try:
-        if time.time() - os.stat(path).st_mtime < STOPPED_SECONDS:
+        if time.time() - os.stat(path).st_mtime < CLEANUP_DELAY_SECONDS:
             return
         with open(path) as file:
             source = file.read()
@@ -60,6 +60,6 @@ def clear(call: Call) -> None:
         return commands.end(commands.begin(argv), call.deadline.part(commands.ATTRD_SECONDS))[0]
 
     code = run(query) or run(refresh)
-    if code not in (0, commands.NONE_THERE):
+    if code not in (0, commands.NO_MATCH_EXIT_CODE):
         why = f"a Pacemaker command exited with {code}, so the switchover from {source} stays in the CIB"
         call.log("warning", action=call.action, reason=why)

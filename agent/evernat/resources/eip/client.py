@@ -13,7 +13,7 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
 
-from _evernat_core.api import ApiError, CallTime, MonotonicClock, ask_again, backoff
+from _evernat_core.api import AdaptiveTimeout, ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import responses
 from evernat.resources.eip import claim_tags
 from evernat.resources.eip.association import Association, associate, default_route
@@ -27,14 +27,14 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-NO_ROUTE = "no route defined"  # part of EC2's error message for replacing a missing route
+NO_ROUTE_MESSAGE = "no route defined"  # part of EC2's error message for replacing a missing route
 PREFETCH_SECONDS = CALL_SECONDS = 3.0  # request timeouts
 MAX_SKEW_SECONDS = 2.0  # tolerated clock error in a claim's expiry; EC2's time is known after its first response
 MILLISECOND = 0.001
 # Pause between polls for a mark: the minimum in seconds, and the share of the time waited so far.
-FIRST_PAUSE, PAUSE_SHARE = 0.2, 0.2
-TRY_SECONDS = 1.5  # initial timeout for one attempt at an idempotent call
-SOONEST, LATEST = 0.05, 0.7  # backoff range in seconds; short, because NAT may be down
+MIN_PAUSE_SECONDS, PAUSE_FRACTION = 0.2, 0.2
+ATTEMPT_SECONDS = 1.5  # initial timeout for one attempt at an idempotent call
+MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 0.7  # backoff range in seconds; short, because NAT may be down
 EAGER_TRIES = 8  # retries of a claim with the minimum backoff, since the peer may be about to read it
 
 
@@ -44,7 +44,7 @@ def retry_delay(times: int, rng: random.Random) -> float:
     EC2 throttles with a token bucket per account and action, refilled by a few tokens a second. Two nodes that retry
     the same action make about four calls a second.
     """
-    return backoff(times, rng, SOONEST, LATEST)
+    return backoff(times, rng, MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS)
 
 
 def eager_retry_delay(times: int, rng: random.Random) -> float:
@@ -55,12 +55,12 @@ def eager_retry_delay(times: int, rng: random.Random) -> float:
 class Client:
     """A connection to EC2 for one Elastic IP. Not thread-safe."""
 
-    def __init__(self, ec2: Ec2, allocation_id: str, call_time: CallTime | None = None) -> None:
+    def __init__(self, ec2: Ec2, allocation_id: str, call_time: AdaptiveTimeout | None = None) -> None:
         """Wrap an EC2 client. `call_time` carries over the adaptive timeout of an earlier connection."""
         self.ec2 = ec2
         self.allocation_id = allocation_id
         self._prefetch: Prefetch[Association] | None = None
-        self._call_time = call_time or CallTime(TRY_SECONDS)
+        self._call_time = call_time or AdaptiveTimeout(ATTEMPT_SECONDS)
         self._random = random.Random()
 
     def prefetch_description(self) -> None:
@@ -89,7 +89,7 @@ class Client:
             if age is not None and age < MILLISECOND:  # our mark, or a newer one by another local process
                 return seen
             waited = time.monotonic() - began
-            until_next = max(FIRST_PAUSE, waited * PAUSE_SHARE)
+            until_next = max(MIN_PAUSE_SECONDS, waited * PAUSE_FRACTION)
             if waited + until_next >= timeout:
                 raise ApiError("Timeout", f"for {timeout:.0f} s, EC2 returned only stale data")
             time.sleep(until_next)
@@ -102,7 +102,7 @@ class Client:
     ) -> Result:
         """Retry an idempotent call until EC2 responds or time runs out. `call` receives the timeout of one attempt."""
         until = time.monotonic() + timeout
-        return ask_again(
+        return retry_api_call(
             lambda: self._try(call, until - time.monotonic()),
             MonotonicClock(),
             until,
@@ -160,7 +160,7 @@ class Client:
         try:
             self.ec2.ask(default_route("ReplaceRoute", table, interface_id), timeout)
         except ApiError as error:
-            if NO_ROUTE not in error.message.lower() or not managed.may_create_routes():
+            if NO_ROUTE_MESSAGE not in error.message.lower() or not managed.may_create_routes():
                 raise
             self.ec2.ask(default_route("CreateRoute", table, interface_id), end - time.monotonic())
 
@@ -197,6 +197,6 @@ def _association(item: Element) -> Association:
         text("networkInterfaceId"),
         text("privateIpAddress"),
         text("instanceId"),
-        tags.get(claim_tags.TAG, ""),
-        tags.get(claim_tags.MARK, ""),
+        tags.get(claim_tags.CLAIM_TAG_KEY, ""),
+        tags.get(claim_tags.MARK_TAG_KEY, ""),
     )

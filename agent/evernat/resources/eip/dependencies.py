@@ -13,7 +13,7 @@ from evernat.resources import dependencies as common_dependencies
 from evernat.resources.eip.client import Client
 
 if TYPE_CHECKING:
-    from _evernat_core.api import CallTime
+    from _evernat_core.api import AdaptiveTimeout
     from evernat.resources.eip.settings import Settings
 
 
@@ -30,6 +30,6 @@ class Dependencies(common_dependencies.Dependencies):
         self.ask_conntrackd = lambda options: conntrackd.run_in_background(options, settings.link)
 
 
-def connect(region: str, endpoint: str | None, allocation_id: str, call_time: CallTime | None = None) -> Client:
+def connect(region: str, endpoint: str | None, allocation_id: str, call_time: AdaptiveTimeout | None = None) -> Client:
     """Create a client with its own connection, as each thread needs. See `Client` for `call_time`."""
     return Client(session.ec2_client(region, endpoint, is_urgent=True), allocation_id, call_time)

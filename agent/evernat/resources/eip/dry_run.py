@@ -10,7 +10,7 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
-from _evernat_core.api import DENIED, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.resources.eip import claim_tags
 from evernat.resources.eip.association import associate, default_route
 from evernat.state import managed
@@ -22,8 +22,8 @@ if TYPE_CHECKING:
     from evernat.resources.eip.association import Association
 
 # A failover works without this action, so the watcher reports its denial separately, with the text below.
-TAGS = "CreateTags"
-NO_TAGS = "in a network partition, a node may detect late or never that its peer is active"
+TAG_ACTION = "CreateTags"
+TAGS_DENIED_WARNING = "in a network partition, a node may detect late or never that its peer is active"
 
 
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:
@@ -58,7 +58,7 @@ def refused(ec2: Ec2, wanted: Sequence[Mapping[str, str]], timeout: float) -> di
 
 def format_refusals(errors: Mapping[str, ApiError]) -> str:
     """Format the errors as one message. Missing IAM permissions share a cause and are grouped."""
-    denied = {name: error for name, error in errors.items() if error.code == DENIED}
+    denied = {name: error for name, error in errors.items() if error.code == UNAUTHORIZED_CODE}
     permissions = f"its role may not call {', '.join(denied)}: {next(iter(denied.values())).message}" if denied else ""
     others = (f"EC2 would refuse {name}: {error}" for name, error in errors.items() if name not in denied)
     return "; ".join(filter(None, (permissions, *others)))

@@ -32,10 +32,10 @@ if TYPE_CHECKING:
     from evernat.util.deadline import Deadline
 
 # Minimum wait between EC2's response and the stop on the source node. No API reports when a change takes effect.
-EFFECT_SECONDS = 3.0
-EFFECT_VPC_SECONDS = 15.0  # the minimum with a VPC endpoint for EC2, which cannot confirm the internet path
-EFFECT_MAX_SECONDS = 30.0
-RESERVE_SECONDS = EFFECT_MAX_SECONDS + 10.0  # kept from the action's timeout for that wait or a rollback
+MIN_PROPAGATION_SECONDS = 3.0
+VPC_PROPAGATION_SECONDS = 15.0  # the minimum with a VPC endpoint for EC2, which cannot confirm the internet path
+MAX_PROPAGATION_SECONDS = 30.0
+RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + 10.0  # kept from the action's timeout for that wait or a rollback
 CONNECT_SECONDS = 0.5  # timeout of the test connection that shows whether the change has taken effect
 POLL_INTERVAL = 0.1  # seconds between test connections
 LOCK_SECONDS = 5.0  # the longest wait for another action on this resource
@@ -80,7 +80,7 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
             mirror.disable(settings.mark)
         except (ApiError, netconfig.HostError, ReplicaError, Failure) as error:
             netconfig.tear_down(config)
-            _want_no_more(call, deps)
+            _withdraw_request(call, deps)
             raise Failure(str(error)) from error
         _record_success(call)
     seconds = deps.clock.now() - began
@@ -132,7 +132,7 @@ def _record_success(call: Call) -> None:
     cleanup.record_switchover(call)
 
 
-def _want_no_more(call: Call, deps: Dependencies) -> None:
+def _withdraw_request(call: Call, deps: Dependencies) -> None:
     """Withdraw this node's move request, or Pacemaker would stop the service on the source and start it here."""
     name = call.environ.get("OCF_RESOURCE_INSTANCE", "").replace("eip", WANTED, 1)
     deps.attrd(["--name", name, "--delete"], call.deadline)
@@ -148,7 +148,7 @@ def _wait_for_effect(settings: Settings, deadline: Deadline) -> float:
     The only available test is a TCP connection to EC2 from the private address behind the Elastic IP.
     """
     name, port = address_of(ec2_endpoint(settings.endpoint, settings.region))
-    until, began = deadline.part(EFFECT_MAX_SECONDS), time.monotonic()
+    until, began = deadline.part(MAX_PROPAGATION_SECONDS), time.monotonic()
     minimum: float | None = None  # seconds to wait; set while connections succeed
     while until.left() > 0 and (minimum is None or time.monotonic() - began < minimum):
         try:
@@ -162,4 +162,4 @@ def _wait_for_effect(settings: Settings, deadline: Deadline) -> float:
 
 def _seconds_for_effect(endpoint: str) -> float:
     """Return the minimum wait for an EC2 endpoint with this IP address."""
-    return EFFECT_VPC_SECONDS if is_vpc_address(endpoint) else EFFECT_SECONDS
+    return VPC_PROPAGATION_SECONDS if is_vpc_address(endpoint) else MIN_PROPAGATION_SECONDS

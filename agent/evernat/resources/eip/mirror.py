@@ -12,22 +12,22 @@ from __future__ import annotations
 import contextlib
 import os
 
-from evernat.kernel.data_path import FAST_PATH
+from evernat.kernel.data_path import FAST_PATH_RULES_FILE
 from evernat.pacemaker.ocf import Failure
 from evernat.util.process import run
 
-MOVE_SECONDS = 200  # mirroring expires if it is never disabled; longer than the migration timeout
+EXPIRY_SECONDS = 200  # mirroring expires if it is never disabled; longer than the migration timeout
 NFT_SECONDS = 5.0  # timeout for the `nft` command
 ROUTE_CACHE_FLUSH = "/proc/sys/net/ipv4/route/flush"  # forces a new route lookup, also for offloaded connections
 
 
 def enable(mark: int) -> None:
     """Start copying every packet with this mark to the peer. Raise Failure on an error."""
-    problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {MOVE_SECONDS}s }}")
+    problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {EXPIRY_SECONDS}s }}")
     if problem:
         raise Failure(f"could not mirror client traffic to the peer: {problem}")
-    if os.path.exists(FAST_PATH):
-        _nft(f"add element ip evernat_fast moving {{ {mark} timeout {MOVE_SECONDS}s }}")
+    if os.path.exists(FAST_PATH_RULES_FILE):
+        _nft(f"add element ip evernat_fast moving {{ {mark} timeout {EXPIRY_SECONDS}s }}")
         with contextlib.suppress(OSError), open(ROUTE_CACHE_FLUSH, "w") as file:
             file.write("1")
 
@@ -35,7 +35,7 @@ def enable(mark: int) -> None:
 def disable(mark: int) -> None:
     """Stop mirroring and resume the fast path. Both nodes call this at the end of a switchover."""
     _nft(f"flush set ip evernat moving_{mark}")
-    if os.path.exists(FAST_PATH):
+    if os.path.exists(FAST_PATH_RULES_FILE):
         _nft(f"delete element ip evernat_fast moving {{ {mark} }}")
 
 

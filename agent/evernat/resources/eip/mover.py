@@ -16,13 +16,13 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
 
-from _evernat_core.api import DENIED, ApiError, CallTime, ask_again
+from _evernat_core.api import UNAUTHORIZED_CODE, AdaptiveTimeout, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.kernel import netconfig
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import HERE, LOST, REREAD, STRANGER, next_step
-from evernat.resources.eip.client import LATEST, retry_delay
+from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, OUTSIDE_CLUSTER_MESSAGE, REREAD, next_step
+from evernat.resources.eip.client import MAX_BACKOFF_SECONDS, retry_delay
 from evernat.resources.mover import Mover, retry_refused
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 Result = TypeVar("Result")
 
 CALL_SECONDS = 3.0  # initial timeout of one EC2 call
-OWN_ID_SECONDS = 20.0  # timeout for reading the instance ID
+INSTANCE_ID_SECONDS = 20.0  # timeout for reading the instance ID
 LINK_SECONDS = 5.0  # short, because the ENI is attached at boot
 REREAD_INTERVAL = 0.2  # seconds before a possibly stale read is repeated
 READ_VALID_SECONDS = 5.0  # a disassociation must follow its read within this time; the peer may claim meanwhile
@@ -48,10 +48,10 @@ ROUTE_SECONDS = 5.0  # a throttled route write is retried for this long without 
 FRESH_READ_SECONDS = 15.0  # the longest wait for EC2's reads to catch up
 
 # Transient EC2 errors during this start: none, some, or some that were followed by a consistent read.
-NONE, NEW, KNOWN = "", "new", "known"
+NO_ERRORS, NEW_ERRORS, SETTLED_ERRORS = "", "new", "known"
 
 
-class Moved:
+class EipOutcome:
     """The Outcome of an Elastic IP move. `seen` is the association before any change."""
 
     forced = False
@@ -75,20 +75,20 @@ class EipMover(Mover):
         self._held_at = 0.0
         self._seconds: dict[str, float] = {}
         self._random = random.Random()
-        self._call_time = CallTime(CALL_SECONDS)
-        self._api_errors = NONE
+        self._call_time = AdaptiveTimeout(CALL_SECONDS)
+        self._api_errors = NO_ERRORS
 
     def is_ours(self) -> bool:
         """Return False, so that `take` always runs: it begins by reading the association from EC2."""
         return False
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
-        self._find_own_id(until.part(OWN_ID_SECONDS))
+        self._find_own_id(until.part(INSTANCE_ID_SECONDS))
         seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._deps.clock)
         began = self._now()
         self._put_routes(until)
         self._seconds["routes"] = self._now() - began
-        return Moved(seen, self.instance_id, self._seconds)
+        return EipOutcome(seen, self.instance_id, self._seconds)
 
     def take_planned(self, until: Deadline) -> Outcome:
         """Take over from a cooperating active peer in one call, so that the Elastic IP is never unassociated.
@@ -99,13 +99,13 @@ class EipMover(Mover):
         client, settings = self._deps.elastic_ip, self._settings
         seen = self._retry("describe", until, lambda _unused: self._read_consistent(until))
         if self._is_foreign(seen):
-            raise Failure(f"{seen}: {STRANGER}")
+            raise Failure(f"{seen}: {OUTSIDE_CLUSTER_MESSAGE}")
         self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
         take = partial(client.associate, settings.interface_id, settings.private_ip, from_other=True)
         self._retry("associate", until, take)
         self._held_at = self._now()
         self._put_routes(until)
-        return Moved(seen, self.instance_id, self._seconds)
+        return EipOutcome(seen, self.instance_id, self._seconds)
 
     def wait_until_here(self, until: Deadline) -> bool:
         return netconfig.wait_for_link(self._settings.mac_address, until.part(LINK_SECONDS)) is not None
@@ -129,12 +129,12 @@ class EipMover(Mover):
                 is_here = seen.leads_to(self._settings.interface_id, self._settings.private_ip)
                 step = next_step(seen, is_here, first.association_id if first is not seen else None, reads)
                 self._log("debug", step=step, seen=str(seen))
-                if step == LOST:
+                if step == LOST_RACE:
                     raise MoveError(f"lost the race: {seen}", "LostRace")
                 if step == REREAD:
                     self._pause(REREAD_INTERVAL, until, "a second read of the association")
                     continue
-                if step != HERE:
+                if step != ALREADY_HERE:
                     self._take(seen, fenced, until)
                 self._held_at = self._now()
                 return first
@@ -151,14 +151,14 @@ class EipMover(Mover):
 
         The same errors may have delayed the peer's claim until now.
         """
-        if self._api_errors != NEW:
+        if self._api_errors != NEW_ERRORS:
             seen = self._timed("describe", until, self._deps.elastic_ip.describe)
             if not is_first or (
                 self._max_staleness(seen) <= claim_tags.MARK_VALID_SECONDS and not self._is_claimed(seen)
             ):
                 return seen
         fresh = self._retry("describe", until, lambda _unused: self._read_consistent(until))
-        self._api_errors = KNOWN if self._api_errors else NONE
+        self._api_errors = SETTLED_ERRORS if self._api_errors else NO_ERRORS
         return fresh
 
     def _take(self, seen: Association, fenced: bool, until: Deadline) -> None:
@@ -181,20 +181,20 @@ class EipMover(Mover):
         """
 
         def check() -> None:
-            why = STRANGER if self._is_foreign(seen) else "" if fenced else self._reason_to_yield(seen)
+            why = OUTSIDE_CLUSTER_MESSAGE if self._is_foreign(seen) else "" if fenced else self._reason_to_yield(seen)
             if why:
                 raise MoveError(f"{seen}: {why}", "HolderAlive")
             self._log("notice", step="disassociate", association=seen.association_id, previous=seen.instance_id or None)
 
         end = partial(self._deps.elastic_ip.disassociate, seen.association_id)
-        busy_for = READ_VALID_SECONDS if fenced or self._api_errors == KNOWN else 0.0
+        busy_for = READ_VALID_SECONDS if fenced or self._api_errors == SETTLED_ERRORS else 0.0
         try:
             self._retry("disassociate", until, end, busy_for, check)
         except ApiError as error:
             # The association may be gone already. The next call decides: it fails if the address is in use.
-            if not (error.lost or error.stale or error.code == DENIED):
+            if not (error.lost or error.stale or error.code == UNAUTHORIZED_CODE):
                 raise
-            return error if error.code == DENIED else None
+            return error if error.code == UNAUTHORIZED_CODE else None
         return None
 
     def _reason_to_yield(self, seen: Association) -> str:
@@ -225,11 +225,11 @@ class EipMover(Mover):
         try:
             return client.describe_consistent(self.instance_id, min(FRESH_READ_SECONDS, until.left()))
         except ApiError as error:
-            if error.code != DENIED:
+            if error.code != UNAUTHORIZED_CODE:
                 raise
             self._log(
                 "warning",
-                reason=f"EC2 reads may be stale, because this node may not write {claim_tags.MARK}: {error}",
+                reason=f"EC2 reads may be stale, because this node may not write {claim_tags.MARK_TAG_KEY}: {error}",
             )
             return client.describe(min(CALL_SECONDS, until.left()))
 
@@ -270,7 +270,7 @@ class EipMover(Mover):
                         "warning", table=table, reason=f"its default route could not be pointed at this node: {error}"
                     )
                     return ""
-                if until.left() <= LATEST:
+                if until.left() <= MAX_BACKOFF_SECONDS:
                     return f"the default route of {table} could not be pointed at this node: {error}"
                 self._deps.clock.sleep(retry_delay(1, self._random))
 
@@ -303,7 +303,7 @@ class EipMover(Mover):
             check()
             return self._timed(phase, until, request)
 
-        return ask_again(
+        return retry_api_call(
             call,
             self._deps.clock,
             self._now() + end.left(),
@@ -318,7 +318,7 @@ class EipMover(Mover):
         except ApiError as error:
             self._call_time.failed(error)
             if error.lost or error.busy:
-                self._api_errors = self._api_errors or NEW
+                self._api_errors = self._api_errors or NEW_ERRORS
             raise
         finally:
             took = self._now() - began

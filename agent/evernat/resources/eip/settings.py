@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from evernat.kernel.netconfig import OwnLink
+from evernat.kernel.netconfig import PermanentLinkConfig
 from evernat.pacemaker.ocf import parameter
 from evernat.resources import settings as common_settings
 from evernat.util import parsers
@@ -73,5 +73,5 @@ class Settings(common_settings.Settings):
     def ip_elsewhere(self) -> str:
         return self.peer_ip
 
-    def link_config(self) -> OwnLink:
-        return OwnLink(*self._link, mark=self.mark, nat_ip=self.public_ip)
+    def link_config(self) -> PermanentLinkConfig:
+        return PermanentLinkConfig(*self._link, mark=self.mark, nat_ip=self.public_ip)

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from evernat.resources.dependencies import Dependencies
     from evernat.resources.eni.settings import Settings
 
-OWN_ID_SECONDS = 20.0  # timeout for reading the instance ID
+INSTANCE_ID_SECONDS = 20.0  # timeout for reading the instance ID
 # Timeout for the network device to appear after the attach; AWS documents no limit. It grows after failed starts
 # (failed_starts.step_timeout).
 LINK_SECONDS = 10.0
@@ -58,7 +58,7 @@ class EniMover(Mover):
         return attachment is not None and attachment.instance_id == own_id and attachment.status != "detaching"
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
-        own_id = self._find_own_id(until.part(OWN_ID_SECONDS))
+        own_id = self._find_own_id(until.part(INSTANCE_ID_SECONDS))
         wanted = Wanted(
             interface_id=self._settings.interface_id,
             instance_id=own_id,

@@ -31,12 +31,12 @@ FIRST_STANDBY_DELAY = 0.3, 0.5  # after this node became the standby
 STANDBY_DELAY = 1.0, 1.2  # on the standby, and on either node while EC2 does not respond
 RECHECK_DELAY = 0.2  # after a scan found a change
 EXPIRY_INTERVALS = 3  # findings are marked as stale after this many intervals without a response from EC2
-RIGHTS = "rights"  # the kind of finding for IAM permissions that a role from an earlier release lacks
+PERMISSIONS_KIND = "rights"  # the kind of finding for IAM permissions that a role from an earlier release lacks
 MIN_DELAY_SECONDS = 10.0  # minimum time between scans, unless `check_interval` is shorter
 ON_DEMAND_SECONDS = 30.0  # minimum time from the previous scan to one that run_now() requests
 
 
-class Record:
+class LatestFindings:
     """The latest findings and the time at which EC2 last confirmed them."""
 
     def __init__(self, interval: float) -> None:
@@ -84,7 +84,7 @@ class DriftCheck:
         self._due = self._begun = 0.0
         self._is_requested = False
         self._background: Background[Outcome] = Background()
-        self._record = Record(interval)
+        self._record = LatestFindings(interval)
         self._kinds: frozenset[str] = frozenset()
         self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
         self._warnings = ("", "", "")
@@ -94,7 +94,7 @@ class DriftCheck:
         now = self._now()
         if here != self._here:
             self._here = here
-            self._record = Record(self._interval)
+            self._record = LatestFindings(self._interval)
             self._kinds = frozenset()
             self._due = now + self._delay(ACTIVE_DELAY if here else FIRST_STANDBY_DELAY)
         outcome = self._background.take(here)
@@ -171,6 +171,6 @@ class DriftCheck:
             if reason and reason not in self._warnings:
                 self._log("warning", action="check", reason=reason)
         self._warnings = warnings
-        for kind, reason in zip((findings.TROUBLE, findings.CLOCK, RIGHTS), warnings):
+        for kind, reason in zip((findings.EC2_ERROR, findings.CLOCK_SKEW, PERMISSIONS_KIND), warnings):
             with contextlib.suppress(OSError):  # the problem is already logged
                 findings.write(self._interface_id, [reason] if reason else [], kind)

@@ -13,12 +13,12 @@ from contextlib import contextmanager
 from functools import partial
 
 from _evernat_core import drift
-from _evernat_core.drift import Expected, Finding, Seen
-from _evernat_core.routes import led_to
+from _evernat_core.drift import Expected, Finding, Observed
+from _evernat_core.routes import default_route_target
 from evernat.kernel.data_path import DataPath
 from evernat.state import managed
 from evernat.watcher.checks import silent_clients
-from evernat.watcher.checks.forwarding import COUNTERS
+from evernat.watcher.checks.forwarding import COUNTERS_PATTERN
 from evernat.watcher.checks.vpc_path import PrimaryInterface, Reader, VpcPath
 from evernat.watcher.modes.select import mode_of
 
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 CHECK_SECONDS = 20.0  # timeout for one scan, including its repairs
 METADATA_SECONDS = 1.0  # timeout for each instance metadata request
-CLOCK_MAX = 60.0  # seconds of clock skew against EC2 above which a warning is reported
+MAX_SKEW_SECONDS = 60.0  # seconds of clock skew against EC2 above which a warning is reported
 
 
 class Outcome:
@@ -148,21 +148,21 @@ class DriftScanner:
         with _reject_malformed():
             attachment = self.read(client, end).attachment_id
         target = "" if self.expected.may_create_routes else "another target"  # selects CreateRoute or ReplaceRoute
-        worst = Seen(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, target))
+        worst = Observed(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, target))
         for repair, _why in drift.calls(drift.compare(self.expected, worst, ""), self._allowed):
             client.dry_run(repair, end - self._now())
         return _clock_warning(client.clock_error)
 
-    def read(self, client: Ec2, end: float) -> Seen:
+    def read(self, client: Ec2, end: float) -> Observed:
         """Read the ENI and the VPC's route tables. `describe_interface_call` explains why filters are used."""
-        from _evernat_core.api import DENIED, ApiError
+        from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 
         item = self._describe(client, end)
         reader = Reader(client, lambda: end - self._now())
         tables = reader.read("DescribeRouteTables", {"vpc-id": [_text(item, "vpcId")]})
         if reader.denied and self.expected.tables:
-            raise ApiError(DENIED, f"this instance's IAM role may not call {reader.denied[0]}")
-        routes = {table["RouteTableId"]: led_to(table.get("Routes") or ()) for table in tables}
+            raise ApiError(UNAUTHORIZED_CODE, f"this instance's IAM role may not call {reader.denied[0]}")
+        routes = {table["RouteTableId"]: default_route_target(table.get("Routes") or ()) for table in tables}
         return _seen(item, routes, self.expected.private_ip, tables)
 
     def _describe(self, client: Ec2, end: float) -> Any:
@@ -191,15 +191,15 @@ def _reject_malformed() -> Iterator[None]:
 
 def _clock_warning(error: float) -> str:
     """Return a warning about clock skew, or "". After EC2 rejects a call for skew, calls are signed with its time."""
-    if abs(error) <= CLOCK_MAX:
+    if abs(error) <= MAX_SKEW_SECONDS:
         return ""
     return f"this host's clock is {abs(error) / 60:.0f} min {'behind' if error > 0 else 'ahead of'} EC2's"
 
 
-def _seen(item: Any, routes: Mapping[str, str], private_ip: str, tables: Sequence[Any]) -> Seen:
+def _seen(item: Any, routes: Mapping[str, str], private_ip: str, tables: Sequence[Any]) -> Observed:
     addresses = item.findall("./{*}privateIpAddressesSet/{*}item")
     address = next((each for each in addresses if _text(each, "privateIpAddress") == private_ip), item)
-    return Seen(
+    return Observed(
         source_dest_check=_text(item, "sourceDestCheck") == "true",
         attachment_id=_text(item, "attachment/{*}attachmentId"),
         instance_id=_text(item, "attachment/{*}instanceId"),
@@ -244,7 +244,7 @@ def build_scanner(settings: Settings) -> DriftScanner:
         return sorted({line.split()[0] for line in path.query("clients") if line.strip()})
 
     def count() -> tuple[int, int] | None:
-        found = COUNTERS.search("".join(path.query("counters")))
+        found = COUNTERS_PATTERN.search("".join(path.query("counters")))
         return (int(found.group(1)), int(found.group(2))) if found else None
 
     def sample_clients() -> list[str]:

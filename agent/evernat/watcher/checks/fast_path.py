@@ -17,7 +17,7 @@ import os
 import time
 
 from evernat.kernel import netlink
-from evernat.kernel.data_path import FAST_PATH
+from evernat.kernel.data_path import FAST_PATH_RULES_FILE
 from evernat.util.background import Background
 
 TYPE_CHECKING = False
@@ -27,21 +27,23 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-GIVEN_UP = "/run/evernat-fast-path.given-up"  # exists while disabled; holds the reason, or is empty during a test
-OTHERS = "/run/evernat-fast-path.others"  # other software's chains, one per line, written by evernat-router
-CHOSEN = "/run/evernat-fast-path.lock"  # locked by the one watcher on this node that runs this check
-COUNTERS = "/proc/net/dev"
-TABLE = "evernat_fast"
+DISABLED_FILE = "/run/evernat-fast-path.given-up"  # exists while disabled; holds the reason, or is empty during a test
+FOREIGN_CHAINS_FILE = (
+    "/run/evernat-fast-path.others"  # other software's chains, one per line, written by evernat-router
+)
+ELECTION_LOCK_FILE = "/run/evernat-fast-path.lock"  # locked by the one watcher on this node that runs this check
+COUNTERS_FILE = "/proc/net/dev"
+NFT_TABLE = "evernat_fast"
 ROUTER_SECONDS = 20.0  # timeout for evernat-router, which needs a few seconds per 100,000 connections
-INTERVAL = 1.0  # seconds between counter samples
+INTERVAL_SECONDS = 1.0  # seconds between counter samples
 WINDOW_SAMPLES = 3  # number of samples that are evaluated together
 MIN_PACKETS = 2  # a window with fewer incoming packets is inconclusive
 RULES_SECONDS = 10.0  # minimum time between checks for other software's rules
 REPAIR_SECONDS = 10.0  # delay before the next sample after the link's tc filters were found missing
-STUCK, FLOWING = 0.25, 0.5  # thresholds for the ratio of bytes sent to bytes received
-QUIET_SECONDS = 60.0  # delay before another test if disabling the fast path did not help
+STALLED_RATIO, FLOWING_RATIO = 0.25, 0.5  # thresholds for the ratio of bytes sent to bytes received
+RETEST_SECONDS = 60.0  # delay before another test if disabling the fast path did not help
 ON, OFF, BROKEN = "on", "off", "broken"  # decisions of StallDetector: enable, disable as a test, keep disabled
-AGAIN = "again"  # argument for evernat-router: act only if other software's rules were added or removed
+RECHECK_ARGUMENT = "again"  # argument for evernat-router: act only if other software's rules were added or removed
 
 
 class FiltersGone(Exception):
@@ -84,15 +86,15 @@ class StallDetector:
             (sample.sent - first.sent) / max(1, sample.received - first.received),
         )
         if self._is_testing:
-            if arrived >= MIN_PACKETS and share >= FLOWING:
+            if arrived >= MIN_PACKETS and share >= FLOWING_RATIO:
                 return self._begin(BROKEN)
             if arrived >= MIN_PACKETS and is_window_full:
-                self._quiet_until = now + QUIET_SECONDS
+                self._quiet_until = now + RETEST_SECONDS
                 return self._begin(ON)
         elif (
             is_window_full
             and arrived - (sample.slow - first.slow) >= MIN_PACKETS
-            and share < STUCK
+            and share < STALLED_RATIO
             and now >= self._quiet_until
         ):
             return self._begin(OFF)
@@ -103,11 +105,11 @@ class StallDetector:
         return action
 
 
-class Choice:
+class Election:
     """Election of one of a node's watchers by file lock. Another one takes over when the winner exits."""
 
     def __init__(self) -> None:
-        self._file = os.open(CHOSEN, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+        self._file = os.open(ELECTION_LOCK_FILE, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
 
     def is_mine(self) -> bool:
         try:
@@ -117,7 +119,7 @@ class Choice:
         return True
 
 
-class Rules:
+class RulesetMonitor:
     """Change detector for the node's nftables ruleset, based on its generation number."""
 
     def __init__(self) -> None:
@@ -161,7 +163,7 @@ class FastPath:
         self._is_chosen = is_chosen
         self._here = False
         self._due = 0.0
-        self._rules = Rules()
+        self._rules = RulesetMonitor()
         self._detector = StallDetector()
         self._background: Background[object] = Background()
 
@@ -171,9 +173,9 @@ class FastPath:
         self._background.take(here)
         if self._background.thread is not None or now < self._due:
             return
-        self._due = now + INTERVAL
+        self._due = now + INTERVAL_SECONDS
         here = self._is_chosen() if self._is_chosen else here
-        if not os.path.exists(FAST_PATH):
+        if not os.path.exists(FAST_PATH_RULES_FILE):
             self._here = False
             return
         if here and not self._here:  # the ENI has a new link, and the flowtable has dropped the old one
@@ -181,7 +183,7 @@ class FastPath:
             self._rules.have_changed(now)
             self._background.begin(here, lambda: self._run_router(""))
         elif here and self._rules.have_changed(now):
-            self._background.begin(here, lambda: self._run_router(AGAIN))
+            self._background.begin(here, lambda: self._run_router(RECHECK_ARGUMENT))
         elif here and not why_off():
             self._check_counters(now)
         self._here = here
@@ -204,20 +206,20 @@ class FastPath:
             self._detector = StallDetector()
             text = "packets of established connections arrived but were not forwarded, so the fast path is off"
             self._log("error", action="fast-path", found=text)
-            with contextlib.suppress(OSError), open(GIVEN_UP, "w") as file:  # the reason is already logged
+            with contextlib.suppress(OSError), open(DISABLED_FILE, "w") as file:  # the reason is already logged
                 file.write(f"{text}\n")
 
 
 def why_off() -> str:
     """Return why the fast path was disabled, or "" if it is enabled or was never configured."""
-    with contextlib.suppress(OSError, ValueError), open(GIVEN_UP) as file:
+    with contextlib.suppress(OSError, ValueError), open(DISABLED_FILE) as file:
         return file.read().strip()
     return ""
 
 
 def yields_to() -> list[str]:
     """Return other software's chains that must see every packet, as arguments for `nft list chain`."""
-    with contextlib.suppress(OSError, ValueError), open(OTHERS) as file:
+    with contextlib.suppress(OSError, ValueError), open(FOREIGN_CHAINS_FILE) as file:
         return file.read().splitlines()
     return []
 
@@ -225,7 +227,7 @@ def yields_to() -> list[str]:
 def read_counters(link: str) -> Sample | None:
     """Read the traffic counters. Return None if the link or the fast path does not exist. Raises FiltersGone."""
     with contextlib.suppress(OSError, ValueError, IndexError, KeyError):
-        counted = netlink.counters(TABLE)
+        counted = netlink.counters(NFT_TABLE)
         slow = counted["slow"]
         if "own_in" in counted:  # the link also carries the node's own traffic
             seen_in, seen_out = (netlink.seen_by_filters(link, place) for place in (netlink.INGRESS, netlink.EGRESS))
@@ -233,7 +235,7 @@ def read_counters(link: str) -> Sample | None:
                 raise FiltersGone
             arrived, departed = seen_in - counted["own_in"], seen_out - counted["own_out"]
             return Sample(arrived, arrived, departed, slow, [seen_in, seen_out, *counted.values()])
-        with open(COUNTERS) as file:
+        with open(COUNTERS_FILE) as file:
             (line,) = [line for line in file if line.partition(":")[0].strip() == link]
         numbers = [int(word) for word in line.partition(":")[2].split()]
         return Sample(numbers[1], numbers[0], numbers[8], slow, [numbers[1], slow])

@@ -28,12 +28,12 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-INTERVAL = 10.0  # seconds between counter readings
+INTERVAL_SECONDS = 10.0  # seconds between counter readings
 SILENT_SECONDS = 20.0  # time without a reply to any client that triggers a trace
 MIN_SYNS = 3  # unanswered SYNs required in that time; a single client sends this many
 TRACE_INTERVAL = 30.0  # minimum seconds between traces
 TRACE_SECONDS = 30.0  # timeout for `evernat trace`
-COUNTERS = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
+COUNTERS_PATTERN = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
 
 RECENT_SECONDS = 30.0  # window for the reply ratio
 HISTORY_SECONDS = 600.0  # window for the usual connection rate
@@ -42,7 +42,7 @@ LOW_REPLY_RATIO = 0.75  # replies count as low below this fraction of the expect
 NOISE_SIGMAS = 3.5  # standard deviations that are attributed to chance
 
 
-class Silence:
+class SilenceDetector:
     """Detector for periods in which no connection attempt gets a reply. No I/O. Times are monotonic seconds."""
 
     def __init__(self) -> None:
@@ -52,7 +52,7 @@ class Silence:
 
     def take(self, counters: str, now: float) -> bool:
         """Record the counters (totals since the rules were loaded) and return whether a diagnosis is due."""
-        found = COUNTERS.search(counters)
+        found = COUNTERS_PATTERN.search(counters)
         if found is None:  # an earlier release's rules have no counters
             self.is_over, self._since = True, None
             return False
@@ -90,7 +90,7 @@ class TrafficBaseline:
     def take(self, counters: str, now: float) -> bool:
         """Record the counters and return whether traffic has changed as it would if clients were blocked."""
         self.gets_fewer = self.is_low = False
-        found = COUNTERS.search(counters)
+        found = COUNTERS_PATTERN.search(counters)
         if found is None:  # an earlier release's rules have no counters
             self._readings.clear()
             return False
@@ -160,7 +160,7 @@ class Forwarding:
         self._now = now
         self._here: bool | None = None
         self._due = self._next_trace = 0.0
-        self._silence, self._baseline = Silence(), TrafficBaseline()
+        self._silence, self._baseline = SilenceDetector(), TrafficBaseline()
         self._background: Background[list[str]] = Background()
         self._found: list[str] = []
         self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
@@ -169,13 +169,13 @@ class Forwarding:
         """Collect the last poll's result and start the next if it is due. `here` is whether this node is active."""
         now = self._now()
         if here != self._here:
-            self._here, self._due = here, now + INTERVAL
-            self._silence, self._baseline, self._found = Silence(), TrafficBaseline(), []
+            self._here, self._due = here, now + INTERVAL_SECONDS
+            self._silence, self._baseline, self._found = SilenceDetector(), TrafficBaseline(), []
         found = self._background.take(here)
         if found is not None:
             self._found = found
         if here and self._background.thread is None and now >= self._due:
-            self._due = now + INTERVAL
+            self._due = now + INTERVAL_SECONDS
             silence, baseline, known = self._silence, self._baseline, self._found
             self._background.begin(here, lambda: self.poll(silence, baseline, known))
         self._publish()
@@ -185,7 +185,7 @@ class Forwarding:
         self._found = []
         self._publish()
 
-    def poll(self, silence: Silence, baseline: TrafficBaseline, known: list[str]) -> list[str]:
+    def poll(self, silence: SilenceDetector, baseline: TrafficBaseline, known: list[str]) -> list[str]:
         """Read the counters, run a trace if needed, and return the finding to report.
 
         `known` is the previous finding. It remains until replies return to normal or a new trace replaces it.

@@ -15,7 +15,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
 
-    from _evernat_core.routes import Raw
+    from _evernat_core.routes import AwsObject
 
 
 SAMPLE_SIZE = 20  # maximum number of clients to examine
@@ -46,7 +46,7 @@ class ActiveClients:
         self.missed = self._known if is_silent else []
 
 
-def evaluate(interfaces: Sequence[Raw], groups: Mapping[str, Raw]) -> list[Finding]:
+def evaluate(interfaces: Sequence[AwsObject], groups: Mapping[str, AwsObject]) -> list[Finding]:
     """Return a finding if none of the previously active clients' `interfaces` may send to the internet."""
     group_ids = [[each["GroupId"] for each in interface.get("Groups") or ()] for interface in interfaces]
     if not group_ids or any(_may_send([groups[each] for each in ids if each in groups]) for ids in group_ids):
@@ -56,7 +56,7 @@ def evaluate(interfaces: Sequence[Raw], groups: Mapping[str, Raw]) -> list[Findi
     return [Finding(SECURITY_GROUPS, message, cuts_off=True)]
 
 
-def _may_send(groups: Sequence[Raw]) -> bool:
+def _may_send(groups: Sequence[AwsObject]) -> bool:
     """Return whether the groups allow traffic to a public address. Assume so if EC2 returned no groups."""
     return not groups or any(
         (rule.lets(firewalls.TCP) or rule.lets(firewalls.UDP))

@@ -15,7 +15,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
-    from _evernat_core.routes import Raw
+    from _evernat_core.routes import AwsObject
 
 EXPIRY_SECONDS = 86400.0  # after a day without access, a subnet counts as intentionally isolated
 
@@ -26,7 +26,9 @@ class SubnetBaseline:
     def __init__(self) -> None:
         self._last_open: dict[str, float] = {}
 
-    def evaluate(self, tables: Sequence[Raw], acls: Sequence[Raw], clients: Sequence[str], now: float) -> list[Finding]:
+    def evaluate(
+        self, tables: Sequence[AwsObject], acls: Sequence[AwsObject], clients: Sequence[str], now: float
+    ) -> list[Finding]:
         """Update the baseline and return findings for the subnets that are cut off.
 
         tables, acls: all route tables and network ACLs of the VPC.
@@ -51,11 +53,11 @@ class SubnetBaseline:
         ]
         return [*acl_findings, *self._reassociated(table_by_subnet, clients)]
 
-    def _reassociated(self, table_by_subnet: dict[str, Raw], clients: Sequence[str]) -> Iterator[Finding]:
+    def _reassociated(self, table_by_subnet: dict[str, AwsObject], clients: Sequence[str]) -> Iterator[Finding]:
         """Yield findings for client subnets that were moved to a route table without a working default route."""
         for subnet in [*self._last_open]:
             table = table_by_subnet[subnet]
-            name, target = table.get("RouteTableId"), routes.led_to(table.get("Routes") or ())
+            name, target = table.get("RouteTableId"), routes.default_route_target(table.get("Routes") or ())
             if not name or name in clients:
                 continue
             if not routes.leads_nowhere(target):
@@ -66,7 +68,7 @@ class SubnetBaseline:
                 yield Finding(ROUTE, text, cuts_off=True)
 
 
-def _subnets(raw: Raw) -> Iterator[str]:
+def _subnets(raw: AwsObject) -> Iterator[str]:
     for association in raw.get("Associations") or ():
         if association.get("SubnetId"):
             yield str(association["SubnetId"])

@@ -35,7 +35,7 @@ class Throttling:
         """
         self._background.take(here)
         if self._background.thread is None and self._now() >= self._due:
-            self._due = self._now() + throttling.INTERVAL
+            self._due = self._now() + throttling.INTERVAL_SECONDS
             self._background.begin(here, self._poll)
 
     def close(self) -> None:
@@ -45,7 +45,7 @@ class Throttling:
 def poll_counters() -> None:
     """Read and store the counters, unless another watcher on this node has just done so."""
     now, before = time.monotonic(), throttling.load()
-    if before is not None and 0 <= now - before.at < throttling.INTERVAL / 2:
+    if before is not None and 0 <= now - before.at < throttling.INTERVAL_SECONDS / 2:
         return
     with contextlib.suppress(OSError):
         state = throttling.advance(before, ena_counters.read(), now)

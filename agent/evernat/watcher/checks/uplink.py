@@ -31,29 +31,29 @@ if TYPE_CHECKING:
 
 
 LOST, GOOD, UNKNOWN = 0, 1, 2  # uplink states, as stored in the node attribute
-WHY = {
+STATE_REASONS = {
     LOST: "the internet is no longer reachable",
     GOOD: "the internet is reachable",
     UNKNOWN: "the internet has not been reachable, or not for long enough",
 }
 
 # Warnings for an uplink that has never worked, keyed by whether this node is active.
-NEVER_REACHED = {
+NEVER_REACHED_WARNINGS = {
     True: "no target has answered from the ENI's address yet: until one does, this node keeps the ENI",
     False: "no target has answered over the primary link yet, or the EC2 endpoint does not: until both do, the peer"
     " keeps the ENI",
 }
 
-INTERVAL = 2.0  # seconds between the starts of two rounds
+INTERVAL_SECONDS = 2.0  # seconds between the starts of two rounds
 # The standby's attribute drops long before the active node releases the ENI, and recovers late, so an outage that
 # affects both nodes causes no failover.
 LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
 GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
-GIVING_UP_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI
+RELEASE_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI
 QUERY_SECONDS = 2.0  # timeout for reading the peer's attribute
 
 
-class Health:
+class UplinkState:
     """One node's internet access, derived from the probe rounds. Times are monotonic seconds.
 
     holddown: the minimum number of seconds for which the node keeps the ENI after taking it.
@@ -98,12 +98,12 @@ class Health:
         return bool(self._here) and self.value == LOST and holddown_expired and not self.is_giving_up(now)
 
     def give_up(self, now: float) -> None:
-        """Start releasing the ENI. If it is still here after GIVING_UP_SECONDS, the hold-down restarts from then."""
+        """Start releasing the ENI. If it is still here after RELEASE_SECONDS, the hold-down restarts from then."""
         self._given_up_at = now
-        self._since = now + GIVING_UP_SECONDS
+        self._since = now + RELEASE_SECONDS
 
     def is_giving_up(self, now: float) -> bool:
-        return self._given_up_at is not None and now - self._given_up_at < GIVING_UP_SECONDS
+        return self._given_up_at is not None and now - self._given_up_at < RELEASE_SECONDS
 
 
 class Round:
@@ -162,7 +162,7 @@ class UplinkCheck:
 
     def __init__(
         self,
-        health: Health,
+        health: UplinkState,
         ask: Callable[[bool, bool], Round],
         attribute: Attribute,
         log: Log,
@@ -190,7 +190,7 @@ class UplinkCheck:
         return self._health.is_giving_up(now)
 
     def _begin(self, here: bool, now: float) -> None:
-        self._due = now + INTERVAL
+        self._due = now + INTERVAL_SECONDS
         # Wait until this node's attribute is LOST, so that any GOOD value must be the peer's.
         ask_other = self._health.may_give_up(now) and self.attribute.settled == LOST
         self._background.begin(here, lambda: self._run(here, ask_other))
@@ -205,8 +205,8 @@ class UplinkCheck:
         self._health.count(result.answered)
         value = self._health.value
         if value is not None:
-            self.attribute.set(Verdict(value, WHY[value]))
-        self._warn_once(result.trouble or (NEVER_REACHED[result.here] if self._health.is_mute else ""))
+            self.attribute.set(Verdict(value, STATE_REASONS[value]))
+        self._warn_once(result.trouble or (NEVER_REACHED_WARNINGS[result.here] if self._health.is_mute else ""))
         if result.other_is_good and self._health.may_give_up(now):
             self._health.give_up(now)
             # tests/faults/faults.yml matches this message in the journal.

@@ -12,7 +12,7 @@ import ipaddress
 
 from _evernat_core import drift, firewalls
 from _evernat_core import routes as core_routes
-from _evernat_core.api import DENIED, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.drift import Finding
 from evernat.aws.boto_format import from_xml
 from evernat.watcher.checks import silent_clients
@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from typing import Any
 
-    from _evernat_core.drift import Expected, Seen
-    from _evernat_core.routes import Raw
+    from _evernat_core.drift import Expected, Observed
+    from _evernat_core.routes import AwsObject
     from evernat.aws.ec2 import Ec2
 
 
@@ -60,7 +60,7 @@ class Reader:
         try:
             root = self._client.ask(call, self._left())
         except ApiError as error:
-            if error.code != DENIED:
+            if error.code != UNAUTHORIZED_CODE:
                 raise
             self.denied.append(f"ec2:{action}")
             return []
@@ -91,7 +91,7 @@ class VpcPath:
         self.lacking = ""  # warning about the IAM permissions that the last scan lacked
         self._baseline = SubnetBaseline()
 
-    def evaluate(self, reader: Reader, expected: Expected, seen: Seen, now: float) -> list[Finding]:
+    def evaluate(self, reader: Reader, expected: Expected, seen: Observed, now: float) -> list[Finding]:
         """Read the VPC's configuration and return the findings. Raises ApiError."""
         host, clients = self.host(), self.clients()
         self.active_clients.poll()
@@ -102,7 +102,7 @@ class VpcPath:
             *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
             *drift.egress_route_findings(seen.subnet_id, seen.tables, is_of_site=False),
             *_return_route_findings(seen, clients),
-            *drift.further_routes(seen.tables, expected.tables, _pair_interfaces(reader, expected, seen)),
+            *drift.extra_route_findings(seen.tables, expected.tables, _pair_interfaces(reader, expected, seen)),
             *self._baseline.evaluate(seen.tables, acls, expected.tables, now),
         ]
         host_groups = [group for group in groups if group["GroupId"] in host.groups]
@@ -118,7 +118,7 @@ class VpcPath:
         return found
 
 
-def _pair_interfaces(reader: Reader, expected: Expected, seen: Seen) -> list[str]:
+def _pair_interfaces(reader: Reader, expected: Expected, seen: Observed) -> list[str]:
     """Return the IDs of this ENI and of the cluster's other ENIs that the client route tables point to."""
     own = expected.interface_id
     tables = (table for table in seen.tables if table["RouteTableId"] in expected.tables)
@@ -135,11 +135,11 @@ def _pair_interfaces(reader: Reader, expected: Expected, seen: Seen) -> list[str
     return [own, *(each for each in led_to - {own} if each in pairs and pairs[each] == pairs.get(own))]
 
 
-def _gap_findings(kind: str, gaps: Iterable[firewalls.Gap]) -> list[Finding]:
+def _gap_findings(kind: str, gaps: Iterable[firewalls.BlockedTraffic]) -> list[Finding]:
     return [Finding(kind, gap.text, cuts_off=gap.cuts_off) for gap in gaps]
 
 
-def _group_findings(groups: Sequence[Raw], clients: Sequence[str]) -> list[Finding]:
+def _group_findings(groups: Sequence[AwsObject], clients: Sequence[str]) -> list[Finding]:
     """Return the findings for the ENI's security groups."""
     if not groups:
         return []
@@ -148,7 +148,7 @@ def _group_findings(groups: Sequence[Raw], clients: Sequence[str]) -> list[Findi
     return [*found, Finding(drift.SECURITY_GROUPS, tracked)] if tracked else found
 
 
-def _return_route_findings(seen: Seen, clients: Sequence[str]) -> Iterator[Finding]:
+def _return_route_findings(seen: Observed, clients: Sequence[str]) -> Iterator[Finding]:
     """Yield findings for clients outside the VPC, such as an office network, that lack a return route.
 
     The VPC's own CIDRs are taken from its local routes.
@@ -169,7 +169,7 @@ def _return_route_findings(seen: Seen, clients: Sequence[str]) -> Iterator[Findi
                 yield Finding(drift.EGRESS_ROUTE, problem, cuts_off=True)
 
 
-def _block_public_access(reader: Reader, seen: Seen) -> Iterator[Finding]:
+def _block_public_access(reader: Reader, seen: Observed) -> Iterator[Finding]:
     """Yield a finding if VPC Block Public Access blocks the ENI's subnet.
 
     The Region's exclusions are read only if the feature is on. Without permission to read them, nothing is reported.

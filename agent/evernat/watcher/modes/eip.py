@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from evernat.watcher.partition.dual_active import DualActive
     from evernat.watcher.settings import Settings
 
-RIGHTS = "rights"  # the kind of finding for missing IAM permissions
+PERMISSIONS_KIND = "rights"  # the kind of finding for missing IAM permissions
 
 
 def is_here(settings: Settings, kernel: Netlink) -> bool:
@@ -45,10 +45,10 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
 
     A missing permission to write tags does not prevent a failover, so it is returned as a finding.
     """
-    from _evernat_core.api import DENIED, ApiError
+    from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
     from _evernat_core.drift import Finding
     from evernat.resources.eip import dry_run
-    from evernat.resources.eip.association import STRANGER
+    from evernat.resources.eip.association import OUTSIDE_CLUSTER_MESSAGE
     from evernat.resources.eip.client import Client
 
     if not has_interface(settings.mac_address):
@@ -56,13 +56,17 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     end = time.monotonic() + timeout
     association = Client(client, str(settings.elastic_ip)).describe(timeout)
     if association.is_elsewhere((settings.private_ip, settings.ip_elsewhere)):
-        raise ApiError("NotOurs", f"{association}: {STRANGER}")
+        raise ApiError("NotOurs", f"{association}: {OUTSIDE_CLUSTER_MESSAGE}")
     calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
     refused = dry_run.refused(client, calls, end - time.monotonic())
-    fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAGS)]
+    fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAG_ACTION)]
     if fatal:
-        raise ApiError(DENIED if DENIED in fatal else "Refused", dry_run.format_refusals(refused))
-    return [Finding(RIGHTS, f"{dry_run.NO_TAGS}: {dry_run.format_refusals(refused)}")] if refused else []
+        raise ApiError(UNAUTHORIZED_CODE if UNAUTHORIZED_CODE in fatal else "Refused", dry_run.format_refusals(refused))
+    return (
+        [Finding(PERMISSIONS_KIND, f"{dry_run.TAGS_DENIED_WARNING}: {dry_run.format_refusals(refused)}")]
+        if refused
+        else []
+    )
 
 
 def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from evernat.replication.follower import Follower
     from evernat.watcher.settings import Settings
 
-ANY_INDEX = 1  # device index for the dry run; no IAM permission depends on it
+DRY_RUN_DEVICE_INDEX = 1  # device index for the dry run; no IAM permission depends on it
 
 
 def is_here(settings: Settings, kernel: Netlink) -> bool:
@@ -29,7 +29,7 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     """Test a failover with DryRun and raise ApiError if EC2 would refuse it. This mode has no nonfatal findings."""
     from evernat.aws.ec2 import check_permitted
 
-    check_permitted(lambda: client.may_attach(str(settings.interface_id), instance_id, ANY_INDEX, timeout))
+    check_permitted(lambda: client.may_attach(str(settings.interface_id), instance_id, DRY_RUN_DEVICE_INDEX, timeout))
     return []
 
 

@@ -42,7 +42,7 @@ WITHDRAW_SECONDS = 6.0
 SURE_SECONDS = 1.5  # a node stays sure through a silence or its own pause this long: the cluster's detection time
 
 
-class Answer:
+class QueryResult:
     """The result of an EC2 query.
 
     is_lost: the Elastic IP is associated with the peer.
@@ -56,7 +56,7 @@ class Answer:
         self.others = others
 
 
-class NoAnswer:
+class QueryFailure:
     """A failed EC2 query, which gives no evidence of which node is active."""
 
 
@@ -80,7 +80,7 @@ class Claims:
         self._is_starting = is_starting  # a start in progress may already have taken the Elastic IP
         self._log = log
         self._now = now
-        self._background: Background[Answer | NoAnswer] = Background()
+        self._background: Background[QueryResult | QueryFailure] = Background()
         self._due = self._asked_at = 0.0
         self._asked_in_silence = False
         # EC2 errors: the consecutive count, whether they were logged, and whether any occurred in this silence.
@@ -174,10 +174,10 @@ class Claims:
             self._due = now + min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, silent_for / 10))
             if not self._is_starting():  # a start makes its own query
                 is_patient = self._has_trouble  # no retries before the first error, so that it is noticed at once
-                self._begin(lambda: Answer(others=witness.claimed_for(is_patient)))
+                self._begin(lambda: QueryResult(others=witness.claimed_for(is_patient)))
         elif self._asked_in_silence and self._lost:  # a claim would be false and would overwrite the peer's
             self._due = now + MIN_QUERY_SECONDS
-            self._begin(lambda: Answer(witness.is_lost(False)))
+            self._begin(lambda: QueryResult(witness.is_lost(False)))
         elif self._asked_in_silence:
             pause, seconds = claim_for(silent_for)
             self._due = self._renewed_at = now + pause
@@ -186,26 +186,26 @@ class Claims:
         elif self._both_serve or self._missed or doubts:
             self._due = now + (MIN_QUERY_SECONDS if self._both_serve else MAX_RENEW_SECONDS)
             is_sure = not doubts and not self._both_serve
-            self._begin(lambda: Answer(witness.is_lost(is_sure)))
+            self._begin(lambda: QueryResult(witness.is_lost(is_sure)))
         else:
             self._claimed_until = self._renewed_at = 0.0
             self._due = now + MIN_QUERY_SECONDS
             self._begin(lambda: _claim(witness, 0.0, False, True))
 
-    def _begin(self, query: Callable[[], Answer]) -> None:
+    def _begin(self, query: Callable[[], QueryResult]) -> None:
         self._background.begin(self._here is True, lambda: self._run_query(query))
 
-    def _run_query(self, query: Callable[[], Answer]) -> Answer | NoAnswer:
+    def _run_query(self, query: Callable[[], QueryResult]) -> QueryResult | QueryFailure:
         try:
             return query()
         except Exception as error:
             if not self._is_logged:
                 self._log("warning", action="claim", reason=f"{type(error).__name__}: {error}")
             self._is_logged = True
-            return NoAnswer()
+            return QueryFailure()
 
-    def _handle_answer(self, found: Answer | NoAnswer, now: float) -> None:
-        if isinstance(found, NoAnswer):
+    def _handle_answer(self, found: QueryResult | QueryFailure, now: float) -> None:
+        if isinstance(found, QueryFailure):
             self._errors += 1
             self._renewed_at = 0.0
             self._expect_trouble()
@@ -256,15 +256,15 @@ class Claims:
             self._has_trouble, self._confirmations_left, self._peer_claim = True, CONFIRMATIONS, None
 
 
-def _claim(witness: Witness, seconds: float, verifies: bool, is_sure: bool) -> Answer:
+def _claim(witness: Witness, seconds: float, verifies: bool, is_sure: bool) -> QueryResult:
     """Write a claim and, if `verifies` is set, check that this node still has the Elastic IP.
 
     The claim comes first, because the peer may be about to read it.
     """
     witness.claim(seconds)
     try:
-        return Answer(is_lost=verifies and witness.is_lost(is_sure), claimed=seconds)
+        return QueryResult(is_lost=verifies and witness.is_lost(is_sure), claimed=seconds)
     except Exception:
         if not is_sure:
             raise
-        return Answer(claimed=seconds)
+        return QueryResult(claimed=seconds)

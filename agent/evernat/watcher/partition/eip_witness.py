@@ -11,10 +11,10 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
-from _evernat_core.api import DENIED, ApiError, CallTime
+from _evernat_core.api import UNAUTHORIZED_CODE, AdaptiveTimeout, ApiError
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.client import TRY_SECONDS
+from evernat.resources.eip.client import ATTEMPT_SECONDS
 from evernat.resources.eip.dependencies import connect
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ class Witness:
         self._allocation_id = str(settings.elastic_ip)
         self._place = str(settings.interface_id), settings.private_ip
         self._peer_ip = settings.peer_ip
-        self._call_time, self._claim_time = CallTime(TRY_SECONDS), CallTime(CLAIM_SECONDS)
+        self._call_time, self._claim_time = AdaptiveTimeout(ATTEMPT_SECONDS), AdaptiveTimeout(CLAIM_SECONDS)
 
     def claim(self, seconds: float) -> None:
         """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""
@@ -87,7 +87,7 @@ def _describe_consistent(client: Client, instance_id: str, is_patient: bool = Tr
     try:
         return client.describe_consistent(instance_id, FRESH_READ_SECONDS, is_patient)
     except ApiError as error:
-        if error.code != DENIED:
+        if error.code != UNAUTHORIZED_CODE:
             raise
     time.sleep(UNMARKED_SECONDS)
     return client.call_with_retries(client.describe, CALL_SECONDS) if is_patient else client.describe(CALL_SECONDS)

@@ -31,11 +31,11 @@ if TYPE_CHECKING:
 CALL_SECONDS = 3.0  # timeout for an EC2 call
 
 # The possible states of the ENI. The texts appear in log messages.
-NOBODY = "the floating ENI is not attached"
-OURS = "this instance has the floating ENI"
-RUNS = "another instance has the floating ENI, and EC2 reports it as running"
-IMPAIRED = "another instance has the floating ENI and fails an EC2 status check"
-OFF = "a stopped or terminated instance has the floating ENI"
+UNATTACHED = "the floating ENI is not attached"
+ATTACHED_HERE = "this instance has the floating ENI"
+PEER_RUNNING = "another instance has the floating ENI, and EC2 reports it as running"
+PEER_IMPAIRED = "another instance has the floating ENI and fails an EC2 status check"
+PEER_STOPPED = "a stopped or terminated instance has the floating ENI"
 
 
 class Observation:
@@ -50,28 +50,30 @@ def observe(client: Ec2, interface_id: str, own_id: str) -> Observation:
     """Return the state of the ENI and of the instance that has it. Raises ApiError if the ENI cannot be described."""
     attachment = client.describe(interface_id, CALL_SECONDS).held
     if attachment is None:
-        return Observation(NOBODY)
+        return Observation(UNATTACHED)
     seconds = client.attached_for(attachment.attachment_id)
     since = None if seconds is None else time.monotonic() - seconds
-    return Observation(OURS if attachment.instance_id == own_id else _state_of(client, attachment.instance_id), since)
+    return Observation(
+        ATTACHED_HERE if attachment.instance_id == own_id else _state_of(client, attachment.instance_id), since
+    )
 
 
 def _state_of(client: Ec2, instance_id: str) -> str:
-    """Return the instance's state. Assume RUNS on error: an earlier release's IAM role may lack the permission."""
+    """Return the instance's state. Assume PEER_RUNNING on error: an older IAM role may lack the permission."""
     request = {"Action": "DescribeInstanceStatus", "InstanceId.1": instance_id, "IncludeAllInstances": "true"}
     try:
         return read_state(client.ask(request, CALL_SECONDS))
     except ApiError:
-        return RUNS
+        return PEER_RUNNING
 
 
 def read_state(answer: Element) -> str:
-    """Return RUNS, IMPAIRED or OFF from the DescribeInstanceStatus response for one instance."""
+    """Return PEER_RUNNING, PEER_IMPAIRED or OFF from the DescribeInstanceStatus response for one instance."""
     state = answer.findtext(".//{*}instanceState/{*}name")
     if state in ("stopped", "terminated"):
-        return OFF
+        return PEER_STOPPED
     checks = (answer.findtext(f".//{{*}}{check}/{{*}}status") for check in ("systemStatus", "instanceStatus"))
-    return IMPAIRED if "impaired" in checks else RUNS
+    return PEER_IMPAIRED if "impaired" in checks else PEER_RUNNING
 
 
 def connect(settings: ConnectionSettings, interface_id: str) -> Callable[[], Observation]:

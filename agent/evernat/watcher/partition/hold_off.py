@@ -12,7 +12,7 @@ from __future__ import annotations
 import time
 
 from evernat.util.background import Background
-from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, RUNS
+from evernat.watcher.partition.eni_witness import PEER_IMPAIRED, PEER_RUNNING, PEER_STOPPED, UNATTACHED
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,11 +21,14 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
     from evernat.watcher.partition.eni_witness import Observation
 
-FIRST_SECONDS, LONGEST_SECONDS = 600.0, 3600.0  # length of the hold-off, which doubles with each loss of the ENI
+MIN_HOLD_OFF_SECONDS, MAX_HOLD_OFF_SECONDS = (
+    600.0,
+    3600.0,
+)  # length of the hold-off, which doubles with each loss of the ENI
 REACHABLE_ROUNDS = 10  # consecutive replies from the ENI that end the partition; a single one is not enough
 # How long the ENI must stay detached to end the hold-off. It is briefly detached during every failover, and EC2 reads
 # may be stale.
-FREE_SECONDS = 5.0
+DETACHED_SECONDS = 5.0
 FAST_POLL_SECONDS, SLOW_POLL_SECONDS = 1.0, 10.0  # time between EC2 queries
 FAST_PHASE_SECONDS = 10.0  # poll fast for this long after losing the ENI, and also while it is detached
 JOINED_SECONDS = 3.0  # time after which Corosync's membership shows whether the peer is reachable
@@ -89,7 +92,7 @@ class HoldOff:
     def _begin(self, now: float) -> None:
         self._losses += 1
         self._lost_at = self._due = now
-        self._until = now + min(LONGEST_SECONDS, FIRST_SECONDS * 2 ** (self._losses - 1))
+        self._until = now + min(MAX_HOLD_OFF_SECONDS, MIN_HOLD_OFF_SECONDS * 2 ** (self._losses - 1))
         self._free_since, self._background = None, Background()
         self._warned = False
 
@@ -112,15 +115,15 @@ class HoldOff:
             return False
 
     def _handle_observation(self, seen: Observation, now: float) -> None:
-        self._free_since = (self._free_since or now) if seen.who == NOBODY else None
+        self._free_since = (self._free_since or now) if seen.who == UNATTACHED else None
         if self._free_since is not None:
             self._due = min(self._due, now + FAST_POLL_SECONDS)
-        if self._free_since is not None and now - self._free_since >= FREE_SECONDS:
+        if self._free_since is not None and now - self._free_since >= DETACHED_SECONDS:
             self._until = 0.0
         elif self._may_be_dead(seen):
             self._until = 0.0
             self._log("notice", action="unheard", reason=seen.who)
-        elif seen.who in (RUNS, IMPAIRED) and not self._warned and now - self._lost_at >= JOINED_SECONDS:
+        elif seen.who in (PEER_RUNNING, PEER_IMPAIRED) and not self._warned and now - self._lost_at >= JOINED_SECONDS:
             self._warned = True
             self._log("warning", action="unheard", reason="the peer has taken the floating ENI and is unreachable")
 
@@ -131,7 +134,7 @@ class HoldOff:
         attachment from well before the loss was noticed means that this node was paused, and so has no evidence that
         the peer was already unreachable when it took the ENI.
         """
-        if seen.who == OFF or (seen.who == IMPAIRED and self._losses == 1):
+        if seen.who == PEER_STOPPED or (seen.who == PEER_IMPAIRED and self._losses == 1):
             return True
         is_old = seen.since is not None and seen.since < self._lost_at - ATTACH_MARGIN_SECONDS
-        return is_old and seen.who == RUNS and not self._resumed
+        return is_old and seen.who == PEER_RUNNING and not self._resumed

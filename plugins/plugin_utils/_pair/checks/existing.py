@@ -24,7 +24,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars 
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import MAC, check_required
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
-Raw = Mapping[str, Any]
+Settings = Mapping[str, Any]
 
 REQUIRED_SHARED_ENI_KEYS = ("eni_id", "eni_mac", "eni_ip", "subnet_cidr")
 OPTIONAL_SHARED_ENI_KEYS = ("egress_ip", "eip_allocation_id", "route_table_ids")
@@ -34,7 +34,7 @@ UNIQUE_KEYS = (
     ("route_table_ids",), ("client_cidrs",),
 )  # fmt: skip
 # For each key, the pattern that its values must match and an example for the error message.
-FORMATS = {
+VALUE_FORMATS = {
     **dict.fromkeys(("mac_address", "eni_mac"), (MAC, '"06:00:00:00:00:01", in quotes')),
     **{
         key: (re.compile(rf"{kind}-[0-9a-f]{{8,17}}\Z"), f"{kind}-0123456789abcdef0")
@@ -49,7 +49,7 @@ FORMATS = {
 }
 
 
-def normalize(settings: Raw) -> dict[str, Any]:
+def normalize(settings: Settings) -> dict[str, Any]:
     """Return the settings with IDs and MAC addresses in AWS's notation, except that eni_mac keeps its case."""
     return {
         key: [normalize(node) for node in value] if key == "nodes" else _normalize_value(key, value)
@@ -58,16 +58,16 @@ def normalize(settings: Raw) -> dict[str, Any]:
 
 
 def _normalize_value(key: str, value: Any) -> Any:
-    if key not in FORMATS:
+    if key not in VALUE_FORMATS:
         return value
     if key == "eni_mac":  # keep the case: changing this parameter of a running cluster restarts the ENI resource
         return value.replace("-", ":")
     if isinstance(value, list):
         return [each.lower() for each in value]
-    return value.lower().replace("-", ":") if FORMATS[key][0] is MAC else value.lower()
+    return value.lower().replace("-", ":") if VALUE_FORMATS[key][0] is MAC else value.lower()
 
 
-def problems(settings: Raw, host: str, inventory: Sequence[str]) -> list[str]:
+def problems(settings: Settings, host: str, inventory: Sequence[str]) -> list[str]:
     """Return all errors in the settings. `inventory` lists the hosts of the evernat_hosts group."""
     has_zones = host_vars.has_zones(settings)
     needed = ("name", "region", *(() if has_zones else REQUIRED_SHARED_ENI_KEYS))
@@ -76,7 +76,7 @@ def problems(settings: Raw, host: str, inventory: Sequence[str]) -> list[str]:
     return [*found, *(f"cluster_nodes: {each}" for each in (_per_zone_problems(settings) if has_zones else ()))]
 
 
-def _inventory_problems(settings: Raw, host: str, inventory: Sequence[str]) -> Iterator[str]:
+def _inventory_problems(settings: Settings, host: str, inventory: Sequence[str]) -> Iterator[str]:
     names = [node.get("name", "") for node in settings.get("nodes", [])]
     if host not in names or not {*names} <= {*inventory}:
         yield (
@@ -85,13 +85,13 @@ def _inventory_problems(settings: Raw, host: str, inventory: Sequence[str]) -> I
         )
 
 
-def _format_problems(values: Raw) -> Iterator[str]:
-    for key, (form, example) in FORMATS.items():
+def _format_problems(values: Settings) -> Iterator[str]:
+    for key, (form, example) in VALUE_FORMATS.items():
         invalid = [each for each in _as_list(values, key) if not form.match(each)]
         yield from (f"{key} is {each}, and must be like {example}." for each in invalid)
 
 
-def _per_zone_problems(settings: Raw) -> list[str]:
+def _per_zone_problems(settings: Settings) -> list[str]:
     """Return the errors in a per-zone cluster. The ring is checked only if everything else is valid."""
     nodes = settings["nodes"]
     found = [*_shared_eni_conflicts(settings), *_missing_keys(nodes)]
@@ -100,7 +100,7 @@ def _per_zone_problems(settings: Raw) -> list[str]:
     return found or [*_ring_problems(nodes)]
 
 
-def _shared_eni_conflicts(settings: Raw) -> Iterator[str]:
+def _shared_eni_conflicts(settings: Settings) -> Iterator[str]:
     names = (*REQUIRED_SHARED_ENI_KEYS, *OPTIONAL_SHARED_ENI_KEYS)
     others = [f"cluster_{name}" for name in names if settings.get(name)]
     if others:
@@ -110,7 +110,7 @@ def _shared_eni_conflicts(settings: Raw) -> Iterator[str]:
         )
 
 
-def _missing_keys(nodes: Sequence[Raw]) -> Iterator[str]:
+def _missing_keys(nodes: Sequence[Settings]) -> Iterator[str]:
     for node in nodes:
         has_clients = any(node.get(key) for key in CLIENT_KEYS)
         needed = ("address", *INTERFACE_KEYS, *(EGRESS_IP_KEYS if has_clients else ()))
@@ -119,7 +119,7 @@ def _missing_keys(nodes: Sequence[Raw]) -> Iterator[str]:
             yield f"{node['name']} has no {' and no '.join(missing)}. Add the values from EC2."
 
 
-def _node_problems(node: Raw) -> Iterator[str]:
+def _node_problems(node: Settings) -> Iterator[str]:
     yield from (f"{node['name']}'s {each}" for each in _format_problems(node))
     subnet = cidr_problem(node["subnet_cidr"])
     messages = [subnet, *map(address_problem, (node["address"], *_as_list(node, "public_ip")))]
@@ -128,7 +128,7 @@ def _node_problems(node: Raw) -> Iterator[str]:
     yield from (f"{node['name']}: {each}" for each in messages if each)
 
 
-def _duplicates(nodes: Sequence[Raw]) -> Iterator[str]:
+def _duplicates(nodes: Sequence[Settings]) -> Iterator[str]:
     for keys in UNIQUE_KEYS:
         owners: dict[str, list[str]] = {}
         for node in nodes:
@@ -140,7 +140,7 @@ def _duplicates(nodes: Sequence[Raw]) -> Iterator[str]:
                 yield f"{each} appears twice, as the {' or '.join(keys)} of {whose}. Each needs its own."
 
 
-def _ring_problems(nodes: Sequence[Raw]) -> Iterator[str]:
+def _ring_problems(nodes: Sequence[Settings]) -> Iterator[str]:
     if not 2 <= len(nodes) <= MAX_HOSTS:
         yield f"there must be from two to {MAX_HOSTS} hosts, not {len(nodes)}."
         return
@@ -159,12 +159,12 @@ def _ring_problems(nodes: Sequence[Raw]) -> Iterator[str]:
             )
 
 
-def _as_list(node: Raw, key: str) -> list[str]:
+def _as_list(node: Settings, key: str) -> list[str]:
     value = node.get(key) or []
     return value if isinstance(value, list) else [value]
 
 
-def variables(settings: Raw, host: str) -> dict[str, Any]:
+def variables(settings: Settings, host: str) -> dict[str, Any]:
     """Return the role variables derived for a host. Empty values are omitted, so the roles' own values apply."""
     derived = host_vars.variables(settings, host)
     if not host_vars.has_zones(settings):

@@ -16,7 +16,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, reachability
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import KINDS
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import TOPOLOGY_CLASSES
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import format_tags, is_live, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import is_public
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -93,7 +93,7 @@ def _check_names(account: Account) -> Iterator[str]:
     for name, resource in resources:
         if pair_info.pair_of(resource) != pair.name:
             yield (
-                f"{name} has a name that this cluster needs, but not the tag {pair_info.TAG}={pair.name}; choose"
+                f"{name} has a name that this cluster needs, but not the tag {pair_info.PAIR_TAG}={pair.name}; choose"
                 " another provision_name."
             )
     yield from iam_role.problems(account)
@@ -104,8 +104,9 @@ def _check_names(account: Account) -> Iterator[str]:
     kinds = (live, pair.owned_elastic_ips, host_enis)
     if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):
         yield (
-            f"More than one resource has the tag {pair_info.TAG}={pair.name}, so it is not clear which belongs to the"
-            f" cluster. Remove the tag from the others. Instances: {', '.join(each['InstanceId'] for each in live)};"
+            f"More than one resource has the tag {pair_info.PAIR_TAG}={pair.name}, so it is not clear which belongs"
+            " to the cluster. Remove the tag from the others."
+            f" Instances: {', '.join(each['InstanceId'] for each in live)};"
             f" interfaces: {', '.join(pair.interface_ids)}; Elastic IPs:"
             f" {', '.join(each['PublicIp'] for each in pair.owned_elastic_ips)}."
         )
@@ -115,7 +116,7 @@ def _check_topology(account: Account) -> list[str]:
     mismatched = [
         each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.matches_topology(each)
     ]
-    other = next(kind for kind in KINDS if not isinstance(account.pair, kind))
+    other = next(kind for kind in TOPOLOGY_CLASSES if not isinstance(account.pair, kind))
     return mismatched and [
         f"The cluster {account.pair.name} exists, and {other.description} ({', '.join(mismatched)}). {other.advice}"
         " provision_hosts, or run the teardown first."

@@ -12,14 +12,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
-from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import UNTAGGED, Resources
+from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import LEGACY_OWNER, Resources
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import REVISION_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import join_words
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 UPGRADE_HINT = f"Run `terraform apply` with the current module, which adds the tag {OWNER_TAG}, and try again."
 
 
@@ -31,7 +31,7 @@ def conflicts(pair: Pair) -> list[str]:
     if owners and not (pair.interfaces or any(map(is_live, pair.found["instances"]))):
         return [f"{intro}. Change it with Terraform, or choose another provision_name for a second cluster."]
     unused_ips = [each["PublicIp"] for each in pair.tagged_elastic_ips if not each.get("NetworkInterfaceId")]
-    if UNTAGGED in owners and unused_ips:
+    if LEGACY_OWNER in owners and unused_ips:
         return [f"{intro}, and the Elastic IP {join_words(unused_ips)} could belong to either cluster. {UPGRADE_HINT}"]
     return [*_routes(pair, terraform), *_elastic_ips(pair, terraform)]
 
@@ -58,7 +58,7 @@ def _elastic_ips(pair: Pair, terraform: Resources) -> Iterator[str]:
             yield f"A Terraform cluster uses the Elastic IP {each['PublicIp']}. Remove it from provision_elastic_ips."
 
 
-def removable(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]:
+def removable(found: Mapping[str, Sequence[AwsObject]]) -> tuple[Resources, Resources]:
     """Return the resources that `teardown` may remove, and those that it leaves to Terraform."""
     own, terraform = ownership.split(found)
     instances = [each for each in terraform.get("Instances", ()) if is_live(each)]
@@ -75,7 +75,7 @@ def removable(found: Mapping[str, Sequence[Raw]]) -> tuple[Resources, Resources]
 def removal_refusal(name: str, terraform: Resources) -> str:
     """Return why nothing may be removed, or an empty string."""
     owners = ownership.cluster_owners(terraform, name)
-    if UNTAGGED not in owners:
+    if LEGACY_OWNER not in owners:
         return ""
     return (
         f"Nothing was removed. {ownership.describe_clusters(name, owners)}, and its resources cannot be distinguished"

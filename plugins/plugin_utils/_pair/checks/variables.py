@@ -23,11 +23,11 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spo
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
-Raw = Mapping[str, Any]
+Settings = Mapping[str, Any]
 MAX_HOSTS = 8
-PAIR_NAME = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")
-HOST_NAME = re.compile("[a-z0-9][a-z0-9-]{0,19}")
-HOST_ADDRESS = re.compile(r"([0-9]{1,3}[.]){3}[1-9][0-9]{0,2}")  # an IPv4 address that does not end in .0
+PAIR_NAME_PATTERN = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")
+HOST_NAME_PATTERN = re.compile("[a-z0-9][a-z0-9-]{0,19}")
+HOST_ADDRESS_PATTERN = re.compile(r"([0-9]{1,3}[.]){3}[1-9][0-9]{0,2}")  # an IPv4 address that does not end in .0
 NETWORK_KEYS = ("cidr", "private_cidrs", "public_cidr", "zone")  # required in provision_network
 # Variables that hold resource IDs, and the prefix of each ID.
 ID_PREFIXES = {"vpc_id": "vpc", "subnet_id": "subnet", "route_table_ids": "rtb", "image_id": "ami"}
@@ -67,7 +67,7 @@ NO_PAIR_MESSAGE = (
 )
 
 
-def normalize(wanted: Raw) -> dict[str, Any]:
+def normalize(wanted: Settings) -> dict[str, Any]:
     """Return the variables with IDs, regions and addresses in AWS's notation. `wanted` may be incomplete."""
     return {key: _normalize_value(key, value) for key, value in wanted.items()}
 
@@ -82,13 +82,13 @@ def _normalize_value(key: str, value: Any) -> Any:
     if key == "other_instance_types":
         return [each.lower() for each in value]
     if key in ("admin_cidrs", "monitoring_cidrs"):  # an address that ends in .0 may be a network, so it gets no /32
-        return [f"{each}/32" if HOST_ADDRESS.fullmatch(each) else each for each in value]
+        return [f"{each}/32" if HOST_ADDRESS_PATTERN.fullmatch(each) else each for each in value]
     if key in (*ID_PREFIXES, "elastic_ips"):
         return [*map(_ids.normalize, value)] if isinstance(value, list) else _ids.normalize(value)
     return value
 
 
-def problems(wanted: Raw, asks_controller: bool = False) -> list[str]:
+def problems(wanted: Settings, asks_controller: bool = False) -> list[str]:
     """Return all errors in the variables.
 
     asks_controller: the caller detects the control node's public IP, so provision_admin_cidrs may be empty.
@@ -104,7 +104,7 @@ def problems(wanted: Raw, asks_controller: bool = False) -> list[str]:
     return list(dict.fromkeys([*found, *contradictions(wanted)]))
 
 
-def identity_problems(wanted: Raw) -> list[str]:
+def identity_problems(wanted: Settings) -> list[str]:
     """Return errors if the cluster's name or location is missing. Every playbook needs both."""
     place = [wanted[key] for key in ("subnet_id", "subnet_tags", "network", "eni_ip") if key in wanted]
     has_place = any([*place, *(host.get("route_table_ids") for host in wanted["hosts"])])
@@ -112,20 +112,20 @@ def identity_problems(wanted: Raw) -> list[str]:
     return [*([] if wanted.get("name") else [nameless]), *([] if has_place else _check_required(wanted))]
 
 
-def value_problems(wanted: Raw) -> list[str]:
+def value_problems(wanted: Settings) -> list[str]:
     """Return errors for values that are invalid regardless of other variables. `wanted` may be incomplete."""
     found = [*_check_ids(wanted), *_check_networks(wanted), *_check_addresses(wanted), *_check_aws_formats(wanted)]
     return [each for each in (*_check_name(wanted.get("name", "")), *found) if each]
 
 
-def contradictions(wanted: Raw) -> list[str]:
+def contradictions(wanted: Settings) -> list[str]:
     """Return errors for variables that contradict each other."""
     homes = [host for host in wanted["hosts"] if host.get("route_table_ids")]
     found = [*_check_hosts(wanted["hosts"], MAX_HOSTS if homes else 2), *_check_counts(wanted, homes)]
     return [*found, *(_check_per_zone(wanted, homes) if homes else _check_placement(wanted)), *spot.problems(wanted)]
 
 
-def without_invalid(wanted: Raw, invalid: Collection[str]) -> dict[str, Any]:
+def without_invalid(wanted: Settings, invalid: Collection[str]) -> dict[str, Any]:
     """Return the variables with the `invalid` ones reset, so that the rest can still be checked against AWS."""
     names = {each.partition(".")[0].partition("_")[2] for each in invalid}
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
@@ -139,7 +139,7 @@ def without_invalid(wanted: Raw, invalid: Collection[str]) -> dict[str, Any]:
     }
 
 
-def _checkable_network(wanted: Raw) -> dict[str, Any]:
+def _checkable_network(wanted: Settings) -> dict[str, Any]:
     """Reduce an invalid provision_network to its zone, the only part that can be checked against AWS."""
     is_existing = any(wanted[key] or wanted[tags] for key, tags in TAG_VARIABLES.items())
     zone = wanted["network"].get("zone")
@@ -153,7 +153,7 @@ def usable_name(text: str) -> str:
     return re.sub(r"^(sg-|[^a-z])+", "", name)[:20].strip("-") or "nat"
 
 
-def conflicts_between_pairs(pairs: Mapping[str, Raw]) -> list[str]:
+def conflicts_between_pairs(pairs: Mapping[str, Settings]) -> list[str]:
     """Return errors for names and route tables used by several clusters. `pairs` maps inventory names to variables."""
     found = []
     for key in ("name", "route_table_ids", "route_table_tags"):
@@ -168,7 +168,7 @@ def conflicts_between_pairs(pairs: Mapping[str, Raw]) -> list[str]:
     return found
 
 
-def _check_hosts(hosts: Sequence[Raw], limit: int) -> Iterator[str]:
+def _check_hosts(hosts: Sequence[Settings], limit: int) -> Iterator[str]:
     names, absent = [host["name"] for host in hosts], [host["name"] for host in hosts if is_absent(host)]
     if names[len(names) - len(absent) :] != absent:
         yield (
@@ -176,7 +176,7 @@ def _check_hosts(hosts: Sequence[Raw], limit: int) -> Iterator[str]:
             " Only the last ones can leave."
         )
     present = len(names) - len(absent)
-    if not 2 <= present <= limit or len({*names}) != len(names) or not all(map(HOST_NAME.fullmatch, names)):
+    if not 2 <= present <= limit or len({*names}) != len(names) or not all(map(HOST_NAME_PATTERN.fullmatch, names)):
         count = "exactly two hosts" if limit == 2 else f"from two to {limit} hosts"
         yield (
             f"provision_hosts must hold {count} with different names of lower-case letters, digits and dashes,"
@@ -185,7 +185,7 @@ def _check_hosts(hosts: Sequence[Raw], limit: int) -> Iterator[str]:
         )
 
 
-def _check_per_zone(wanted: Raw, homes: Sequence[Raw]) -> Iterator[str]:
+def _check_per_zone(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
     """Yield the errors specific to the per-zone topology."""
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
     without = [host["name"] for host in hosts if not host.get("subnet_id")]
@@ -214,14 +214,14 @@ def _check_per_zone(wanted: Raw, homes: Sequence[Raw]) -> Iterator[str]:
 
 
 def _check_name(name: str) -> Iterator[str]:
-    if name and not PAIR_NAME.fullmatch(name):
+    if name and not PAIR_NAME_PATTERN.fullmatch(name):
         yield (
             f"provision_name is {name}: it must begin with a letter and have lower-case letters, digits and dashes, 20"
             f" at most{', and not begin with sg-' if name.startswith('sg-') else ''}. {usable_name(name)} would do."
         )
 
 
-def _check_required(wanted: Raw) -> Iterator[str]:
+def _check_required(wanted: Settings) -> Iterator[str]:
     """Yield errors if the subnet or the route tables are missing. A cluster in an existing VPC needs both."""
     if not (wanted.get("subnet_id") or wanted.get("subnet_tags")):
         yield (
@@ -235,7 +235,7 @@ def _check_required(wanted: Raw) -> Iterator[str]:
         )
 
 
-def _check_placement(wanted: Raw) -> Iterator[str]:
+def _check_placement(wanted: Settings) -> Iterator[str]:
     """Yield errors if the location of a floating ENI cluster is specified twice."""
     pairs = {key: [f"provision_{each}" for each in (key, tags) if wanted[each]] for key, tags in TAG_VARIABLES.items()}
     named = [name for names in pairs.values() for name in names]
@@ -248,7 +248,7 @@ def _check_placement(wanted: Raw) -> Iterator[str]:
         )
 
 
-def _check_ids(wanted: Raw) -> Iterator[str]:
+def _check_ids(wanted: Settings) -> Iterator[str]:
     """Yield errors for IDs of the wrong resource type and for names given instead of IDs."""
     for key, kind in ID_PREFIXES.items():
         tags = TAG_VARIABLES.get(key)
@@ -266,7 +266,7 @@ def _as_list(value: Any) -> list[str]:
     return value if isinstance(value, list) else [value] if value else []
 
 
-def _check_networks(wanted: Raw) -> Iterator[str]:
+def _check_networks(wanted: Settings) -> Iterator[str]:
     network = wanted.get("network") or {}
     missing = sorted({*NETWORK_KEYS} - network.keys())
     if network and missing:
@@ -295,7 +295,7 @@ def _check_networks(wanted: Raw) -> Iterator[str]:
             )
 
 
-def _check_addresses(wanted: Raw) -> Iterator[str]:
+def _check_addresses(wanted: Settings) -> Iterator[str]:
     first, count = wanted.get("eni_ip"), wanted.get("eni_ip_count", 1)
     if first and (problem := address_problem(first)):
         yield f"provision_eni_ip: {problem}"
@@ -303,7 +303,7 @@ def _check_addresses(wanted: Raw) -> Iterator[str]:
         yield f"provision_eni_ip_count is {count}: the ENI needs at least one address."
 
 
-def _check_counts(wanted: Raw, homes: Sequence[Raw]) -> Iterator[str]:
+def _check_counts(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
     """Yield errors if the numbers of private IPs and Elastic IPs do not fit the other variables."""
     count = wanted["eni_ip_count"]
     if count > 1 and not wanted.get("eni_ip") and not homes:
@@ -315,7 +315,7 @@ def _check_counts(wanted: Raw, homes: Sequence[Raw]) -> Iterator[str]:
         yield f"provision_elastic_ips names {named}, and the cluster uses {limit}: one for each {each}."
 
 
-def _check_aws_formats(wanted: Raw) -> Iterator[str]:
+def _check_aws_formats(wanted: Settings) -> Iterator[str]:
     """Yield errors for values that AWS would reject later, in some cases after the VPC has been created."""
     for name, (pattern, message) in AWS_FORMATS.items():
         if name in wanted and not re.fullmatch(pattern, wanted[name]):

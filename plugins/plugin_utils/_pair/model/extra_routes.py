@@ -15,7 +15,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 NAT64 = "64:ff9b::/96"  # the well-known NAT64 prefix
 NAT64_HINT = (
     f" {NAT64} is for NAT64, which the cluster does not support: disable DNS64 in the client subnets, or they cannot"
@@ -24,7 +24,7 @@ NAT64_HINT = (
 
 
 def old_nat_warnings(
-    tables: Collection[Raw], client_table_ids: Collection[str], interface_ids: Collection[str]
+    tables: Collection[AwsObject], client_table_ids: Collection[str], interface_ids: Collection[str]
 ) -> list[str]:
     """Return a warning for each replaced NAT gateway or instance that other routes still point to.
 
@@ -37,12 +37,12 @@ def old_nat_warnings(
     }
     warnings = []
     for gateway in sorted(
-        {target for _table, target in replaced if target.startswith(routes.OTHER_NATS)} - {*interface_ids}
+        {target for _table, target in replaced if target.startswith(routes.NAT_ID_PREFIXES)} - {*interface_ids}
     ):
         others = [
             (table, destination)
             for table, destination, target in _all_routes(tables)
-            if target == gateway and ((table, target) not in replaced or destination != routes.EVERYWHERE)
+            if target == gateway and ((table, target) not in replaced or destination != routes.DEFAULT_ROUTE_CIDR)
         ]
         if others:
             warnings.append(
@@ -52,27 +52,27 @@ def old_nat_warnings(
     return warnings
 
 
-def blackhole_warnings(tables: Collection[Raw], client_table_ids: Collection[str]) -> list[str]:
+def blackhole_warnings(tables: Collection[AwsObject], client_table_ids: Collection[str]) -> list[str]:
     """Return a warning if client route tables have blackhole routes. Default routes are checked elsewhere."""
     dead = [
         (table["RouteTableId"], _destination(route))
         for table in tables
         if table["RouteTableId"] in client_table_ids
         for route in table["Routes"]
-        if route.get("State") == "blackhole" and _destination(route) != routes.EVERYWHERE
+        if route.get("State") == "blackhole" and _destination(route) != routes.DEFAULT_ROUTE_CIDR
     ]
     if not dead:
         return []
     return [f"The clients' packets to {_format(dead)} are lost, because the route's target is gone.{_hint(dead)}"]
 
 
-def _all_routes(tables: Iterable[Raw]) -> Iterator[tuple[str, str, str]]:
+def _all_routes(tables: Iterable[AwsObject]) -> Iterator[tuple[str, str, str]]:
     for table in tables:
         for route in table["Routes"]:
             yield table["RouteTableId"], _destination(route), routes.target(route)
 
 
-def _destination(route: Raw) -> str:
+def _destination(route: AwsObject) -> str:
     return next((str(value) for key, value in route.items() if key.startswith("Destination") and value), "")
 
 

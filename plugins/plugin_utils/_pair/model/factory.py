@@ -10,15 +10,15 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
 
 # Two nodes that share a floating ENI, or one node per Availability Zone.
-KINDS = (SharedEniPair, PerZonePair)
+TOPOLOGY_CLASSES = (SharedEniPair, PerZonePair)
 
 
-def build_pair(wanted: Raw, found: Raw, asked: Collection[str] = ()) -> Pair:
+def build_pair(wanted: JsonObject, found: JsonObject, asked: Collection[str] = ()) -> Pair:
     """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise floating ENI.
 
     wanted: the provision role's variables.
@@ -26,4 +26,4 @@ def build_pair(wanted: Raw, found: Raw, asked: Collection[str] = ()) -> Pair:
     asked: the IDs of route tables with a pending change, which only the account that owns the shared VPC can make.
     """
     is_per_zone = any(host.get("route_table_ids") for host in wanted["hosts"])
-    return KINDS[is_per_zone](wanted, found, asked)
+    return TOPOLOGY_CLASSES[is_per_zone](wanted, found, asked)

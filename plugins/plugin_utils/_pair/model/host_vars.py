@@ -20,23 +20,23 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-Raw = Mapping[str, Any]
+Settings = Mapping[str, Any]
 
-FIRST_MARK = 70  # firewall mark for the client packets of the first service; further services count up
+FIRST_FWMARK = 70  # firewall mark for the client packets of the first service; further services count up
 # Keys of an entry in `nodes`. The ENI, egress IP and client keys apply only to the per-zone topology.
 NODE_KEYS = ("name", "address", "second_address", "instance_id", "zone", "node_id")
 INTERFACE_KEYS = ("interface_id", "mac_address", "private_ips", "subnet_cidr")
 EGRESS_IP_KEYS = ("public_ip", "allocation_id")
-CLIENT_LISTS = ("route_table_ids", "client_cidrs")  # empty or missing while an egress IP has no clients
-CLIENT_KEYS = (*EGRESS_IP_KEYS, *CLIENT_LISTS)
+CLIENT_LIST_KEYS = ("route_table_ids", "client_cidrs")  # empty or missing while an egress IP has no clients
+CLIENT_KEYS = (*EGRESS_IP_KEYS, *CLIENT_LIST_KEYS)
 
 
-def has_zones(pair: Raw) -> bool:
+def has_zones(pair: Settings) -> bool:
     """Return whether the cluster has the per-zone topology, in which each node has its own ENI and clients."""
     return any(node.get(key) for node in pair.get("nodes", []) for key in (*INTERFACE_KEYS, *CLIENT_KEYS))
 
 
-def variables(pair: Raw, host: str) -> dict[str, Any]:
+def variables(pair: Settings, host: str) -> dict[str, Any]:
     """Return all role variables for one host. Values missing from the document are empty.
 
     roles/*/meta/argument_specs.yml declares them. The `evernat_` variables are for the playbooks and users' own plays.
@@ -75,11 +75,11 @@ def variables(pair: Raw, host: str) -> dict[str, Any]:
     }
 
 
-def _is_absent(node: Raw) -> bool:
+def _is_absent(node: Settings) -> bool:
     return node.get("state") == "absent"
 
 
-def _shared_interface(pair: Raw) -> dict[str, Any]:
+def _shared_interface(pair: Settings) -> dict[str, Any]:
     return {
         "interface_id": pair.get("eni_id", ""),
         "mac_address": pair.get("eni_mac", ""),
@@ -125,13 +125,13 @@ class Ring:
         return [other for other in self.present if other != host and any(other in hosts for hosts in shared)]
 
 
-def ring_of(nodes: Sequence[Raw]) -> Ring:
+def ring_of(nodes: Sequence[Settings]) -> Ring:
     names = [node["name"] for node in nodes]
     homes = [node["name"] for node in nodes if node.get("public_ip")]
     return Ring(names, homes, [node["name"] for node in nodes if _is_absent(node)])
 
 
-def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
+def _services(nodes: Sequence[Settings]) -> list[dict[str, Any]]:
     """Return one service per home, with the settings of the two hosts that can run it."""
     ring, by_name = ring_of(nodes), {node["name"]: node for node in nodes}
     return [
@@ -139,8 +139,8 @@ def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
             "name": home,
             "home": ring.hosts_of(home)[0],
             **{key: by_name[home][key] for key in EGRESS_IP_KEYS},
-            **{key: by_name[home].get(key) or [] for key in CLIENT_LISTS},
-            "mark": FIRST_MARK - 1 + (by_name[home].get("node_id") or index),
+            **{key: by_name[home].get(key) or [] for key in CLIENT_LIST_KEYS},
+            "mark": FIRST_FWMARK - 1 + (by_name[home].get("node_id") or index),
             "hosts": {
                 host: _service_on_host(host, home, ring, by_name)
                 for host in ring.present
@@ -151,7 +151,7 @@ def _services(nodes: Sequence[Raw]) -> list[dict[str, Any]]:
     ]
 
 
-def _service_on_host(host: str, home: str, ring: Ring, nodes: Mapping[str, Raw]) -> dict[str, Any]:
+def _service_on_host(host: str, home: str, ring: Ring, nodes: Mapping[str, Settings]) -> dict[str, Any]:
     """Return the ENI, addresses and replication link that `host` uses for the service of `home`."""
     peer = next(each for each in ring.hosts_of(home) if each != host)
     own_ip, peer_ip = (nodes[each]["private_ips"][ring.homes_served_by(each).index(home)] for each in (host, peer))
@@ -166,7 +166,7 @@ def _service_on_host(host: str, home: str, ring: Ring, nodes: Mapping[str, Raw])
     }
 
 
-def _primary_service(host: str, services: Sequence[Raw]) -> dict[str, Any]:
+def _primary_service(host: str, services: Sequence[Settings]) -> dict[str, Any]:
     """Return a host's settings for its own service or, for a pure standby, for the first service it can run."""
     served = [each for each in services if host in each["hosts"]]
     service = next((each for each in served if each["name"] == host), served[0])
@@ -174,7 +174,7 @@ def _primary_service(host: str, services: Sequence[Raw]) -> dict[str, Any]:
     return {**own, "last_ip": own["private_ip"], "public_ip": service["public_ip"], "allocation_id": ""}
 
 
-def _for_router(service: Raw, host: str, others: Mapping[str, str]) -> dict[str, Any]:
+def _for_router(service: Settings, host: str, others: Mapping[str, str]) -> dict[str, Any]:
     """Return a service as an entry of router_services. `others` maps the other hosts to their addresses."""
     own = service["hosts"][host]
     return {
@@ -188,5 +188,5 @@ def _for_router(service: Raw, host: str, others: Mapping[str, str]) -> dict[str,
     }
 
 
-def _unique_values(services: Sequence[Raw], key: str) -> list[str]:
+def _unique_values(services: Sequence[Settings], key: str) -> list[str]:
     return list(dict.fromkeys(value for each in services for value in each[key]))

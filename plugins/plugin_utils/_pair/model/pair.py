@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info, vpc_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
-    HOST_SUFFIX,
+    HOST_NAME_SUFFIX,
     LIVE_STATES,
     escape_filter,
     name_of,
@@ -29,7 +29,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachabili
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidrs_behind
 
 # Role variables, or an AWS resource in boto3's format.
-Raw = Mapping[str, Any]
+JsonObject = Mapping[str, Any]
 
 
 class Pair(ABC):
@@ -40,13 +40,13 @@ class Pair(ABC):
     asked: route tables in a shared VPC that the owning account was just asked to change.
     """
 
-    def __init__(self, wanted: Raw, found: Raw, asked: Collection[str] = ()) -> None:
+    def __init__(self, wanted: JsonObject, found: JsonObject, asked: Collection[str] = ()) -> None:
         self.wanted = wanted
         self.found = found
         self.asked = asked
         self.name: str = wanted["name"]
         self.iam_name = f"{self.name}-{found['region']}"  # IAM is global, and another region may use the same name
-        self.interfaces: Sequence[Raw] = found["interfaces"]
+        self.interfaces: Sequence[JsonObject] = found["interfaces"]
         self.present = [host for host in wanted["hosts"] if not is_absent(host)]
         self.host_names = [self.full_name(host) for host in self.present]
         self.absent_names = [self.full_name(host) for host in wanted["hosts"] if is_absent(host)]
@@ -89,7 +89,7 @@ class Pair(ABC):
     hosts_need_addresses = False  # whether each host needs its own Elastic IP even without automatic replacement
 
     @abstractmethod
-    def matches_topology(self, interface: Raw) -> bool:
+    def matches_topology(self, interface: JsonObject) -> bool:
         """Return whether an existing ENI fits this topology."""
 
     @abstractmethod
@@ -112,7 +112,7 @@ class Pair(ABC):
         """Return the entries of document() that describe the floating ENI."""
         return {}
 
-    def zone_of(self, host: Raw) -> dict[str, Any]:
+    def zone_of(self, host: JsonObject) -> dict[str, Any]:
         """Return the entries of a node in document() that describe its own ENI and clients."""
         return {}
 
@@ -171,7 +171,7 @@ class Pair(ABC):
         if self.interfaces:
             return str(self.interfaces[0]["VpcId"])
         if wanted["network"] or wanted["vpc_tags"]:
-            tags = wanted["vpc_tags"] or {pair_info.TAG: self.name}
+            tags = wanted["vpc_tags"] or {pair_info.PAIR_TAG: self.name}
             found = [each["VpcId"] for each in tagged(self.found["vpcs"], tags)]
             return str(found[0]) if len(found) == 1 else ""
         named = {*self._named_subnets()}
@@ -215,7 +215,7 @@ class Pair(ABC):
 
     # --- instances, ENIs and route tables
 
-    def full_name(self, host: Raw) -> str:
+    def full_name(self, host: JsonObject) -> str:
         return f"{self.name}-{host['name']}"
 
     @cached_property
@@ -223,17 +223,17 @@ class Pair(ABC):
         return [each["NetworkInterfaceId"] for each in self.interfaces]
 
     @property
-    def remaining_interfaces(self) -> list[Raw]:
+    def remaining_interfaces(self) -> list[JsonObject]:
         """The forwarding ENIs, except those of hosts with `state: absent`."""
         return [each for each in self.interfaces if name_of(each) not in self.absent_names]
 
     @cached_property
-    def instances(self) -> dict[str, Raw]:
+    def instances(self) -> dict[str, JsonObject]:
         """The live instances by name, except those with `state: absent`."""
         return {name: each for name, each in self._live_instances.items() if name not in self.absent_names}
 
     @cached_property
-    def leaving(self) -> dict[str, Raw]:
+    def leaving(self) -> dict[str, JsonObject]:
         """The instances with `state: absent` that still exist, by name."""
         return {name: each for name, each in self._live_instances.items() if name in self.absent_names}
 
@@ -245,10 +245,10 @@ class Pair(ABC):
         return [name for name in self.leaving if own.get(name) in served]
 
     @cached_property
-    def _live_instances(self) -> dict[str, Raw]:
+    def _live_instances(self) -> dict[str, JsonObject]:
         return {name_of(each): each for each in self.found["instances"] if is_live(each) and self._has_profile(each)}
 
-    def _has_profile(self, instance: Raw) -> bool:
+    def _has_profile(self, instance: JsonObject) -> bool:
         """Return whether an instance has the cluster's instance profile.
 
         Tags prove little: many users may launch and tag an instance, but few may pass it the cluster's IAM role.
@@ -260,13 +260,13 @@ class Pair(ABC):
         known = [each["InstanceId"] for each in self.found["instances"]]
         held = [
             f"{each['NetworkInterfaceId']} has the tags of the cluster's ENI, and is attached to {holder}, which is"
-            f" not part of the cluster. Detach it there, or remove the tag {pair_info.TAG} from it."
+            f" not part of the cluster. Detach it there, or remove the tag {pair_info.PAIR_TAG} from it."
             for each in self.interfaces
             if (holder := (each.get("Attachment") or {}).get("InstanceId")) and holder not in known
         ]
         return held + [
             f"{each['InstanceId']} has the tags of {name_of(each)}, but not the instance profile {self.iam_name}, so"
-            f" it is not part of the cluster. Remove the tag {pair_info.TAG} from it, or terminate it."
+            f" it is not part of the cluster. Remove the tag {pair_info.PAIR_TAG} from it, or terminate it."
             for each in self.found["instances"]
             if is_live(each) and not self._has_profile(each)
         ]
@@ -296,7 +296,7 @@ class Pair(ABC):
         return self.host_names if replaces_hosts(self.wanted) else []
 
     @cached_property
-    def groups_by_host(self) -> dict[str, Raw]:
+    def groups_by_host(self) -> dict[str, JsonObject]:
         """The existing Auto Scaling groups by host. A group relaunches its lost host with the same state."""
         return {each["AutoScalingGroupName"]: each for each in self.found.get("scaling_groups", [])}
 
@@ -340,7 +340,7 @@ class Pair(ABC):
             if key == self.primary_interface(each["host"])
         }
         return [
-            host + HOST_SUFFIX
+            host + HOST_NAME_SUFFIX
             for host in self.host_names
             if associations.get(host, {}).get("IpOwnerId", "amazon") == "amazon"
             or associations[host]["PublicIp"] in ours
@@ -348,21 +348,21 @@ class Pair(ABC):
         ]
 
     @cached_property
-    def user_elastic_ips(self) -> list[Raw]:
+    def user_elastic_ips(self) -> list[JsonObject]:
         """The Elastic IPs listed in provision_elastic_ips, in that order."""
         addresses = self.found["addresses"]
         named = self.wanted["elastic_ips"]
         return [each for own in named for each in addresses if own in (each["PublicIp"], each["AllocationId"])]
 
     @cached_property
-    def primary_interfaces(self) -> dict[str, Raw]:
+    def primary_interfaces(self) -> dict[str, JsonObject]:
         """The hosts' primary ENIs by ID.
 
         This includes the ENIs of terminating instances, which keep their Elastic IPs for a while, and the ENIs retained
         for the replacements of lost hosts.
         """
         kept = {
-            each["NetworkInterfaceId"]: {"interface": each, "host": name_of(each).removesuffix(HOST_SUFFIX)}
+            each["NetworkInterfaceId"]: {"interface": each, "host": name_of(each).removesuffix(HOST_NAME_SUFFIX)}
             for each in self.found.get("host_interfaces", [])
         }
         return kept | {
@@ -376,16 +376,16 @@ class Pair(ABC):
         return str(pair_info.primary_interface(self.instances.get(host, {})).get("NetworkInterfaceId", ""))
 
     @cached_property
-    def tagged_elastic_ips(self) -> list[Raw]:
+    def tagged_elastic_ips(self) -> list[JsonObject]:
         """The Elastic IPs with the cluster's tag, except those supplied by the user."""
         return [
             each
-            for each in tagged(self.found["addresses"], {pair_info.TAG: self.name})
+            for each in tagged(self.found["addresses"], {pair_info.PAIR_TAG: self.name})
             if each not in self.user_elastic_ips
         ]
 
     @cached_property
-    def spare_elastic_ips(self) -> list[Raw]:
+    def spare_elastic_ips(self) -> list[JsonObject]:
         """The Elastic IPs that the cluster owns but does not need.
 
         The first release could allocate a duplicate, because EC2 did not list the first address yet. The address of a
@@ -396,28 +396,28 @@ class Pair(ABC):
         used = {name_of(each) for each in self.tagged_elastic_ips if each.get("NetworkInterfaceId") in own}
         existing = {*self.instances, *self.groups_by_host}
         is_new = not (self.found["instances"] or self.interfaces)
-        kept = {name for name in self.host_address_names if is_new or name.removesuffix(HOST_SUFFIX) in existing}
+        kept = {name for name in self.host_address_names if is_new or name.removesuffix(HOST_NAME_SUFFIX) in existing}
         return [
             each
             for each in self.tagged_elastic_ips
             if (not each.get("NetworkInterfaceId") and name_of(each) in used)
-            or (name_of(each).endswith(HOST_SUFFIX) and name_of(each) not in kept)
+            or (name_of(each).endswith(HOST_NAME_SUFFIX) and name_of(each) not in kept)
         ]
 
     @cached_property
-    def owned_elastic_ips(self) -> list[Raw]:
+    def owned_elastic_ips(self) -> list[JsonObject]:
         """The Elastic IPs that were allocated for the cluster and are released with it."""
         return [each for each in self.tagged_elastic_ips if each not in self.spare_elastic_ips]
 
     @cached_property
-    def elastic_ips(self) -> dict[str, Raw]:
+    def elastic_ips(self) -> dict[str, JsonObject]:
         """The cluster's Elastic IPs by name. User-supplied addresses take precedence over allocated ones."""
         return {
             **{name_of(each): each for each in self.owned_elastic_ips},
             **dict(zip(self.elastic_ip_names, self.user_elastic_ips)),
         }
 
-    def elastic_ip(self, name: str) -> Raw:
+    def elastic_ip(self, name: str) -> JsonObject:
         """Return the Elastic IP with this name, or an empty mapping."""
         return self.elastic_ips.get(name, {})
 
@@ -429,7 +429,7 @@ class Pair(ABC):
         The Elastic IP takes precedence, because DescribeInstances may still return the previous public IP.
         """
         if self._has_own_address(host):
-            return str(self.elastic_ip(host + HOST_SUFFIX)["PublicIp"])
+            return str(self.elastic_ip(host + HOST_NAME_SUFFIX)["PublicIp"])
         return (
             pair_info.host(self.instances[host])["public_ip" if self.wanted["public_addresses"] else "private_ip"] or ""
         )
@@ -444,11 +444,11 @@ class Pair(ABC):
             {*obtained} <= {each["PublicIp"] for each in self.found["addresses"]}
             and self.is_complete()
             and all(map(self.address_of, self.host_names))
-            and all(self._has_own_address(name.removesuffix(HOST_SUFFIX)) for name in own)
+            and all(self._has_own_address(name.removesuffix(HOST_NAME_SUFFIX)) for name in own)
         )
 
     def _has_own_address(self, host: str) -> bool:
-        holder = self.elastic_ip(host + HOST_SUFFIX).get("NetworkInterfaceId")
+        holder = self.elastic_ip(host + HOST_NAME_SUFFIX).get("NetworkInterfaceId")
         return bool(holder) and holder == self.primary_interface(host)
 
     def next_steps(self) -> str:
@@ -468,7 +468,7 @@ class Pair(ABC):
 
     # --- input for the roles that configure the hosts
 
-    def subnet_of(self, interface: Raw) -> str:
+    def subnet_of(self, interface: JsonObject) -> str:
         return next(each["CidrBlock"] for each in self.found["subnets"] if each["SubnetId"] == interface["SubnetId"])
 
     def is_complete(self) -> bool:
@@ -497,7 +497,7 @@ class Pair(ABC):
             **self.shared_interface(),
         }
 
-    def _node(self, host: Raw) -> dict[str, Any]:
+    def _node(self, host: JsonObject) -> dict[str, Any]:
         name = self.full_name(host)
         if is_absent(host):
             return {"name": name, "state": "absent"}
@@ -527,21 +527,21 @@ class Pair(ABC):
         ]
 
 
-def is_live(instance: Raw) -> bool:
+def is_live(instance: JsonObject) -> bool:
     return instance["State"]["Name"] in LIVE_STATES
 
 
-def replaces_hosts(wanted: Raw) -> bool:
+def replaces_hosts(wanted: JsonObject) -> bool:
     """Return whether Auto Scaling should replace lost hosts. AWS fencing rules that out: a fenced host seems lost."""
     return bool(wanted["replace_hosts"]) and wanted["fencing"] != "aws"
 
 
-def is_absent(host: Raw) -> bool:
+def is_absent(host: JsonObject) -> bool:
     """Return whether an entry of provision_hosts is absent: it has no instance, but its clients are still served."""
     return host.get("state") == "absent"
 
 
-def discovery_filters(wanted: Raw) -> dict[str, Any]:
+def discovery_filters(wanted: JsonObject) -> dict[str, Any]:
     """Return the EC2 filters, by resource type, with which discovery finds the resources that the variables name."""
     vpcs = [{"vpc-id": wanted["vpc_id"]}] if wanted["vpc_id"] else []
     if wanted["network"]:
@@ -570,7 +570,7 @@ def consecutive_addresses(first: str, count: int) -> list[str]:
     return [f"{start}.{int(last) + more}" for more in range(count)] if first else []
 
 
-def tagged(resources: Iterable[Raw], tags: Mapping[str, Any]) -> list[Raw]:
+def tagged(resources: Iterable[JsonObject], tags: Mapping[str, Any]) -> list[JsonObject]:
     """Return the resources that have all of these tags."""
     wanted = {str(key): str(value) for key, value in tags.items()}.items()
     return [each for each in resources if wanted <= pair_info.tags_of(each).items()]

@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Raw, is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair, is_absent
 
 
 class PerZonePair(Pair):
@@ -29,7 +29,7 @@ class PerZonePair(Pair):
     hosts_need_addresses = True  # EC2 assigns no public IP to an instance that starts with two ENIs
 
     @cached_property
-    def homes(self) -> list[Raw]:
+    def homes(self) -> list[JsonObject]:
         """The hosts that have client route tables, including absent hosts. Any other host is only a standby."""
         return [host for host in self.wanted["hosts"] if host.get("route_table_ids")]
 
@@ -38,7 +38,7 @@ class PerZonePair(Pair):
         return len(self.host_names) + len(self.orphaned_interfaces)
 
     @property
-    def orphaned_interfaces(self) -> list[Raw]:
+    def orphaned_interfaces(self) -> list[JsonObject]:
         """The ENIs of hosts with `state: absent`."""
         return [each for each in self.interfaces if name_of(each) in self.absent_names]
 
@@ -88,7 +88,7 @@ class PerZonePair(Pair):
         count = max(len(self.ring.homes_served_by(host)) for host in self.host_names)
         return count, f"The hosts need an address for each of {count} egress IPs"
 
-    def matches_topology(self, interface: Raw) -> bool:
+    def matches_topology(self, interface: JsonObject) -> bool:
         """Return whether the ENI is named after a host, as all forwarding ENIs in this topology are."""
         return name_of(interface) in (*self.host_names, *self.absent_names)
 
@@ -118,7 +118,7 @@ class PerZonePair(Pair):
         return sum(len(self.ring.homes_served_by(host)) - len(self.addresses_of(host)) for host in hosts)
 
     @cached_property
-    def _own_interfaces(self) -> dict[str, Raw]:
+    def _own_interfaces(self) -> dict[str, JsonObject]:
         """The forwarding ENIs by host name."""
         return {name_of(each): each for each in self.interfaces}
 
@@ -138,7 +138,7 @@ class PerZonePair(Pair):
         """Return the hosts that have fewer private IPs than services that they can run."""
         return [host for host in self.host_names if len(self.addresses_of(host)) < len(self.ring.homes_served_by(host))]
 
-    def zone_of(self, host: Raw) -> dict[str, Any]:
+    def zone_of(self, host: JsonObject) -> dict[str, Any]:
         name = self.full_name(host)
         return {
             **({} if is_absent(host) else self._interface_of(name)),

@@ -15,17 +15,17 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls, routes
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
-    Raw,
+    AwsObject,
     default_route,
     table_of,
     target,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import client_subnet_problem
 
-Network = Mapping[str, Any]
+VpcInfo = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network
 # A placeholder for a route table that this account cannot see.
-UNKNOWN_TABLE: Raw = {
+UNKNOWN_TABLE: AwsObject = {
     "id": "",
     "associations": [],
     "routes": [],
@@ -74,12 +74,12 @@ def problems(
     return {"refused": [each for each in errors if each], "warned": [each for each in warnings if each]}
 
 
-def is_public(network: Network, subnet_id: str) -> bool:
+def is_public(network: VpcInfo, subnet_id: str) -> bool:
     """Return whether the subnet's default route points to an internet gateway."""
     return target(default_route(_table(network, subnet_id)["routes"])).startswith("igw-")
 
 
-def block_public_access(network: Network, subnet_id: str) -> tuple[str, bool]:
+def block_public_access(network: VpcInfo, subnet_id: str) -> tuple[str, bool]:
     """Return a message if VPC Block Public Access blocks a NAT in this subnet, and whether the result is certain."""
     subnet, exclusions = _subnet(network, subnet_id), network["block_public_access_exclusions"]
     route_target = target(default_route(_table(network, subnet_id)["routes"]))
@@ -87,21 +87,21 @@ def block_public_access(network: Network, subnet_id: str) -> tuple[str, bool]:
     return problem and f"{problem}.", not problem or exclusions is not None
 
 
-def network_acl(network: Network, subnet_id: str, client_cidrs: Sequence[str] = ()) -> str:
+def network_acl(network: VpcInfo, subnet_id: str, client_cidrs: Sequence[str] = ()) -> str:
     """Return a message if the network ACL of the cluster's subnet blocks traffic that the NAT needs."""
     return _format_gaps(firewalls.acl_of_pair(subnet_id, network["network_acls"] or (), client_cidrs))
 
 
-def _client_acl_problem(network: Network, subnet_id: str) -> str:
+def _client_acl_problem(network: VpcInfo, subnet_id: str) -> str:
     """Return a message if the network ACL of a subnet that forwards nothing blocks its internet access."""
     return _format_gaps(firewalls.acl_of_clients(subnet_id, network["network_acls"] or ()))
 
 
-def _format_gaps(gaps: Iterable[firewalls.Gap]) -> str:
+def _format_gaps(gaps: Iterable[firewalls.BlockedTraffic]) -> str:
     return " ".join(f"{gap.text[:1].upper()}{gap.text[1:]}." for gap in gaps)
 
 
-def return_route_problem(network: Network, subnet_id: str, client_cidr: str) -> str:
+def return_route_problem(network: VpcInfo, subnet_id: str, client_cidr: str) -> str:
     """Return a message if a NAT in this subnet has no return route to clients outside the VPC."""
     client, table = Cidr(client_cidr), _table(network, subnet_id)
     vpc = next(iter(network["vpcs"]), {})
@@ -113,7 +113,7 @@ def return_route_problem(network: Network, subnet_id: str, client_cidr: str) -> 
 
 
 def subnets_behind(
-    network: Network, subnet_ids: Iterable[str], table_ids: Iterable[str], client_cidrs: Sequence[str]
+    network: VpcInfo, subnet_ids: Iterable[str], table_ids: Iterable[str], client_cidrs: Sequence[str]
 ) -> tuple[list[str], list[str]]:
     """Return the subnets that use these route tables as (clients, others), excluding the cluster's `subnet_ids`."""
     clients, others = [], []
@@ -126,10 +126,10 @@ def subnets_behind(
     return clients, others
 
 
-def _subnet(network: Network, subnet_id: str) -> Mapping[str, Any]:
+def _subnet(network: VpcInfo, subnet_id: str) -> Mapping[str, Any]:
     return next((subnet for subnet in network["subnets"] if subnet["subnet_id"] == subnet_id), {})
 
 
-def _table(network: Network, subnet_id: str) -> Raw:
+def _table(network: VpcInfo, subnet_id: str) -> AwsObject:
     """Return the subnet's route table, or a placeholder if it is not visible, like the main table of a shared VPC."""
     return table_of(subnet_id, network["route_tables"]) or UNKNOWN_TABLE

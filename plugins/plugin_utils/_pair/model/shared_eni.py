@@ -16,8 +16,8 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import (
+    JsonObject,
     Pair,
-    Raw,
     consecutive_addresses,
     tagged,
 )
@@ -35,7 +35,7 @@ class SharedEniPair(Pair):
     @cached_property
     def subnet_id(self) -> str:
         wanted = self.wanted
-        subnets = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.TAG: self.name})
+        subnets = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.PAIR_TAG: self.name})
         if wanted["network"]:
             subnets = [each for each in subnets if each["CidrBlock"] == wanted["network"]["public_cidr"]]
         return wanted["subnet_id"] or (str(subnets[0]["SubnetId"]) if len(subnets) == 1 else "")
@@ -47,7 +47,7 @@ class SharedEniPair(Pair):
     @cached_property
     def route_table_ids(self) -> list[str]:
         """The client route tables: given by ID, found by tags, or created with the cluster's VPC."""
-        tags = self.wanted["route_table_tags"] or {pair_info.TAG: self.name, "Name": f"{self.name}-private"}
+        tags = self.wanted["route_table_tags"] or {pair_info.PAIR_TAG: self.name, "Name": f"{self.name}-private"}
         tagged_ids = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
         return list(self.wanted["route_table_ids"]) or tagged_ids
 
@@ -71,7 +71,7 @@ class SharedEniPair(Pair):
         count = self.wanted["eni_ip_count"]
         return count, f"provision_eni_ip_count is {count}"
 
-    def matches_topology(self, interface: Raw) -> bool:
+    def matches_topology(self, interface: JsonObject) -> bool:
         return name_of(interface) not in self.host_names
 
     def placement_problems(self, zones: Mapping[str, str]) -> list[str]:

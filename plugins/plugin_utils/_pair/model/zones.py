@@ -15,8 +15,8 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
-Raw = Mapping[str, Any]
-WAVELENGTH = "wavelength-zone"
+AwsObject = Mapping[str, Any]
+WAVELENGTH_ZONE_TYPE = "wavelength-zone"
 
 
 class Zones:
@@ -48,7 +48,7 @@ class Zones:
     def is_local(self) -> bool:
         return self.border_group != self._region
 
-    def _group_of(self, address: Raw) -> str:
+    def _group_of(self, address: AwsObject) -> str:
         return address.get("NetworkBorderGroup") or self._region
 
     # --- checks
@@ -63,13 +63,13 @@ class Zones:
                 f" {placed}. Choose subnets in one group."
             )
         for subnet, zone in self._by_subnet.items():
-            if self._known.get(zone, {}).get("ZoneType") == WAVELENGTH:
+            if self._known.get(zone, {}).get("ZoneType") == WAVELENGTH_ZONE_TYPE:
                 yield (
                     f"{subnet} is in the Wavelength Zone {zone}, where public addresses are the mobile carrier's."
                     " Choose a subnet in an availability zone or a Local Zone."
                 )
 
-    def unusable(self, addresses: Sequence[Raw]) -> Iterator[str]:
+    def unusable(self, addresses: Sequence[AwsObject]) -> Iterator[str]:
         """Yield an error if any of these Elastic IPs belongs to another network border group."""
         others = [each for each in addresses if self._group_of(each) != self.border_group]
         if others:

@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, Step, concurrently, query
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import HOST_SUFFIX, name_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import HOST_NAME_SUFFIX, name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
     iam_policy,
@@ -28,7 +28,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.instances import Hosts
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 
 
 class PairPlan(ABC):
@@ -46,7 +46,7 @@ class PairPlan(ABC):
         self.wanted = account.pair.wanted
         self.tags = {
             **{str(key): str(value) for key, value in self.wanted["tags"].items()},
-            pair_info.TAG: self.pair.name,
+            pair_info.PAIR_TAG: self.pair.name,
         }
         self.placement = vpc.Placement(self.pair.vpc_id, self.pair.subnet_id, self.pair.route_table_ids)
         self.elastic_ips = dict(self.pair.elastic_ips)
@@ -112,15 +112,15 @@ class PairPlan(ABC):
         self.obtained += [each["PublicIp"] for each in given.values() if each]
         return [f"{each['code']}: {each['refused']}" for each in answers if "refused" in each]
 
-    def _releasable_now(self) -> list[Raw]:
+    def _releasable_now(self) -> list[AwsObject]:
         """Return the Elastic IPs to release up front: those of private IPs that the ENI is about to lose."""
         return self.unused()
 
-    def unused(self) -> list[Raw]:
+    def unused(self) -> list[AwsObject]:
         names = (*self.pair.elastic_ip_names, *self.pair.host_address_names)
         return [each for each in self.pair.owned_elastic_ips if name_of(each) not in names]
 
-    def release(self, released: Iterable[Raw]) -> list[Plan]:
+    def release(self, released: Iterable[AwsObject]) -> list[Plan]:
         """Return plans that release these Elastic IPs. One in use outside the cluster is only untagged."""
         own = {None, "", *self.pair.interface_ids, *self.pair.primary_interfaces}
         ended = [pair_info.primary_interface(each).get("NetworkInterfaceId") for each in self.pair.leaving.values()]
@@ -173,7 +173,7 @@ class PairPlan(ABC):
     # --- steps used by both topologies
 
     @property
-    def replaced(self) -> list[Raw]:
+    def replaced(self) -> list[AwsObject]:
         """The allocated Elastic IPs that user-supplied ones replace."""
         names = self.pair.elastic_ip_names[: len(self.pair.user_elastic_ips)]
         return [each for each in self.pair.owned_elastic_ips if name_of(each) in names]
@@ -182,7 +182,7 @@ class PairPlan(ABC):
         """Associate the hosts' own Elastic IPs. This drops a host's old public IP and its EC2 calls in flight."""
         steps = []
         for name in self.pair.host_address_names:
-            host, address = name.removesuffix(HOST_SUFFIX), self.elastic_ips.get(name)
+            host, address = name.removesuffix(HOST_NAME_SUFFIX), self.elastic_ips.get(name)
             own = self.primary_interface(host)
             if address and (not own or address.get("NetworkInterfaceId") != own):
                 text = f"associate an Elastic IP with the primary ENI of {host}"

@@ -12,7 +12,7 @@ from __future__ import annotations
 import functools
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
-    Answer,
+    AwsResponse,
     Plan,
     Step,
     concurrently,
@@ -21,7 +21,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import LIVE_STATES, name_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import assign
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Raw
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -38,7 +38,7 @@ class PerZonePlan(PairPlan):
     """The provisioning plan for a per-zone cluster."""
 
     pair: PerZonePair
-    extra_rules = (security_groups.TUNNEL,)
+    extra_rules = (security_groups.TUNNEL_RULE,)
     reports_public_address = False
 
     def steps(self) -> Plan:
@@ -119,7 +119,9 @@ class PerZonePlan(PairPlan):
     def _attach(self, name: str) -> Plan:
         """Attach a host's forwarding ENI so that it survives the instance's termination."""
         text, host = f"attach the interface of {name} to it", self.instances.get(name, {}).get("InstanceId", "")
-        held: Raw = next((each.get("Attachment", {}) for each in self.pair.interfaces if name_of(each) == name), {})
+        held: JsonObject = next(
+            (each.get("Attachment", {}) for each in self.pair.interfaces if name_of(each) == name), {}
+        )
         own, holder = {"NetworkInterfaceId": self.interfaces[name]}, held.get("InstanceId")
         if holder and holder == host:
             if held.get("DeleteOnTermination"):
@@ -157,7 +159,7 @@ class PerZonePlan(PairPlan):
         yield moves
         yield from concurrently(self.release({**each, "NetworkInterfaceId": ""} for each in self.replaced))
 
-    def _releasable_now(self) -> list[Raw]:
+    def _releasable_now(self) -> list[JsonObject]:
         """Return nothing: clients reassigned to another host use their old egress IP until the hosts are updated."""
         return []
 
@@ -178,5 +180,5 @@ class PerZonePlan(PairPlan):
         yield from concurrently(self.release(self.unused()))
 
 
-def _is_attached_to(instance_id: str, answer: Answer) -> bool:
+def _is_attached_to(instance_id: str, answer: AwsResponse) -> bool:
     return any(each.get("Attachment", {}).get("InstanceId") == instance_id for each in answer["NetworkInterfaces"])

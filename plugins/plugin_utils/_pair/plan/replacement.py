@@ -30,7 +30,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spo
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent, replaces_hosts
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
     Host,
-    Wanted,
+    ReplacementSettings,
     disable_replacement,
     enable_replacement,
     find,
@@ -81,7 +81,7 @@ def _plans(
     existing = [host for host in hosts if host.instance or check_mode]
     if check_mode:  # check mode does not query the revision of a host that is new or does not exist yet
         existing = [host if host.images else replace(host, revision="new") for host in existing]
-    wanted = Wanted(
+    wanted = ReplacementSettings(
         pair["name"],
         pair["instance_type"],
         pair["other_instance_types"] or _next_size(ec2, pair["instance_type"]),
@@ -115,7 +115,7 @@ def _architectures(ec2: Ec2, instance_type: str) -> list[str]:
     return [each for one in found for each in one["ProcessorInfo"]["SupportedArchitectures"]]
 
 
-def _match_architecture(wanted: Wanted, host: Host, architectures: Sequence[str]) -> Wanted:
+def _match_architecture(wanted: ReplacementSettings, host: Host, architectures: Sequence[str]) -> ReplacementSettings:
     """Keep a host's current instance type if its AMI cannot run on the new one, as during an architecture change."""
     if host.instance.get("Architecture", "") in ("", *architectures):
         return wanted

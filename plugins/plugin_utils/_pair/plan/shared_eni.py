@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, concurrently
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Raw
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips, enis, iam_policy
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
@@ -23,7 +23,7 @@ class SharedEniPlan(PairPlan):
     def _ensure_interfaces(self, security_group_id: str) -> Plan:
         """Create or update the floating ENI. Attaching it to an instance is left to Pacemaker."""
         name, ips = self.pair.name, self.pair.private_ips
-        eni: Raw = next(iter(self.pair.interfaces), {})
+        eni: JsonObject = next(iter(self.pair.interfaces), {})
         description, tags = f"Floating interface of the NAT pair {name}", {**self.tags, "Name": name}
         address = next(iter(ips), "an address that EC2 chooses")
         label = f"{'change' if eni else 'create'} the floating ENI with {address}"
@@ -35,7 +35,9 @@ class SharedEniPlan(PairPlan):
         self.interfaces = {name: eni.get("NetworkInterfaceId", "")}
         self.private_ips = ips or [eni.get("PrivateIpAddress", "")]
 
-    def _change(self, label: str, eni: Raw, description: str, security_group_id: str, tags: dict[str, str]) -> Plan:
+    def _change(
+        self, label: str, eni: JsonObject, description: str, security_group_id: str, tags: dict[str, str]
+    ) -> Plan:
         """Update the existing ENI where it differs. `label` describes the steps in the output."""
         target = {"NetworkInterfaceId": eni["NetworkInterfaceId"]}
         ips = [each["PrivateIpAddress"] for each in eni["PrivateIpAddresses"]]

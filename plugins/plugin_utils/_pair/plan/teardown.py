@@ -15,15 +15,15 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure, Iam
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
-    Answer,
+    AwsResponse,
     Plan,
     Refused,
     Step,
     execute,
     query,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import TAG, instances_in, tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import DENIED, ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, instances_in, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     autoscaling,
@@ -37,7 +37,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     vpc,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
-    Raw,
+    AwsObject,
     TeardownScope,
     describe_instance,
     join_words,
@@ -47,7 +47,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 TRIAL_TAG = "evernat:trial"  # marks the resources that the trial role creates
 RETRY_HINT = "Fix this and run teardown again. It removes the remaining resources, Elastic IPs last."
 # The resource modules, in the order in which their resources are removed after the instances.
-KINDS = (
+REMOVAL_ORDER = (
     routes,
     autoscaling,
     enis,
@@ -57,8 +57,8 @@ KINDS = (
     vpc,
     elastic_ips,
 )
-HOST_INTERFACES = "HostInterfaces"  # key of the nodes' retained primary ENIs among the discovered resources
-KINDS_WITH_BLOCKERS = (instances, elastic_ips, enis, security_groups, iam_role, vpc)
+PRIMARY_ENIS_KEY = "HostInterfaces"  # key of the nodes' retained primary ENIs among the discovered resources
+MODULES_WITH_BLOCKERS = (instances, elastic_ips, enis, security_groups, iam_role, vpc)
 
 
 def run(options: Mapping[str, Any], apis: Mapping[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -98,12 +98,12 @@ def terminate_hosts(found: TeardownScope) -> list[Step]:
 
 def remove_rest(found: TeardownScope, before: TeardownScope) -> list[Step]:
     """Return the steps that remove all other resources. `before` is the scope before the hosts were terminated."""
-    return [step for kind in KINDS for step in kind.remove(found, before)]
+    return [step for kind in REMOVAL_ORDER for step in kind.remove(found, before)]
 
 
 def blockers(found: TeardownScope) -> list[str]:
     """Return the reasons why the teardown would fail partway."""
-    return [text for kind in KINDS_WITH_BLOCKERS for text in kind.blockers(found)]
+    return [text for kind in MODULES_WITH_BLOCKERS for text in kind.blockers(found)]
 
 
 def summarize(found: TeardownScope) -> list[str]:
@@ -146,30 +146,32 @@ def _untagged_addresses(found: TeardownScope) -> set[str]:
 def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownScope:
     """Find the cluster's resources and everything that depends on them. May raise ApiError."""
     ec2, name = apis["ec2"], options["name"]
-    tags = [TRIAL_TAG] if options["only_trial"] else [TAG, TRIAL_TAG]
+    tags = [TRIAL_TAG] if options["only_trial"] else [PAIR_TAG, TRIAL_TAG]
 
-    def tagged(operation: str, kind: str) -> list[Raw]:
+    def tagged(operation: str, kind: str) -> list[AwsObject]:
         return [each for tag in tags for each in _list_matching(ec2, operation, kind, f"tag:{tag}", [name])]
 
     operations = {
-        kind: operation for each in (instances, *KINDS) for kind, operation in getattr(each, "TAGGED", {}).items()
+        kind: operation
+        for each in (instances, *REMOVAL_ORDER)
+        for kind, operation in getattr(each, "TAGGED", {}).items()
     }
     own = ec2.concurrently({kind: partial(tagged, operation, kind) for kind, operation in operations.items()})
     iam = {}
     if not options["only_trial"]:
         _steps, others = execute(autoscaling.find_resources(name), apis)
-        own[HOST_INTERFACES] = others.pop(autoscaling.RETAINED_ENIS)
+        own[PRIMARY_ENIS_KEY] = others.pop(autoscaling.RETAINED_ENIS_KEY)
         own.update(others)
         iam = _iam_resources(apis["iam"], f"{name}-{ec2.region()}", name)
     own, excluded = terraform.removable(own)
-    kept = own.pop(HOST_INTERFACES, [])
+    kept = own.pop(PRIMARY_ENIS_KEY, [])
     profiles = [iam["profile"]["Arn"]] if iam.get("profile") else []
     live_ids = [each["InstanceId"] for each in TeardownScope(name, tags, own).live_instances()]
     eni_vpcs = {each["VpcId"] for each in own["NetworkInterfaces"]}
     group_ids, vpcs = [each["GroupId"] for each in own["SecurityGroups"]], [each["VpcId"] for each in own["Vpcs"]]
     elastic_ips = [each["AllocationId"] for each in own["Addresses"]]
 
-    def where(operation: str, kind: str, *filters: tuple[str, Iterable[str]]) -> list[Raw]:
+    def where(operation: str, kind: str, *filters: tuple[str, Iterable[str]]) -> list[AwsObject]:
         return [each for key, values in filters for each in _list_matching(ec2, operation, kind, key, values)]
 
     rules = (("ip-permission.group-id", group_ids), ("egress.ip-permission.group-id", group_ids))
@@ -194,7 +196,7 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
     )
 
 
-def _list_matching(ec2: Ec2, operation: str, kind: str, key: str, values: Iterable[str]) -> list[Raw]:
+def _list_matching(ec2: Ec2, operation: str, kind: str, key: str, values: Iterable[str]) -> list[AwsObject]:
     """List the resources that match any of the values. Skip the call if there are none: EC2 would ignore the filter."""
     if not values:
         return []
@@ -203,7 +205,7 @@ def _list_matching(ec2: Ec2, operation: str, kind: str, key: str, values: Iterab
 
 
 def _protection(ec2: Ec2, instance_id: str) -> Iterator[str]:
-    for attribute in instances.PROTECTION:
+    for attribute in instances.PROTECTION_FLAGS:
         answer = ec2.request("describe_instance_attribute", InstanceId=instance_id, Attribute=attribute)
         if answer.get(attribute[0].upper() + attribute[1:], {}).get("Value"):
             yield attribute
@@ -216,10 +218,10 @@ def _reverse_names(ec2: Ec2, allocation_ids: list[str]) -> dict[str, str]:
     return {each["AllocationId"]: each["PtrRecord"] for each in answer["Addresses"] if each.get("PtrRecord")}
 
 
-def _iam_resources(iam: Iam, name: str, pair: str) -> dict[str, Raw]:
+def _iam_resources(iam: Iam, name: str, pair: str) -> dict[str, AwsObject]:
     """Return the IAM role and instance profile with this name, if they have the cluster's tag."""
     found = iam.role(name)
-    own = {kind: found[kind] for kind in ("role", "profile") if tags_of(found[kind]).get(TAG) == pair}
+    own = {kind: found[kind] for kind in ("role", "profile") if tags_of(found[kind]).get(PAIR_TAG) == pair}
     if "role" in own:
         own["role"] = {**own["role"], "Policies": [*found["policies"]], "AttachedPolicies": found["managed"]}
     return own
@@ -232,7 +234,7 @@ def _missing_permissions(ec2: Ec2, steps: Iterable[Step]) -> Iterator[str]:
             try:
                 ec2.request(step.operation, DryRun=True, **step.parameters)
             except ApiError as error:
-                if error.code == DENIED:
+                if error.code == UNAUTHORIZED_CODE:
                     yield f"you lack the IAM permission {step.permission} for {target(step)}"
                 elif error.lost or error.busy:
                     raise
@@ -256,7 +258,7 @@ def _sequentially(steps: Iterable[Step]) -> Plan:
 
 
 def _wait_until_gone(instance_ids: list[str], seconds: float) -> Plan:
-    def left(answer: Answer) -> list[Raw]:
+    def left(answer: AwsResponse) -> list[AwsObject]:
         return [each for each in instances_in(answer) if each["State"]["Name"] != "terminated"]
 
     wanted = {"instance-id": instance_ids}

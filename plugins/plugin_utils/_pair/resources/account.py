@@ -16,10 +16,10 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.zones impo
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import security_groups
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 
 
-class Controller(NamedTuple):
+class ControlNode(NamedTuple):
     """The Ansible control node, whose public IP and SSH key are the defaults for access to the instances."""
 
     address: str = ""  # public IP; empty if unknown
@@ -36,16 +36,16 @@ class Controller(NamedTuple):
 class Account:
     """A cluster with the account resources that its instances need: AMI, instance type, key and security groups."""
 
-    def __init__(self, pair: Pair, controller: Controller) -> None:
+    def __init__(self, pair: Pair, controller: ControlNode) -> None:
         self.pair = pair
         self.controller = controller
         self.region: str = pair.found["region"]
         self.missing = [name for name in pair.host_names if name not in pair.instances]  # hosts to launch
         self.zones = Zones(pair)
-        self.instance_type: Raw = next(iter(pair.found["types"]), {})
+        self.instance_type: AwsObject = next(iter(pair.found["types"]), {})
         by_name = {group["GroupName"]: group for group in pair.vpc["groups"]}
-        self.hosts_group: Raw = by_name.get(f"{pair.name}-hosts", {})
-        self.interface_group: Raw = by_name.get(f"{pair.name}-nat", {})
+        self.hosts_group: AwsObject = by_name.get(f"{pair.name}-hosts", {})
+        self.interface_group: AwsObject = by_name.get(f"{pair.name}-nat", {})
         self.served = security_groups.served_cidrs(self.interface_group)  # client CIDRs that are already allowed
         self.key_name: str = pair.wanted["key_name"] or pair.name
         self.public_key: str = pair.wanted["public_key"]
@@ -66,7 +66,7 @@ class Account:
         return security_groups.admin_cidrs(self.hosts_group)
 
     @property
-    def image(self) -> Raw:
+    def image(self) -> AwsObject:
         """The AMI given by ID, whatever its architecture, or else the newest one that the instance type can run."""
         images = self.pair.found["images"]
         if not self.pair.wanted["image_id"]:

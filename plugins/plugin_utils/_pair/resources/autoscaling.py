@@ -19,10 +19,10 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.client import des
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, Step, Unfinished, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import split
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
-    HOST_SUFFIX,
+    HOST_NAME_SUFFIX,
     HOST_TAG,
     LIVE_STATES,
-    TAG,
+    PAIR_TAG,
     instances_in,
     name_of,
     primary_interface,
@@ -32,24 +32,36 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, call, ec2
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 
 REVISION_TAG = "evernat:revision"  # on an AMI: the fingerprint of the disk contents that it captured
 TYPES_TAG = "evernat:types"  # on an Auto Scaling group: the instance types that it was configured with
 OPTIONAL_KEYS = {"InstanceMarketOptions"}  # launch template keys whose presence must match too
 METADATA_KEYS = ("HttpEndpoint", "HttpTokens", "HttpPutResponseHopLimit")  # IMDS options copied from the instance
-SIZES = ("nano", "micro", "small", "medium", "large", "xlarge", "2xlarge", "3xlarge", "4xlarge", "6xlarge", "8xlarge")
-SPOT = {"MarketType": "spot"}
-WAIT_SECONDS = 1800.0  # timeout for slow AWS operations: creating an AMI or changing a group
+INSTANCE_SIZES = (
+    "nano",
+    "micro",
+    "small",
+    "medium",
+    "large",
+    "xlarge",
+    "2xlarge",
+    "3xlarge",
+    "4xlarge",
+    "6xlarge",
+    "8xlarge",
+)
+SPOT_MARKET_OPTIONS = {"MarketType": "spot"}
+WAIT_TIMEOUT_SECONDS = 1800.0  # timeout for slow AWS operations: creating an AMI or changing a group
 GRACE_SECONDS = 300  # boot time of a new instance before health checks count
-RETAINED_ENIS = "NetworkInterfaces"  # key of the hosts' primary ENIs in the result of find_resources()
+RETAINED_ENIS_KEY = "NetworkInterfaces"  # key of the hosts' primary ENIs in the result of find_resources()
 FAILED_IMAGE_STATES = ("failed", "error", "invalid")
 BUSY_ERRORS = ("ScalingActivityInProgress", "ResourceInUse", "ResourceContention")
-EXISTS = "AlreadyExists"  # error from a retried group creation whose first response was lost
+ALREADY_EXISTS_CODE = "AlreadyExists"  # error from a retried group creation whose first response was lost
 
 
 @dataclass(frozen=True)
-class Wanted:
+class ReplacementSettings:
     """The replacement settings common to all hosts of a cluster."""
 
     pair: str  # the cluster's name
@@ -65,19 +77,19 @@ class Host:
 
     name: str
     revision: str = ""  # fingerprint of the disk contents; empty if the host was not queried
-    instance: Raw = field(default_factory=dict)
-    images: Sequence[Raw] = ()
-    snapshots: Sequence[Raw] = ()
-    template: Raw = field(default_factory=dict)
-    template_data: Raw = field(default_factory=dict)
-    group: Raw = field(default_factory=dict)  # the Auto Scaling group
-    interfaces: Sequence[Raw] = ()  # retained primary ENIs of this instance and its predecessors
+    instance: AwsObject = field(default_factory=dict)
+    images: Sequence[AwsObject] = ()
+    snapshots: Sequence[AwsObject] = ()
+    template: AwsObject = field(default_factory=dict)
+    template_data: AwsObject = field(default_factory=dict)
+    group: AwsObject = field(default_factory=dict)  # the Auto Scaling group
+    interfaces: Sequence[AwsObject] = ()  # retained primary ENIs of this instance and its predecessors
 
     @property
     def is_spot(self) -> bool:
-        return self.instance.get("InstanceLifecycle") == SPOT["MarketType"]
+        return self.instance.get("InstanceLifecycle") == SPOT_MARKET_OPTIONS["MarketType"]
 
-    def unused_images(self) -> list[Raw]:
+    def unused_images(self) -> list[AwsObject]:
         """Return the AMIs except the instance's own: a group rejects an instance whose AMI is deregistered."""
         return [each for each in self.images if each["ImageId"] != self.instance.get("ImageId")]
 
@@ -85,7 +97,11 @@ class Host:
 def larger_types(instance_type: str) -> list[str]:
     """Return the possible names of the larger types in the same family, in ascending order."""
     family, _dot, size = instance_type.partition(".")
-    return [f"{family}.{each}" for each in SIZES[SIZES.index(size) + 1 :]] if size in SIZES else []
+    return (
+        [f"{family}.{each}" for each in INSTANCE_SIZES[INSTANCE_SIZES.index(size) + 1 :]]
+        if size in INSTANCE_SIZES
+        else []
+    )
 
 
 # --- discovery
@@ -97,9 +113,9 @@ def find_resources(pair: str) -> Plan:
     Groups are queried only if there is a launch template, which every group needs. The result includes the resources of
     a Terraform cluster with the same name.
     """
-    tag_filter = {f"tag:{TAG}": pair}
+    tag_filter = {f"tag:{PAIR_TAG}": pair}
     queries = {
-        RETAINED_ENIS: query("describe_network_interfaces", {f"tag:{HOST_TAG}": pair}),
+        RETAINED_ENIS_KEY: query("describe_network_interfaces", {f"tag:{HOST_TAG}": pair}),
         "Images": query("describe_images", tag_filter, {"Owners": ["self"]}),
         "Snapshots": query("describe_snapshots", tag_filter, {"OwnerIds": ["self"]}),
         "LaunchTemplates": query("describe_launch_templates", tag_filter),
@@ -118,13 +134,15 @@ def find_resources(pair: str) -> Plan:
 def find(pair: str, revisions: Mapping[str, str]) -> Plan:
     """Return a Host for each name in `revisions` or, if that is empty, for each host with replacement resources."""
     found = yield from find_resources(pair)
-    filters = {f"tag:{TAG}": pair, "instance-state-name": [*LIVE_STATES]}
+    filters = {f"tag:{PAIR_TAG}": pair, "instance-state-name": [*LIVE_STATES]}
     found, _terraform = split({**found, "Instances": instances_in((yield query("describe_instances", filters)))})
     known = {each["LaunchTemplateName"] for each in found["LaunchTemplates"]}
     known |= {name_of(each) for each in (*found["Images"], *found["AutoScalingGroups"])}
     hosts = []
     for name in revisions or sorted(known):
-        template: Raw = next((each for each in found["LaunchTemplates"] if each["LaunchTemplateName"] == name), {})
+        template: AwsObject = next(
+            (each for each in found["LaunchTemplates"] if each["LaunchTemplateName"] == name), {}
+        )
         host = Host(
             name=name,
             revision=revisions.get(name, ""),
@@ -134,13 +152,13 @@ def find(pair: str, revisions: Mapping[str, str]) -> Plan:
             template=template,
             template_data=(yield from _read_template(template)) if template else {},
             group=next((each for each in found["AutoScalingGroups"] if each["AutoScalingGroupName"] == name), {}),
-            interfaces=[each for each in found[RETAINED_ENIS] if name_of(each) == name + HOST_SUFFIX],
+            interfaces=[each for each in found[RETAINED_ENIS_KEY] if name_of(each) == name + HOST_NAME_SUFFIX],
         )
         hosts.append(host)
     return hosts
 
 
-def _read_template(template: Raw) -> Plan:
+def _read_template(template: AwsObject) -> Plan:
     parameters = {"LaunchTemplateId": template["LaunchTemplateId"], "Versions": ["$Default"]}
     answer = yield Step("", "ec2", "describe_launch_template_versions", parameters)
     return answer["LaunchTemplateVersions"][0]["LaunchTemplateData"]
@@ -149,7 +167,7 @@ def _read_template(template: Raw) -> Plan:
 # --- enabling replacement
 
 
-def enable_replacement(wanted: Wanted, host: Host) -> Plan:
+def enable_replacement(wanted: ReplacementSettings, host: Host) -> Plan:
     """Create or update the resources that replace this host if it is lost, and delete outdated ones."""
     image = yield from _ensure_image(wanted, host)
     if image is None:
@@ -168,7 +186,7 @@ def enable_replacement(wanted: Wanted, host: Host) -> Plan:
             yield Step(text, "ec2", "delete_network_interface", {"NetworkInterfaceId": each["NetworkInterfaceId"]})
 
 
-def _ensure_image(wanted: Wanted, host: Host) -> Plan:
+def _ensure_image(wanted: ReplacementSettings, host: Host) -> Plan:
     """Return an AMI of the current disk, creating it if needed. Return None if there is neither AMI nor revision."""
     usable = [each for each in host.images if each["State"] not in FAILED_IMAGE_STATES]
     same = [each for each in usable if host.revision in ("", tags_of(each).get(REVISION_TAG))]
@@ -180,7 +198,7 @@ def _ensure_image(wanted: Wanted, host: Host) -> Plan:
             return None
         name = f"{host.name} {host.revision}"
         yield from _remove_images(host, [each for each in host.images if each["Name"] == name])  # one that failed
-        tags = {**wanted.tags, TAG: wanted.pair, "Name": host.name, REVISION_TAG: host.revision}
+        tags = {**wanted.tags, PAIR_TAG: wanted.pair, "Name": host.name, REVISION_TAG: host.revision}
         arguments = {
             "InstanceId": host.instance.get("InstanceId"),
             "Name": name,
@@ -201,21 +219,21 @@ def _ensure_image(wanted: Wanted, host: Host) -> Plan:
         {"Owners": ["self"], "Filters": [{"Name": "name", "Values": [name]}]},
         until=lambda answer: bool(answer["Images"]) and answer["Images"][0]["State"] != "pending",
         waits_for=f"EC2 to finish the image of {host.name}. Run this again later",
-        seconds=WAIT_SECONDS,
+        seconds=WAIT_TIMEOUT_SECONDS,
     )
     if not answer.get("Images"):
         return newest or {}
-    created: Raw = answer["Images"][0]
+    created: AwsObject = answer["Images"][0]
     if created["State"] != "available":
         why = created.get("StateReason", {}).get("Message", "it gives no reason")
         raise Refused(f"EC2 could not create an image of {host.name}: {why}")
     return created
 
 
-def _keep_interface(wanted: Wanted, host: Host, interface: Raw) -> Plan:
+def _keep_interface(wanted: ReplacementSettings, host: Host, interface: AwsObject) -> Plan:
     """Tag the primary ENI and retain it on termination, so that a replacement inherits it and its addresses."""
     attachment, own = interface.get("Attachment", {}), interface.get("NetworkInterfaceId", "")
-    tags = {HOST_TAG: wanted.pair, "Name": host.name + HOST_SUFFIX}
+    tags = {HOST_TAG: wanted.pair, "Name": host.name + HOST_NAME_SUFFIX}
     text = f"retain the primary ENI of {host.name} for its replacement"
     found: Mapping[str, str] = next(
         (tags_of(each) for each in host.interfaces if each["NetworkInterfaceId"] == own), {}
@@ -227,7 +245,7 @@ def _keep_interface(wanted: Wanted, host: Host, interface: Raw) -> Plan:
         yield _on_termination(text, interface, deletes=False)
 
 
-def _on_termination(text: str, interface: Raw, deletes: bool) -> Step:
+def _on_termination(text: str, interface: AwsObject, deletes: bool) -> Step:
     attachment = {
         "AttachmentId": interface.get("Attachment", {}).get("AttachmentId"),
         "DeleteOnTermination": deletes,
@@ -236,7 +254,7 @@ def _on_termination(text: str, interface: Raw, deletes: bool) -> Step:
     return Step(text, "ec2", "modify_network_interface_attribute", place)
 
 
-def _ensure_template(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> Plan:
+def _ensure_template(wanted: ReplacementSettings, host: Host, interface: AwsObject, image: AwsObject) -> Plan:
     data = _template_data(wanted, host, interface, image)
     name = {"LaunchTemplateName": host.name}
     if not host.template:
@@ -258,7 +276,7 @@ def _ensure_template(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> 
         yield Step("", "ec2", "modify_launch_template", {**name, "DefaultVersion": version})
 
 
-def _template_data(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> dict[str, Any]:
+def _template_data(wanted: ReplacementSettings, host: Host, interface: AwsObject, image: AwsObject) -> dict[str, Any]:
     """Return the launch template data. It has no key pair: the key is on the disk, and a deleted one fails launches."""
     instance = host.instance
     options = instance.get("MetadataOptions", {})
@@ -275,11 +293,15 @@ def _template_data(wanted: Wanted, host: Host, interface: Raw, image: Raw) -> di
             }
         ],
         "TagSpecifications": tag_specifications(_tags(wanted, host), "instance", "volume"),
-        **({"InstanceMarketOptions": SPOT} if host.name in wanted.spot and _changes_market(wanted, host) else {}),
+        **(
+            {"InstanceMarketOptions": SPOT_MARKET_OPTIONS}
+            if host.name in wanted.spot and _changes_market(wanted, host)
+            else {}
+        ),
     }
 
 
-def _changes_market(wanted: Wanted, host: Host) -> bool:
+def _changes_market(wanted: ReplacementSettings, host: Host) -> bool:
     """Return whether the replacement switches between On-Demand and Spot.
 
     In that case the launch template sets the purchase option. If the group set it, the group would try to replace the
@@ -288,7 +310,7 @@ def _changes_market(wanted: Wanted, host: Host) -> bool:
     return bool(host.instance) and host.is_spot != (host.name in wanted.spot)
 
 
-def _ensure_group(wanted: Wanted, host: Host) -> Plan:
+def _ensure_group(wanted: ReplacementSettings, host: Host) -> Plan:
     """Create or update the Auto Scaling group. It starts empty; the running instance is attached afterwards."""
     changes = _changes_market(wanted, host)
     types = list(dict.fromkeys([wanted.instance_type, *([] if changes else wanted.other_types)]))
@@ -316,7 +338,7 @@ def _ensure_group(wanted: Wanted, host: Host) -> Plan:
         yield Step(text, "autoscaling", "resume_processes", {**name, "ScalingProcesses": suspended})
 
 
-def _with_types(text: str, operation: str, arguments: Raw, types: Sequence[str], is_spot: bool) -> Plan:
+def _with_types(text: str, operation: str, arguments: AwsObject, types: Sequence[str], is_spot: bool) -> Plan:
     """Create or update a group with a prioritized list of instance types, falling back to the plain template.
 
     AWS does not document that a mixed instances policy works with an existing ENI, so it may reject the call.
@@ -336,12 +358,12 @@ def _with_types(text: str, operation: str, arguments: Raw, types: Sequence[str],
             },
         }
         several = {**arguments, "MixedInstancesPolicy": mixed}
-        refusals = ("ValidationError", "InvalidQueryParameter", EXISTS)
+        refusals = ("ValidationError", "InvalidQueryParameter", ALREADY_EXISTS_CODE)
         answer = yield Step(text, "autoscaling", operation, several, tolerates=refusals)
-        if answer.get("code", EXISTS) == EXISTS:
+        if answer.get("code", ALREADY_EXISTS_CODE) == ALREADY_EXISTS_CODE:
             return
         text = ""
-    yield Step(text, "autoscaling", operation, plain, tolerates=(EXISTS,))
+    yield Step(text, "autoscaling", operation, plain, tolerates=(ALREADY_EXISTS_CODE,))
 
 
 def _ensure_membership(host: Host) -> Plan:
@@ -363,7 +385,7 @@ def _ensure_membership(host: Host) -> Plan:
             )
 
 
-def _member(host: Host) -> Raw:
+def _member(host: Host) -> AwsObject:
     """Return the instance's entry in its Auto Scaling group, or an empty mapping."""
     own = host.instance.get("InstanceId")
     return next((each for each in host.group.get("Instances", []) if each["InstanceId"] == own), {})
@@ -382,7 +404,9 @@ def disable_replacement(host: Host) -> Plan:
             more = {"InstanceIds": members, "ShouldDecrementDesiredCapacity": True}
             yield Step(text, "autoscaling", "detach_instances", {**name, **more}, tolerates=("ValidationError",))
             text = ""
-        yield Step(text, "autoscaling", "delete_auto_scaling_group", name, awaits=BUSY_ERRORS, seconds=WAIT_SECONDS)
+        yield Step(
+            text, "autoscaling", "delete_auto_scaling_group", name, awaits=BUSY_ERRORS, seconds=WAIT_TIMEOUT_SECONDS
+        )
     if host.template:
         text = f"delete the launch template {host.name}"
         yield Step(text, "ec2", "delete_launch_template", {"LaunchTemplateName": host.name})
@@ -393,14 +417,14 @@ def disable_replacement(host: Host) -> Plan:
         yield _on_termination(f"delete the primary ENI of {host.name} on termination", interface, deletes=True)
 
 
-def _remove_images(host: Host, images: Iterable[Raw]) -> Plan:
+def _remove_images(host: Host, images: Iterable[AwsObject]) -> Plan:
     gone = ("InvalidAMIID.Unavailable", "InvalidAMIID.NotFound")
     for each in images:
         text = f"delete the image {each['ImageId']} of {host.name}"
         yield Step(text, "ec2", "deregister_image", {"ImageId": each["ImageId"]}, tolerates=gone)
 
 
-def _remove_snapshots(host: Host, images: Iterable[Raw]) -> Plan:
+def _remove_snapshots(host: Host, images: Iterable[AwsObject]) -> Plan:
     """Delete the host's snapshots except those of `images`. EC2 keeps the snapshots of a deregistered AMI."""
     used = {snapshot for each in images for snapshot in snapshots_of(each)}
     for each in host.snapshots:
@@ -409,13 +433,13 @@ def _remove_snapshots(host: Host, images: Iterable[Raw]) -> Plan:
             yield Step("", "ec2", "delete_snapshot", gone, tolerates=more, awaits=("InvalidSnapshot.InUse",))
 
 
-def snapshots_of(image: Raw) -> list[str]:
+def snapshots_of(image: AwsObject) -> list[str]:
     mappings = image.get("BlockDeviceMappings", [])
     return [each["Ebs"]["SnapshotId"] for each in mappings if each.get("Ebs", {}).get("SnapshotId")]
 
 
-def _tags(wanted: Wanted, host: Host) -> dict[str, str]:
-    return {**wanted.tags, TAG: wanted.pair, "Name": host.name}
+def _tags(wanted: ReplacementSettings, host: Host) -> dict[str, str]:
+    return {**wanted.tags, PAIR_TAG: wanted.pair, "Name": host.name}
 
 
 def _includes(found: Any, wanted: Any) -> bool:
@@ -454,7 +478,7 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
             yield ec2("delete_network_interface", NetworkInterfaceId=each["NetworkInterfaceId"])
 
 
-def _group_step(operation: str, group: Raw, **parameters: Any) -> Step:
+def _group_step(operation: str, group: AwsObject, **parameters: Any) -> Step:
     return call("autoscaling", operation, {"AutoScalingGroupName": group["AutoScalingGroupName"], **parameters})
 
 

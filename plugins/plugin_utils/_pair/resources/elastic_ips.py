@@ -11,10 +11,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Answer, Plan, Step, query
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import AwsResponse, Plan, Step, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import owner_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
-    TAG,
+    PAIR_TAG,
     escape_filter,
     pair_of,
     primary_interface,
@@ -25,7 +25,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 # The response key and API call with which teardown finds these resources by tag.
 TAGGED = {"Addresses": "describe_addresses"}
 QUOTA_ERROR = "AddressLimitExceeded"
@@ -33,7 +33,7 @@ QUOTA_ERROR = "AddressLimitExceeded"
 
 def allocate(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
     """Allocate an Elastic IP and return it, or {"refused": ...} at the quota. Set `border_group` for a Local Zone."""
-    filters = {f"tag:{TAG}": escape_filter(tags[TAG]), "tag:Name": escape_filter(name)}
+    filters = {f"tag:{PAIR_TAG}": escape_filter(tags[PAIR_TAG]), "tag:Name": escape_filter(name)}
     parameters = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
     response = yield Step(
         f"allocate an Elastic IP for {name}",
@@ -46,13 +46,13 @@ def allocate(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
     return _unassociated(response) or response
 
 
-def _unassociated(response: Answer) -> Raw:
+def _unassociated(response: AwsResponse) -> AwsObject:
     return next(
         (each for each in response.get("Addresses", []) if not (each.get("AssociationId") or owner_of(each))), {}
     )
 
 
-def associate(label: str, address: Raw, interface: str, private_ip: str = "", takes: bool = False) -> Step:
+def associate(label: str, address: AwsObject, interface: str, private_ip: str = "", takes: bool = False) -> Step:
     """Return the step that associates an Elastic IP. `takes` allows reassociation from another ENI."""
     target = {"AllocationId": address["AllocationId"], "NetworkInterfaceId": interface, "AllowReassociation": takes}
     return Step(
@@ -60,7 +60,7 @@ def associate(label: str, address: Raw, interface: str, private_ip: str = "", ta
     )
 
 
-def release(address: Raw, is_in_use: bool) -> Plan:
+def release(address: AwsObject, is_in_use: bool) -> Plan:
     text = f"release the Elastic IP {address['PublicIp']}"
     if is_in_use:
         association = {"AssociationId": address["AssociationId"]}
@@ -69,9 +69,9 @@ def release(address: Raw, is_in_use: bool) -> Plan:
     yield Step(text, "ec2", "release_address", release_parameters(address), tolerates=gone, awaits=in_use)
 
 
-def untag(address: Raw, text: str) -> Plan:
+def untag(address: AwsObject, text: str) -> Plan:
     """Remove the cluster's tag from an Elastic IP without changing its association."""
-    tag = tag_list({TAG: pair_of(address)})
+    tag = tag_list({PAIR_TAG: pair_of(address)})
     yield Step(text, "ec2", "delete_tags", {"Resources": [address["AllocationId"]], "Tags": tag})
 
 
@@ -138,7 +138,7 @@ def has_quota_for_hosts(account: Account) -> bool:
     return not _quota(account) or _missing(account, with_hosts=True) <= _remaining_quota(account)
 
 
-def _uses_quota(address: Raw) -> bool:
+def _uses_quota(address: AwsObject) -> bool:
     """Return whether an address counts against the quota. Service-managed and BYOIP addresses do not."""
     return not address.get("ServiceManaged") and address.get("PublicIpv4Pool", "amazon") == "amazon"
 
@@ -154,10 +154,10 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     yield from (ec2("release_address", **release_parameters(each)) for each in released)
 
 
-def to_release(found: TeardownScope, before: TeardownScope) -> tuple[list[Raw], list[Raw]]:
+def to_release(found: TeardownScope, before: TeardownScope) -> tuple[list[AwsObject], list[AwsObject]]:
     """Return (addresses to release, addresses to untag). The latter are user-supplied or in use elsewhere."""
-    released: list[Raw] = []
-    kept: list[Raw] = []
+    released: list[AwsObject] = []
+    kept: list[AwsObject] = []
     own = before.interface_ids() | _primary_interface_ids(before) | {None, ""}
     for address in found.of("Addresses"):
         is_users = {address["PublicIp"], address["AllocationId"]} & set(found.users_addresses)

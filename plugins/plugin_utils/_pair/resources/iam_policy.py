@@ -15,14 +15,20 @@ import json
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, TAG
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, PAIR_TAG
 
-Raw = Mapping[str, Any]
-Document = dict[str, Any]
+Settings = Mapping[str, Any]
+PolicyDocument = dict[str, Any]
 
 
 # Suffixes of the ec2:Describe* actions with which the instances' drift check inspects the path through the VPC.
-VPC_PATH_KINDS = ("RouteTables", "NetworkAcls", "SecurityGroups", "Subnets", "VpcBlockPublicAccessExclusions")
+DRIFT_CHECK_RESOURCE_TYPES = (
+    "RouteTables",
+    "NetworkAcls",
+    "SecurityGroups",
+    "Subnets",
+    "VpcBlockPublicAccessExclusions",
+)
 EXCLUDE_TERRAFORM = {"Null": {f"aws:ResourceTag/{OWNER_TAG}": "true"}}
 
 
@@ -48,13 +54,13 @@ class Resources(NamedTuple):
         )
 
 
-def trust_policy(partition: str) -> Document:
+def trust_policy(partition: str) -> PolicyDocument:
     service = "ec2.amazonaws.com" + (".cn" if partition == "aws-cn" else "")
     allowed = {"Effect": "Allow", "Principal": {"Service": service}, "Action": "sts:AssumeRole"}
     return {"Version": "2012-10-17", "Statement": [allowed]}
 
 
-def shared_eni_policy(wanted: Raw, resources: Resources) -> Document:
+def shared_eni_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
     repairs = wanted["repair_drift"]
     moves = ["ec2:AttachNetworkInterface", "ec2:DetachNetworkInterface"]
     statements, instance_actions = [_allow("MoveTheInterface", moves, [*resources.interfaces])], [*moves]
@@ -67,11 +73,11 @@ def shared_eni_policy(wanted: Raw, resources: Resources) -> Document:
     if "route" in repairs and resources.route_tables:
         routes = ["ec2:CreateRoute", "ec2:ReplaceRoute"]
         statements.append(_allow("RepairTheRoutes", routes, [*resources.route_tables]))
-    reads = ["NetworkInterfaces", "InstanceStatus", *(VPC_PATH_KINDS if wanted["drift_check"] else [])]
+    reads = ["NetworkInterfaces", "InstanceStatus", *(DRIFT_CHECK_RESOURCE_TYPES if wanted["drift_check"] else [])]
     return _document(wanted, resources, reads, statements, instance_actions)
 
 
-def per_zone_policy(wanted: Raw, resources: Resources) -> Document:
+def per_zone_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
     moves = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
     arns = [*resources.elastic_ips, *resources.interfaces]
     keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **EXCLUDE_TERRAFORM}
@@ -86,13 +92,13 @@ def per_zone_policy(wanted: Raw, resources: Resources) -> Document:
         attach = "ec2:AttachNetworkInterface"
         statements.append(_allow("TakeTheClientsInterface", attach, [*resources.interfaces]))
         instance_actions.append(attach)
-    reads = ["Addresses", *(["NetworkInterfaces", *VPC_PATH_KINDS] if wanted["drift_check"] else [])]
+    reads = ["Addresses", *(["NetworkInterfaces", *DRIFT_CHECK_RESOURCE_TYPES] if wanted["drift_check"] else [])]
     return _document(wanted, resources, reads, statements, instance_actions)
 
 
 def _document(
-    wanted: Raw, resources: Resources, reads: list[str], moves: list[Document], instance_actions: list[str]
-) -> Document:
+    wanted: Settings, resources: Resources, reads: list[str], moves: list[PolicyDocument], instance_actions: list[str]
+) -> PolicyDocument:
     """Complete a policy with the statements for the optional features of both topologies.
 
     reads: suffixes of ec2:Describe* actions. instance_actions: actions that also need permission on an instance.
@@ -117,13 +123,13 @@ def _document(
     if is_replaced:
         standby = ["autoscaling:EnterStandby", "autoscaling:ExitStandby"]
         statements.append(_allow("StayWhenStopped", standby, [*resources.groups]))
-    in_cluster = {"StringEquals": {f"aws:ResourceTag/{TAG}": wanted["name"]}, **EXCLUDE_TERRAFORM}
+    in_cluster = {"StringEquals": {f"aws:ResourceTag/{PAIR_TAG}": wanted["name"]}, **EXCLUDE_TERRAFORM}
     instance_actions += ["ec2:StopInstances"] if fences else []
     statements.append({**_allow("OfThePairsHosts", instance_actions, resources.instances), "Condition": in_cluster})
     return {"Version": "2012-10-17", "Statement": statements}
 
 
-def _allow(sid: str, actions: str | list[str], resources: str | list[str]) -> Document:
+def _allow(sid: str, actions: str | list[str], resources: str | list[str]) -> PolicyDocument:
     return {"Sid": sid, "Effect": "Allow", "Action": actions, "Resource": resources}
 
 

@@ -24,7 +24,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     describe_instance,
 )
 
-EXISTS = "EntityAlreadyExists"  # error from a retried call whose first response was lost
+ALREADY_EXISTS_CODE = "EntityAlreadyExists"  # error from a retried call whose first response was lost
 
 
 def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
@@ -40,7 +40,7 @@ def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
     def step(operation: str, **parameters: Any) -> Step:
         text = f"{'change' if role else 'create'} the IAM role {name}"
         given = {key: value for key, value in parameters.items() if value}
-        return Step(text, "iam", operation, {"RoleName": name, **given}, tolerates=[EXISTS])
+        return Step(text, "iam", operation, {"RoleName": name, **given}, tolerates=[ALREADY_EXISTS_CODE])
 
     if not role:
         options = {"Path": account.role_path, "PermissionsBoundary": boundary, "Tags": tag_list(tags)}
@@ -68,14 +68,20 @@ def ensure_profile(account: Account, tags: Mapping[str, str]) -> Plan:
         return
     if not found:
         path = {"Path": account.role_path} if account.role_path else {}
-        yield Step(text, "iam", "create_instance_profile", {**own, **path, "Tags": tag_list(tags)}, tolerates=[EXISTS])
+        yield Step(
+            text,
+            "iam",
+            "create_instance_profile",
+            {**own, **path, "Tags": tag_list(tags)},
+            tolerates=[ALREADY_EXISTS_CODE],
+        )
     for other in roles:  # a profile holds only one role
         yield Step(text, "iam", "remove_role_from_instance_profile", {**own, "RoleName": other})
     full = ["LimitExceeded"]  # the profile already has this role if the first response was lost
     yield Step(text, "iam", "add_role_to_instance_profile", {**own, "RoleName": name}, tolerates=full)
 
 
-def ensure_policy(account: Account, name: str, document: iam_policy.Document) -> Plan:
+def ensure_policy(account: Account, name: str, document: iam_policy.PolicyDocument) -> Plan:
     """Set the role's inline policy `name` to `document` if it differs."""
     pair = account.pair
     if not iam_policy.is_same(pair.found["role"].get("policies", {}).get(name), document):

@@ -13,7 +13,7 @@ from typing import Any
 
 from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
-    Answer,
+    AwsResponse,
     Plan,
     Refused,
     Step,
@@ -27,10 +27,10 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import (
     launch_with_fallback,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
-    HOST_SUFFIX,
+    HOST_NAME_SUFFIX,
     HOST_TAG,
     LIVE_STATES,
-    TAG,
+    PAIR_TAG,
     instances_in,
     name_of,
 )
@@ -43,15 +43,15 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     ec2,
 )
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 # The response key and API call with which teardown finds these resources by tag.
 TAGGED = {"Instances": "describe_instances"}
 INTERFACES_NEEDED = 2  # the primary ENI and the forwarding ENI
 # Require IMDSv2, with a hop limit that keeps responses on the instance.
-METADATA = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
-PROFILE_SECONDS = 120.0  # a new instance profile is the slowest resource to propagate to EC2
+METADATA_OPTIONS = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
+LAUNCH_TIMEOUT_SECONDS = 120.0  # a new instance profile is the slowest resource to propagate to EC2
 # The attributes that protect an instance, and the AWS CLI option that clears each.
-PROTECTION = {"disableApiTermination": "--no-disable-api-termination", "disableApiStop": "--no-disable-api-stop"}
+PROTECTION_FLAGS = {"disableApiTermination": "--no-disable-api-termination", "disableApiStop": "--no-disable-api-stop"}
 STARTED_STATES = ("Pending", "InService")  # Auto Scaling lifecycle states
 
 
@@ -86,19 +86,21 @@ class Hosts:
             if started:
                 return started
         # A concurrent run may have launched it since discovery.
-        own = {f"tag:{TAG}": self.pair.name, "tag:Name": name, "iam-instance-profile.arn": self.profile_arn}
+        own = {f"tag:{PAIR_TAG}": self.pair.name, "tag:Name": name, "iam-instance-profile.arn": self.profile_arn}
         existing = yield query("describe_instances", {**own, "instance-state-name": [*LIVE_STATES]})
         if instances_in(existing):
             return []
         wanted = launch_parameters(self._options(name, subnet, group, is_dry_run=False))
-        launched = yield from launch_with_fallback(Step(text, "ec2", "run_instances", wanted, seconds=PROFILE_SECONDS))
+        launched = yield from launch_with_fallback(
+            Step(text, "ec2", "run_instances", wanted, seconds=LAUNCH_TIMEOUT_SECONDS)
+        )
         return [each["InstanceId"] for each in launched.get("Instances", [])]
 
     def _launch_by_group(self, text: str, name: str) -> Plan:
         """Have a lost host's Auto Scaling group launch its replacement. Return the IDs, or none without a group."""
         own = {"AutoScalingGroupName": name}
 
-        def members(answer: Answer) -> list[str]:
+        def members(answer: AwsResponse) -> list[str]:
             instances = [each for group in answer["AutoScalingGroups"] for each in group["Instances"]]
             return [each["InstanceId"] for each in instances if each["LifecycleState"] in STARTED_STATES]
 
@@ -135,11 +137,11 @@ class Hosts:
             "key_name": self.account.key_name if has_key else None,
             "user_data": self._user_data,
             "encrypted_device": image["RootDeviceName"] if wanted["encrypt_volumes"] else None,
-            "metadata_options": camel_dict_to_snake_dict(METADATA),
+            "metadata_options": camel_dict_to_snake_dict(METADATA_OPTIONS),
             "tags": wanted["tags"],
             # The cluster's tag identifies the forwarding ENIs, so the primary ENI must not get it.
-            "instance_tags": {TAG: self.pair.name},
-            "interface_tags": {HOST_TAG: self.pair.name, "Name": name + HOST_SUFFIX},
+            "instance_tags": {PAIR_TAG: self.pair.name},
+            "interface_tags": {HOST_TAG: self.pair.name, "Name": name + HOST_NAME_SUFFIX},
         }
 
     @property
@@ -159,36 +161,36 @@ class Hosts:
                 text, ids = f"start {name}, which is stopped", {"InstanceIds": [each["InstanceId"]]}
                 retry = {"awaits": ["IncorrectInstanceState"], "seconds": self.wanted["timeout"]}
                 steps.append(Step(text, "ec2", "start_instances", ids, **retry))
-            if not METADATA.items() <= options.items():
+            if not METADATA_OPTIONS.items() <= options.items():
                 text = f"require IMDSv2 with a hop limit of 1 on {name}"
-                steps.append(Step(text, "ec2", "modify_instance_metadata_options", {**own, **METADATA}))
+                steps.append(Step(text, "ec2", "modify_instance_metadata_options", {**own, **METADATA_OPTIONS}))
         return steps
 
     # --- waiting
 
-    def run(self, instance: Raw) -> bool:
+    def run(self, instance: AwsObject) -> bool:
         """Return whether an instance is running and has its address."""
         return instance["State"]["Name"] == "running" and bool(instance.get(self._address))
 
     def wait(self, launched: Sequence[str]) -> Plan:
         """Wait until all hosts are running and return them by name. `launched` has the IDs of the new instances."""
 
-        def failed(answer: Answer) -> list[Raw]:
+        def failed(answer: AwsResponse) -> list[AwsObject]:
             """Return the new instances that have terminated: EC2 accepts a launch that may still fail."""
             return [each for each in instances_in(answer) if each["InstanceId"] in launched and not is_live(each)]
 
-        def live(answer: Answer) -> dict[str, Raw]:
+        def live(answer: AwsResponse) -> dict[str, AwsObject]:
             own = [each for each in instances_in(answer) if is_live(each)]
             return {
                 name_of(each): each for each in own if each.get("IamInstanceProfile", {}).get("Arn") == self.profile_arn
             }
 
-        def are_all_running(answer: Answer) -> bool:
+        def are_all_running(answer: AwsResponse) -> bool:
             return len([*filter(self.run, live(answer).values())]) == len(self.pair.host_names)
 
         answer = yield query(
             "describe_instances",
-            {f"tag:{TAG}": self.pair.name},
+            {f"tag:{PAIR_TAG}": self.pair.name},
             until=lambda answer: bool(failed(answer)) or are_all_running(answer),
             seconds=self.wanted["timeout"],
         )
@@ -206,7 +208,7 @@ class Hosts:
             raise Refused(self._not_running(live(answer)))
         return live(answer)
 
-    def _not_running(self, live: Mapping[str, Raw]) -> str:
+    def _not_running(self, live: Mapping[str, AwsObject]) -> str:
         seen = "; ".join(
             f"{name} ({each['InstanceId']}) is {each['State']['Name']}, address {each.get(self._address) or 'none'}"
             for name, each in live.items()
@@ -331,7 +333,6 @@ def terminate(found: TeardownScope) -> Iterator[Step]:
 def blockers(found: TeardownScope) -> Iterator[str]:
     for instance in found.live_instances():
         for attribute in found.protected.get(instance["InstanceId"], ()):
-            command = (
-                f"aws ec2 modify-instance-attribute --instance-id {instance['InstanceId']} {PROTECTION[attribute]}"
-            )
+            flag = PROTECTION_FLAGS[attribute]
+            command = f"aws ec2 modify-instance-attribute --instance-id {instance['InstanceId']} {flag}"
             yield f"{describe_instance(instance)} is protected by {attribute}, which `{command}` disables"

@@ -16,20 +16,20 @@ from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tags_of
 
-TAG = "evernat:policies"
+POLICY_HASHES_TAG = "evernat:policies"
 
 
-class Policies(NamedTuple):
+class PolicyPlan(NamedTuple):
     """The desired managed policies and tags of the IAM role."""
 
     attached: Sequence[str]  # the ARNs of all policies that the role should have
-    ends: bool  # whether any policy must be detached
+    needs_detach: bool  # whether any policy must be detached
     tags: Mapping[str, str]
 
 
-def plan(configured_arns: Sequence[str], role_info: Mapping[str, Any]) -> Policies:
+def plan(configured_arns: Sequence[str], role_info: Mapping[str, Any]) -> PolicyPlan:
     """Return the desired policies and tag. `role_info` is the result of Iam.role()."""
-    recorded_hashes = tags_of(role_info["role"]).get(TAG)
+    recorded_hashes = tags_of(role_info["role"]).get(POLICY_HASHES_TAG)
     current_arns = role_info.get("managed", [])
     detached = [
         arn
@@ -38,11 +38,11 @@ def plan(configured_arns: Sequence[str], role_info: Mapping[str, Any]) -> Polici
     ]
     kept = [arn for arn in current_arns if arn not in detached]
     tags = (
-        {TAG: " ".join(sorted(map(_short_hash, configured_arns)))}
+        {POLICY_HASHES_TAG: " ".join(sorted(map(_short_hash, configured_arns)))}
         if configured_arns or recorded_hashes is not None
         else {}
     )
-    return Policies([*kept, *(arn for arn in configured_arns if arn not in kept)], bool(detached), tags)
+    return PolicyPlan([*kept, *(arn for arn in configured_arns if arn not in kept)], bool(detached), tags)
 
 
 def _short_hash(arn: str) -> str:

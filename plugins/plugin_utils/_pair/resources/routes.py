@@ -13,15 +13,15 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import EVERYWHERE, default_route
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import default_route_problem
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 # Route target keys common to DescribeRouteTables and ReplaceRoute. InstanceId is not needed, because EC2 also returns
 # the ENI of an instance target.
-TARGETS = (
+TARGET_KEYS = (
     "NetworkInterfaceId", "NatGatewayId", "TransitGatewayId", "GatewayId", "VpcPeeringConnectionId", "LocalGatewayId",
     "CarrierGatewayId", "CoreNetworkArn",
 )  # fmt: skip
@@ -29,7 +29,7 @@ TARGETS = (
 
 def set_default_route(label: str, table_id: str, **target: str) -> Plan:
     """Create or replace a table's default route. `label` describes the steps in the output."""
-    route = {"RouteTableId": table_id, "DestinationCidrBlock": EVERYWHERE, **target}
+    route = {"RouteTableId": table_id, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR, **target}
     response = yield Step(label, "ec2", "create_route", route, tolerates=["RouteAlreadyExists"])
     if response.get("code"):
         yield Step(label, "ec2", "replace_route", route)
@@ -61,8 +61,8 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
         table: route for table, route in _default_routes(before) if route.get("NetworkInterfaceId") not in cluster_enis
     }
     for table in tables_routed_to(found, cluster_enis):
-        wanted = {"RouteTableId": table, "DestinationCidrBlock": EVERYWHERE}
-        target = next((key for key in TARGETS if elsewhere.get(table, {}).get(key)), None)
+        wanted = {"RouteTableId": table, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR}
+        target = next((key for key in TARGET_KEYS if elsewhere.get(table, {}).get(key)), None)
         if target:
             yield ec2("replace_route", **wanted, **{target: elsewhere[table][target]})
         else:
@@ -74,7 +74,7 @@ def tables_routed_to(found: TeardownScope, interface_ids: set[str]) -> list[str]
     return [table for table, route in _default_routes(found) if route.get("NetworkInterfaceId") in interface_ids]
 
 
-def _default_routes(found: TeardownScope) -> Iterator[tuple[str, Raw]]:
+def _default_routes(found: TeardownScope) -> Iterator[tuple[str, AwsObject]]:
     for table in found.all_tables:
         route = default_route(table["Routes"])
         if route:

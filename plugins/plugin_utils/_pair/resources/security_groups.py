@@ -27,14 +27,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 # Role variables, or an AWS resource in boto3's format.
-Raw = Mapping[str, Any]
+JsonObject = Mapping[str, Any]
 # The response key and API call with which teardown finds these resources by tag.
 TAGGED = {"SecurityGroups": "describe_security_groups"}
-EVERYWHERE = ("0.0.0.0/0",)
+ANY_IPV4 = ("0.0.0.0/0",)
 OWN_GROUP = ("",)  # as a rule's source: the group that contains the rule
-Key = tuple[str, "int | None", "int | None", str]  # protocol, ports and source of a rule
+RuleKey = tuple[str, "int | None", "int | None", str]  # protocol, ports and source of a rule
 # The source lists of a rule in the EC2 API, and the key that identifies an entry of each.
-SOURCES = {
+SOURCE_KEYS = {
     "IpRanges": "CidrIp",
     "Ipv6Ranges": "CidrIpv6",
     "UserIdGroupPairs": "GroupId",
@@ -64,22 +64,22 @@ class Group(NamedTuple):
 # about untracked flows need their own rules, without which path MTU discovery fails. The instances' firewall (router
 # role) drops unsolicited traffic: the ENI's address accepts only echo requests and replies, and only client connections
 # are forwarded.
-UNTRACKED = (
-    Rule("untracked flows", "tcp", 0, 65535, EVERYWHERE),
-    Rule("untracked flows", "udp", 0, 65535, EVERYWHERE),
-    Rule("unreachable, and path MTU discovery", "icmp", 3, -1, EVERYWHERE),
-    Rule("time exceeded", "icmp", 11, -1, EVERYWHERE),
+UNTRACKED_RULES = (
+    Rule("untracked flows", "tcp", 0, 65535, ANY_IPV4),
+    Rule("untracked flows", "udp", 0, 65535, ANY_IPV4),
+    Rule("unreachable, and path MTU discovery", "icmp", 3, -1, ANY_IPV4),
+    Rule("time exceeded", "icmp", 11, -1, ANY_IPV4),
 )
 SYNC_PORT = 3780  # conntrackd port of the first two hosts; each further link in the ring uses the next port
-TUNNEL = Rule("packets of clients that the other host serves", "udp", 4789, 4789, OWN_GROUP)
-MONITORED_PORTS = (9100, 9664)
+TUNNEL_RULE = Rule("packets of clients that the other host serves", "udp", 4789, 4789, OWN_GROUP)
+EXPORTER_PORTS = (9100, 9664)
 # Descriptions of rules.
 SSH = "ssh"
 OPEN_PORTS = "provision_open_ports"
-EGRESS_RULES = [Rule("", "-1", None, None, EVERYWHERE)]
+EGRESS_RULES = [Rule("", "-1", None, None, ANY_IPV4)]
 
 
-def _cluster_rules(wanted: Raw) -> tuple[Rule, ...]:
+def _cluster_rules(wanted: JsonObject) -> tuple[Rule, ...]:
     hosts = len(wanted["hosts"])
     last = SYNC_PORT + (hosts - 1 if hosts > 2 else 0)
     return (
@@ -89,17 +89,17 @@ def _cluster_rules(wanted: Raw) -> tuple[Rule, ...]:
     )
 
 
-def host_rules(wanted: Raw, admin_cidrs: Sequence[str]) -> list[Rule]:
+def host_rules(wanted: JsonObject, admin_cidrs: Sequence[str]) -> list[Rule]:
     monitors, ssh = wanted["monitoring_cidrs"], wanted["ssh_port"]
     return [
         Rule(SSH, "tcp", ssh, ssh, merged_cidrs(admin_cidrs, _max_admin_rules(wanted))),
         *_cluster_rules(wanted),
-        *(Rule("Prometheus", "tcp", port, port, monitors) for port in MONITORED_PORTS if monitors),
+        *(Rule("Prometheus", "tcp", port, port, monitors) for port in EXPORTER_PORTS if monitors),
         *_open_port_rules(wanted),
     ]
 
 
-def _open_port_rules(wanted: Raw) -> list[Rule]:
+def _open_port_rules(wanted: JsonObject) -> list[Rule]:
     """Return the rules for provision_open_ports. A rule's source is either a list of CIDRs or one group."""
     rules = []
     for opened in wanted["open_ports"]:
@@ -111,7 +111,7 @@ def _open_port_rules(wanted: Raw) -> list[Rule]:
     return rules
 
 
-def admin_cidrs(group: Raw) -> list[str]:
+def admin_cidrs(group: JsonObject) -> list[str]:
     """Return the CIDRs from which the hosts' group allows SSH, on any port."""
     return [
         each["CidrIp"]
@@ -121,17 +121,19 @@ def admin_cidrs(group: Raw) -> list[str]:
     ]
 
 
-def interface_rules(wanted: Raw, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]) -> list[Rule]:
+def interface_rules(
+    wanted: JsonObject, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]
+) -> list[Rule]:
     """Return the inbound rules of the forwarding ENIs. `served` lists the client CIDRs that are already allowed."""
     description = "echo from the hosts, by which the other one knows that the interface is served"
     return [
         Rule("clients", "-1", None, None, merged_cidrs(client_cidrs, _max_client_rules(wanted, served))),
         Rule(description, "icmp", 8, -1, [hosts_group]),
-        *(UNTRACKED if wanted["untracked_flows"] else ()),
+        *(UNTRACKED_RULES if wanted["untracked_flows"] else ()),
     ]
 
 
-def served_cidrs(group: Raw) -> list[str]:
+def served_cidrs(group: JsonObject) -> list[str]:
     """Return the client CIDRs that the forwarding ENIs' group allows."""
     return [
         each["CidrIp"]
@@ -141,7 +143,9 @@ def served_cidrs(group: Raw) -> list[str]:
     ]
 
 
-def problems(wanted: Raw, admin_cidrs: Sequence[str], client_cidrs: Sequence[str], served: Sequence[str]) -> list[str]:
+def problems(
+    wanted: JsonObject, admin_cidrs: Sequence[str], client_cidrs: Sequence[str], served: Sequence[str]
+) -> list[str]:
     """Return an error if the networks need more rules than a security group can hold."""
     max_clients, max_admins = _max_client_rules(wanted, served), _max_admin_rules(wanted)
     clients, admins = len(merged_cidrs(client_cidrs, max_clients)), len(merged_cidrs(admin_cidrs, max_admins))
@@ -165,15 +169,15 @@ def problems(wanted: Raw, admin_cidrs: Sequence[str], client_cidrs: Sequence[str
     return [" ".join([*found, quota])] if found else []
 
 
-def _max_admin_rules(wanted: Raw) -> int:
+def _max_admin_rules(wanted: JsonObject) -> int:
     open_ports = sum(len(rule.sources) for rule in _open_port_rules(wanted))
-    others = len(_cluster_rules(wanted)) + 1 + len(MONITORED_PORTS) * len(wanted["monitoring_cidrs"]) + open_ports
+    others = len(_cluster_rules(wanted)) + 1 + len(EXPORTER_PORTS) * len(wanted["monitoring_cidrs"]) + open_ports
     return int(wanted["rules_per_group"]) - others
 
 
-def _max_client_rules(wanted: Raw, served: Sequence[str]) -> int:
+def _max_client_rules(wanted: JsonObject, served: Sequence[str]) -> int:
     """Return the number of rules available for clients. The existing rules prove that at least that many fit."""
-    others = 1 + (len(UNTRACKED) if wanted["untracked_flows"] else 0)
+    others = 1 + (len(UNTRACKED_RULES) if wanted["untracked_flows"] else 0)
     return max(int(wanted["rules_per_group"]) - others, len(served))
 
 
@@ -187,7 +191,7 @@ def merged_cidrs(cidrs: Sequence[str], limit: int) -> list[str]:
 # --- creating and updating
 
 
-def plan(found: Raw, wanted: Group, tags: Mapping[str, str]) -> Plan:
+def plan(found: JsonObject, wanted: Group, tags: Mapping[str, str]) -> Plan:
     """Create or update a security group and return its ID.
 
     Desired rules stay in place, and new rules are added before old ones are revoked, so no client loses access.
@@ -214,14 +218,16 @@ def plan(found: Raw, wanted: Group, tags: Mapping[str, str]) -> Plan:
     return group_id
 
 
-def _sync_rules(text: str, group_id: str, direction: str, permissions: Sequence[Raw], rules: Sequence[Rule]) -> Plan:
+def _sync_rules(
+    text: str, group_id: str, direction: str, permissions: Sequence[JsonObject], rules: Sequence[Rule]
+) -> Plan:
     """Make `rules` the group's only rules in one direction, "ingress" or "egress"."""
     found, wanted = _by_source(permissions), _by_source(_permissions(rules, group_id))
     missing = [wanted[key] for key in wanted if key not in found]
     surplus = [found[key] for key in found if key not in wanted]
     renamed = [wanted[key] for key in wanted if key in found and _description(found[key]) != _description(wanted[key])]
 
-    def call(operation: str, permissions: Sequence[Raw], *tolerated: str) -> Step:
+    def call(operation: str, permissions: Sequence[JsonObject], *tolerated: str) -> Step:
         return Step(
             text,
             "ec2",
@@ -230,7 +236,7 @@ def _sync_rules(text: str, group_id: str, direction: str, permissions: Sequence[
             tolerates=tolerated,
         )
 
-    answer: Raw = {}
+    answer: JsonObject = {}
     if missing:
         answer = yield call("authorize_security_group", missing, "InvalidPermission.Duplicate", QUOTA_ERROR)
     if surplus:
@@ -241,38 +247,38 @@ def _sync_rules(text: str, group_id: str, direction: str, permissions: Sequence[
         yield call("update_security_group_rule_descriptions", renamed)
 
 
-def _permissions(rules: Sequence[Rule], own_id: str) -> Iterator[Raw]:
+def _permissions(rules: Sequence[Rule], own_id: str) -> Iterator[JsonObject]:
     """Yield the rules in EC2's format, one per source."""
     for rule in rules:
         ports = {} if rule.first is None else {"FromPort": rule.first, "ToPort": rule.last}
         about = {"Description": rule.description} if rule.description else {}
         for source in rule.sources:
             kind = "IpRanges" if source and not source.startswith("sg-") else "UserIdGroupPairs"
-            yield {"IpProtocol": rule.protocol, **ports, kind: [{SOURCES[kind]: source or own_id, **about}]}
+            yield {"IpProtocol": rule.protocol, **ports, kind: [{SOURCE_KEYS[kind]: source or own_id, **about}]}
 
 
-def _by_source(permissions: Iterable[Raw]) -> dict[Key, Raw]:
+def _by_source(permissions: Iterable[JsonObject]) -> dict[RuleKey, JsonObject]:
     """Split the permissions into one per source. EC2 groups the sources that have the same ports."""
-    found: dict[Key, Raw] = {}
+    found: dict[RuleKey, JsonObject] = {}
     for permission in permissions:
         ports = {key: permission[key] for key in ("IpProtocol", "FromPort", "ToPort") if key in permission}
-        for kind, name in SOURCES.items():
+        for kind, name in SOURCE_KEYS.items():
             for source in permission.get(kind) or ():
                 key = (ports["IpProtocol"], ports.get("FromPort"), ports.get("ToPort"), source[name])
                 found[key] = {**ports, kind: [source]}
     return found
 
 
-def _description(permission: Raw) -> str:
-    ((source,),) = (permission[kind] for kind in SOURCES if kind in permission)
+def _description(permission: JsonObject) -> str:
+    ((source,),) = (permission[kind] for kind in SOURCE_KEYS if kind in permission)
     return str(source.get("Description", ""))
 
 
-def _surplus(permissions: Sequence[Raw], rules: Sequence[Rule], own_id: str) -> list[Key]:
+def _surplus(permissions: Sequence[JsonObject], rules: Sequence[Rule], own_id: str) -> list[RuleKey]:
     return sorted(_by_source(permissions).keys() - _by_source(_permissions(rules, own_id)).keys(), key=str)
 
 
-def _format_rule(key: Key) -> str:
+def _format_rule(key: RuleKey) -> str:
     """Format a rule, for example as "tcp 10050 from 10.0.9.0/24"."""
     protocol, first, last, source = key
     ports = "" if first is None or first < 0 else f" {first}" if last in (first, -1) else f" {first}-{last}"

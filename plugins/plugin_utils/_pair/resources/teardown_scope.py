@@ -16,16 +16,16 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import S
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import Resources, owner_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of, tags_of
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 
 TERMINATED_STATES = ("shutting-down", "terminated")  # instance states
 # Patterns of AWS errors that teardown ignores (not found) or retries (in use). Some include the message, because
 # Auto Scaling uses one error code for every rejection.
-ALREADY_GONE = (
+NOT_FOUND_ERRORS = (
     "*.NotFound", "*.NotFoundException", "*.NotAttached", "*.Unavailable", "NoSuchEntity",
     "ValidationError: *not found*",
 )  # fmt: skip
-IN_USE = (
+IN_USE_ERRORS = (
     "*.InUse", "ResourceInUse", "DependencyViolation", "DeleteConflict", "ResourceContention", "Incorrect*State",
     "Resource.AlreadyAssociated", "InvalidParameterValue: * in use*",
 )  # fmt: skip
@@ -42,33 +42,33 @@ class TeardownScope:
 
     name: str
     tags: Sequence[str]
-    own: Mapping[str, Sequence[Raw]]
+    own: Mapping[str, Sequence[AwsObject]]
     users_addresses: Sequence[str] = ()  # user-supplied Elastic IPs, as addresses or allocation IDs
-    role: Raw = field(default_factory=dict)
-    profile: Raw = field(default_factory=dict)
-    retained_interfaces: Sequence[Raw] = ()  # primary ENIs retained for replacement instances
+    role: AwsObject = field(default_factory=dict)
+    profile: AwsObject = field(default_factory=dict)
+    retained_interfaces: Sequence[AwsObject] = ()  # primary ENIs retained for replacement instances
     protected: Mapping[str, Sequence[str]] = field(default_factory=dict)  # protection attributes by instance ID
-    all_tables: Sequence[Raw] = ()  # route tables of the VPCs in which the cluster has ENIs
-    referring_groups: Sequence[Raw] = ()  # security groups whose rules reference one of the cluster's
-    near: Sequence[Raw] = ()  # ENIs that use one of the cluster's groups or are in a VPC created for it
-    vpc_dependents: Sequence[tuple[str, Raw]] = ()  # (ID, resource) for everything else in such a VPC
-    profile_users: Sequence[Raw] = ()  # instances with the cluster's instance profile
+    all_tables: Sequence[AwsObject] = ()  # route tables of the VPCs in which the cluster has ENIs
+    referring_groups: Sequence[AwsObject] = ()  # security groups whose rules reference one of the cluster's
+    near: Sequence[AwsObject] = ()  # ENIs that use one of the cluster's groups or are in a VPC created for it
+    vpc_dependents: Sequence[tuple[str, AwsObject]] = ()  # (ID, resource) for everything else in such a VPC
+    profile_users: Sequence[AwsObject] = ()  # instances with the cluster's instance profile
     reverse_names: Mapping[str, str] = field(default_factory=dict)  # reverse DNS names by allocation ID
     terraform: Resources = field(default_factory=dict)  # has the same tags, but belongs to a Terraform cluster
 
-    def of(self, kind: str) -> Sequence[Raw]:
+    def of(self, kind: str) -> Sequence[AwsObject]:
         return self.own.get(kind, ())
 
-    def owns(self, raw: Raw) -> bool:
+    def owns(self, raw: AwsObject) -> bool:
         return any(tags_of(raw).get(tag) == self.name for tag in self.tags) and not owner_of(raw)
 
-    def live_instances(self) -> list[Raw]:
+    def live_instances(self) -> list[AwsObject]:
         return [each for each in self.of("Instances") if each["State"]["Name"] not in TERMINATED_STATES]
 
     def interface_ids(self) -> set[str]:
         return {each["NetworkInterfaceId"] for each in self.of("NetworkInterfaces")}
 
-    def foreign_interfaces(self) -> list[Raw]:
+    def foreign_interfaces(self) -> list[AwsObject]:
         """Return the ENIs in `near` that neither belong to the cluster nor are deleted with one of its instances."""
         hosts = {each["InstanceId"] for each in self.of("Instances")}
         kept = {each["NetworkInterfaceId"] for each in self.retained_interfaces}
@@ -85,9 +85,9 @@ def ec2(operation: str, **parameters: Any) -> Step:
     return call("ec2", operation, parameters)
 
 
-def call(service: str, operation: str, parameters: Raw) -> Step:
+def call(service: str, operation: str, parameters: AwsObject) -> Step:
     """Return a teardown step that succeeds if the resource is already gone and retries while it is in use."""
-    step = Step("", service, operation, parameters, tolerates=ALREADY_GONE, awaits=IN_USE)
+    step = Step("", service, operation, parameters, tolerates=NOT_FOUND_ERRORS, awaits=IN_USE_ERRORS)
     return step._replace(text=f"{operation.replace('_', ' ')} {target(step)}")
 
 
@@ -106,12 +106,12 @@ def join_words(items: Iterable[str]) -> str:
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def describe_instance(instance: Raw) -> str:
+def describe_instance(instance: AwsObject) -> str:
     name = name_of(instance)
     return f"{name} ({instance['InstanceId']})" if name else str(instance["InstanceId"])
 
 
-def describe_interface(interface: Raw) -> str:
+def describe_interface(interface: AwsObject) -> str:
     """Return an ENI's ID with its instance or description, if it has either."""
     owner = (interface.get("Attachment") or {}).get("InstanceId") or interface.get("Description")
     return f"{interface['NetworkInterfaceId']} of {owner}" if owner else str(interface["NetworkInterfaceId"])

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import TAG, tag_specifications
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, tag_specifications
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
@@ -23,7 +23,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     join_words,
 )
 
-Raw = Mapping[str, Any]
+AwsObject = Mapping[str, Any]
 
 
 # The response keys and API calls with which teardown finds these resources by tag.
@@ -43,7 +43,7 @@ DEPENDENT_KINDS = (
     ("describe_internet_gateways", "InternetGateways", "InternetGatewayId", "attachment.vpc-id"),
     ("describe_vpn_gateways", "VpnGateways", "VpnGatewayId", "attachment.vpc-id"),
 )
-MAX_LISTED = 5  # resources in one message
+MAX_LISTED_RESOURCES = 5  # resources in one message
 
 
 class Placement(NamedTuple):
@@ -93,7 +93,7 @@ def _gateway(pair: Pair, vpc_id: str, tags: Mapping[str, str]) -> Plan:
 def _subnet(pair: Pair, vpc_id: str, cidr: str, kind: str, tags: Mapping[str, str]) -> Plan:
     """Create or update a subnet and return its ID."""
     named = {**tags, "Name": f"{pair.name}-{kind}"}
-    found: Raw = next((each for each in tagged(pair.vpc["subnets"], named) if each["CidrBlock"] == cidr), {})
+    found: AwsObject = next((each for each in tagged(pair.vpc["subnets"], named) if each["CidrBlock"] == cidr), {})
     if not found:
         settings = {"VpcId": vpc_id, "CidrBlock": cidr, "AvailabilityZone": pair.wanted["network"]["zone"]}
         return (yield from _create(f"create the {kind} subnet {cidr}", "subnet", settings, named, {"cidr-block": cidr}))
@@ -109,7 +109,7 @@ def _table(
 ) -> Plan:
     """Create or update a route table and return its ID. `gateway` is the target of its default route."""
     named = {**tags, "Name": f"{pair.name}-{kind}"}
-    found: Raw = next(iter(tagged(pair.vpc["tables"], named)), {})
+    found: AwsObject = next(iter(tagged(pair.vpc["tables"], named)), {})
     text = f"{'change' if found else 'create'} the {kind} route table"
     table = found.get("RouteTableId") or (yield from _create(text, "route-table", {"VpcId": vpc_id}, named))
     if gateway and not any(each.get("GatewayId", "").startswith("igw-") for each in found.get("Routes", [])):
@@ -129,18 +129,18 @@ def _associations(pair: Pair, subnet: str) -> Iterator[str]:
 
 
 def _create(
-    text: str, kind: str, settings: Raw, tags: Mapping[str, str], filters: Mapping[str, str] | None = None
+    text: str, kind: str, settings: AwsObject, tags: Mapping[str, str], filters: Mapping[str, str] | None = None
 ) -> Plan:
     """Create a resource and return its ID. `kind` is an EC2 resource type, such as "route-table"."""
     name = kind.title().replace("-", "")
     lookup = query(
         f"describe_{kind.replace('-', '_')}s",
-        {f"tag:{TAG}": tags[TAG], "tag:Name": tags["Name"], **(filters or {})},
+        {f"tag:{PAIR_TAG}": tags[PAIR_TAG], "tag:Name": tags["Name"], **(filters or {})},
         until=lambda answer: bool(answer[f"{name}s"]),
     )
     wanted = {**settings, "TagSpecifications": tag_specifications(tags, kind)}
     answer = yield Step(text, "ec2", f"create_{kind.replace('-', '_')}", wanted, unless=lookup)
-    created: Raw = answer.get(name) or next(iter(answer.get(f"{name}s", [])), {})
+    created: AwsObject = answer.get(name) or next(iter(answer.get(f"{name}s", [])), {})
     return created.get(f"{name}Id", "")
 
 
@@ -166,14 +166,14 @@ def blockers(found: TeardownScope) -> Iterator[str]:
         seen | {name for name, raw in found.vpc_dependents if not found.owns(raw) and not _is_vpc_default(raw)}
     )
     if others:
-        more = [f"{len(others) - MAX_LISTED} more"] if len(others) > MAX_LISTED else []
+        more = [f"{len(others) - MAX_LISTED_RESOURCES} more"] if len(others) > MAX_LISTED_RESOURCES else []
         yield (
             f"{join_words(sorted(own))}, which is deleted with the cluster, still contains"
-            f" {join_words(others[:MAX_LISTED] + more)}"
+            f" {join_words(others[:MAX_LISTED_RESOURCES] + more)}"
         )
 
 
-def _is_vpc_default(raw: Raw) -> bool:
+def _is_vpc_default(raw: AwsObject) -> bool:
     """Return whether EC2 creates and deletes a resource with its VPC: the main route table, default group and ACL."""
     is_main = any(each.get("Main") for each in raw.get("Associations", []))
     return is_main or raw.get("GroupName") == "default" or bool(raw.get("IsDefault"))

@@ -15,7 +15,7 @@ import pytest
 
 from evernat.aws import session
 from evernat.cli import cloudwatch
-from evernat.cli.cloudwatch import ACTIVE, Meter, rows
+from evernat.cli.cloudwatch import ACTIVE_CONNECTIONS_METRIC, TrafficMeter, rows
 from evernat.kernel import conntrack_stats, procfs
 from evernat.kernel.data_path import DataPath
 from evernat.state import throttling
@@ -25,8 +25,8 @@ from .test_top import CLIENT, NETWORKS, OTHER, attribute, message, table
 UP, DOWN, PACKETS = "BytesInFromSource", "BytesOutToSource", "PacketsInFromSource"
 
 
-def meter(*networks: tuple[int, int, str]) -> Meter:
-    made = Meter()
+def meter(*networks: tuple[int, int, str]) -> TrafficMeter:
+    made = TrafficMeter()
     made.serve(list(networks or NETWORKS))
     return made
 
@@ -40,7 +40,7 @@ def test_open_and_ended_connections_are_summed_for_each_service() -> None:
         "nat-a": [40, 500, 4],
         "nat-b": [50, 600, 5],
     }
-    assert totals["nat-a"][ACTIVE] == 0  # these are UDP
+    assert totals["nat-a"][ACTIVE_CONNECTIONS_METRIC] == 0  # these are UDP
 
 
 def test_what_ends_counts_once_and_stays_counted() -> None:
@@ -65,10 +65,14 @@ def test_a_service_that_comes_back_begins_anew() -> None:
 
 def test_counters_are_told_by_what_they_grew() -> None:
     told = rows(
-        "nat", {UP: 100, "PacketsDropCount": 9}, {ACTIVE: 7, UP: 150, "PacketsDropCount": 2}, {"Peak": 1.5}, 9.0
+        "nat",
+        {UP: 100, "PacketsDropCount": 9},
+        {ACTIVE_CONNECTIONS_METRIC: 7, UP: 150, "PacketsDropCount": 2},
+        {"Peak": 1.5},
+        9.0,
     )
     assert told == [
-        ("nat", ACTIVE, 7, "Count", 9.0),
+        ("nat", ACTIVE_CONNECTIONS_METRIC, 7, "Count", 9.0),
         ("nat", UP, 50, "Bytes", 9.0),
         ("nat", "PacketsDropCount", 0, "Count", 9.0),
         ("nat", "Peak", 1.5, "None", 9.0),
@@ -121,7 +125,7 @@ class Kernel:
         self.heard = 0.0  # seconds
         monkeypatch.setattr(cloudwatch.snapshot, "settings_here", lambda: iter(self.served))
         monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: [(*NETWORKS[0][:2], "")] if served else [])
-        monkeypatch.setattr(cloudwatch, "Host", lambda settings: self)
+        monkeypatch.setattr(cloudwatch, "NodeCounters", lambda settings: self)
         monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: [message(CLIENT, 1, (1, self.carried, 0, 0))])
 
     def receive(self, seconds: float = 0.0) -> int:
@@ -168,10 +172,10 @@ def test_a_minute_is_the_clocks(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_without_settings_it_ends(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
-    monkeypatch.setattr(cloudwatch, "SETTINGS", "/nonexistent/cloudwatch.json")
+    monkeypatch.setattr(cloudwatch, "SETTINGS_FILE", "/nonexistent/cloudwatch.json")
     assert cloudwatch.main([]) == 3
     assert "monitoring_cloudwatch_namespace is not set" in capsys.readouterr().err
-    monkeypatch.setattr(cloudwatch, "SETTINGS", "/dev/null")  # as a full disk leaves them
+    monkeypatch.setattr(cloudwatch, "SETTINGS_FILE", "/dev/null")  # as a full disk leaves them
     assert cloudwatch.main([]) == 3
 
 
@@ -179,7 +183,7 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
     (tmp_path / "statistics").write_text(
         "entries insert_failed drop\n00000009 0000000a 00000001\n00000009 00000002 00000001\n"
     )
-    monkeypatch.setattr(conntrack_stats, "STATISTICS", str(tmp_path / "statistics"))
+    monkeypatch.setattr(conntrack_stats, "STATISTICS_FILE", str(tmp_path / "statistics"))
     told = {("router", "counters"): ["tcp asked=70 answered=50"]}
     monkeypatch.setattr(DataPath, "query", lambda self, verb: told[self.command, verb])
     monkeypatch.setattr(cloudwatch, "Netlink", MagicMock())
@@ -187,7 +191,7 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
     monkeypatch.setattr(throttling, "load", lambda: Mock(totals={"pps": 100, "conntrack": 200}))
     monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: {"its mac": SimpleNamespace(name="ens6")}[mac])
     monkeypatch.setattr(procfs, "link_counter", lambda link, name: {"rx_dropped": 1, "tx_dropped": 2}[name])
-    assert cloudwatch.Host(settings).counters() == {
+    assert cloudwatch.NodeCounters(settings).counters() == {
         "ConnectionAttemptCount": 70,
         "ConnectionEstablishedCount": 50,
         "ErrorPortAllocation": 12,
@@ -195,7 +199,7 @@ def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest
     }
     monkeypatch.setattr(throttling, "load", lambda: None)  # nobody counts them
     monkeypatch.setattr(cloudwatch, "find_link", lambda mac, links: None)  # it has just left
-    assert cloudwatch.Host(settings).counters()["PacketsDropCount"] == 0
+    assert cloudwatch.NodeCounters(settings).counters()["PacketsDropCount"] == 0
 
 
 def test_it_sends_each_minute_until_another_release_is_installed(
@@ -206,8 +210,8 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     current.symlink_to("this release")
     connect.return_value.ask.side_effect = lambda parameters, seconds: current.unlink()
     minutes = Mock(**{"next.side_effect": [OSError("no table"), [("nat", UP, 1, "Bytes", 0.0)]]})
-    monkeypatch.setattr(cloudwatch, "SETTINGS", str(settings))
-    monkeypatch.setattr(cloudwatch, "CURRENT", str(current))
+    monkeypatch.setattr(cloudwatch, "SETTINGS_FILE", str(settings))
+    monkeypatch.setattr(cloudwatch, "CURRENT_RELEASE_LINK", str(current))
     monkeypatch.setattr(cloudwatch, "Log", Mock())
     monkeypatch.setattr(cloudwatch, "Sender", Mock(wraps=cloudwatch.Sender))
     monkeypatch.setattr(cloudwatch, "Sampler", Mock(return_value=minutes))
@@ -237,7 +241,7 @@ def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monk
 def test_a_tcp_connection_is_told_by_each_name_of_a_nat_gateway() -> None:
     tcp = message(CLIENT, 1, (1, 20, 3, 400)).replace(attribute(1, b"\x11"), attribute(1, b"\x06"))
     assert meter().total(cloudwatch.conntrack.read(tcp))["nat-a"] == {
-        ACTIVE: 1, UP: 20, "BytesOutToDestination": 20, DOWN: 400, "BytesInFromDestination": 400,
+        ACTIVE_CONNECTIONS_METRIC: 1, UP: 20, "BytesOutToDestination": 20, DOWN: 400, "BytesInFromDestination": 400,
         PACKETS: 1, "PacketsOutToDestination": 1, "PacketsOutToSource": 3, "PacketsInFromDestination": 3,
     }  # fmt: skip
 

@@ -113,7 +113,7 @@ def test_what_nobody_serves_is_not_moved() -> None:
 
 
 def against(found: Snapshot, to: str = "nat-b") -> list[str]:
-    return move.against(move.Move(found, "nat-a", to))
+    return move.find_blockers(move.Move(found, "nat-a", to))
 
 
 def test_what_stands_against_a_move_is_told_with_its_remedy() -> None:
@@ -399,7 +399,7 @@ def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, mon
     assert [each.args[1] for each in steps.carry_out.call_args_list] == [240, 240]
 
 
-@pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NOT_SERVED)])
+@pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NO_ACTIVE_NODE)])
 def test_the_exit_code_says_whether_anybody_serves(steps: Mock, holder: str, code: int) -> None:
     steps.carry_out.side_effect = lambda each, deadline: setattr(each, "holder", holder)
     assert move.main([]) == code
@@ -419,7 +419,7 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
     [
         (os, "geteuid", lambda: 1000, "Only root may start a switchover"),
         (move, "_wait_until_idle", lambda: False, "Pacemaker was still busy"),
-        (move, "against", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
+        (move, "find_blockers", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
         (snapshot, "take", lambda is_root: [Snapshot()], "Pacemaker does not respond on this node"),
         (snapshot, "take", lambda is_root: [Snapshot()], "Try another node."),
     ],
@@ -475,4 +475,4 @@ def test_a_pacemaker_that_has_fallen_silent_names_no_holder(pacemaker: Path) -> 
     (pacemaker / "crm_mon").write_text("#!/bin/sh\nexit 102\n")
     made = move.Move(seen(), "nat-a", "nat-b")
     move._switch_over(made, Deadline(0.0))
-    assert move.exit_code([made], checks=False) == move.NOT_SERVED
+    assert move.exit_code([made], checks=False) == move.NO_ACTIVE_NODE

@@ -42,7 +42,7 @@ def test_a_sound_pair_has_none(here: str) -> None:
     found = seen(here)
     assert troubles.find(found) == []
     assert status.exit_code(found, []) == 0
-    text = "\n".join(status.as_text([found], [], NOW))
+    text = "\n".join(status.format_lines([found], [], NOW))
     assert "nat-a, this node, serves" in text or "nat-a serves" in text
     assert "nat-b        ready to take over the interface" in text
     assert text.endswith("Nothing needs attention.")
@@ -95,7 +95,7 @@ def test_what_pacemaker_tells_is_named(name: str) -> None:
 
 def test_pacemakers_scheduler_judges_who_could_take_over() -> None:
     """It is asked what it would do if the holder had lost the interface, and this host's watcher had seen that."""
-    asked = ElementTree.fromstring(cluster.as_if_lost(CIB, "nat-b"))
+    asked = ElementTree.fromstring(cluster.failover_cib(CIB, "nat-b"))
     barred = {
         node.get("uname"): node.find(".//nvpair[@name='barred']").get("value") for node in asked.iter("node_state")
     }
@@ -103,11 +103,11 @@ def test_pacemakers_scheduler_judges_who_could_take_over() -> None:
     (added,) = [rule for rule in asked.iter("rsc_location") if rule.get("id").startswith("lost-")]
     assert (added.get("node"), added.get("score")) == ("nat-a", "-INFINITY")
     answer = '<pacemaker-result><actions><rsc_action action="{}" resource="{}" {}/></actions></pacemaker-result>'
-    assert cluster.takes(answer.format("move", "eni", 'source="nat-a" dest="nat-b"'), "nat-b")
-    assert cluster.takes(answer.format("start", "eni", 'node="nat-b"'), "nat-b")
-    assert not cluster.takes(answer.format("stop", "eni", 'node="nat-a"'), "nat-b")
-    assert not cluster.takes(answer.format("start", "watch", 'node="nat-b"'), "nat-b")
-    assert not cluster.takes("<pacemaker-result/>", "nat-b")
+    assert cluster.would_start_on(answer.format("move", "eni", 'source="nat-a" dest="nat-b"'), "nat-b")
+    assert cluster.would_start_on(answer.format("start", "eni", 'node="nat-b"'), "nat-b")
+    assert not cluster.would_start_on(answer.format("stop", "eni", 'node="nat-a"'), "nat-b")
+    assert not cluster.would_start_on(answer.format("start", "watch", 'node="nat-b"'), "nat-b")
+    assert not cluster.would_start_on("<pacemaker-result/>", "nat-b")
 
 
 def test_a_host_that_could_not_take_over_is_not_called_ready() -> None:
@@ -120,7 +120,7 @@ def test_a_host_that_could_not_take_over_is_not_called_ready() -> None:
         assert not troubles.is_ready(found, "nat-b"), name
         assert kinds(found) == [kind]
         assert "  nat-b        could NOT take over the interface" in list(
-            status.as_text([found], troubles.find(found), NOW)
+            status.format_lines([found], troubles.find(found), NOW)
         )
     found.cluster.takers = {}
     assert "did not respond" in troubles.find(found)[0].text
@@ -131,7 +131,7 @@ def test_a_cut_ring_is_no_dead_nat() -> None:
     lost = replaced(MONITOR, ('name="nat-a" id="1" online="true"', 'name="nat-a" id="1" online="false"'))
     found = seen("nat-b", lost)
     assert kinds(found) == ["host-lost"]
-    assert "the other node, which Pacemaker cannot reach, serves" in next(status.as_text([found], [], NOW))
+    assert "the other node, which Pacemaker cannot reach, serves" in next(status.format_lines([found], [], NOW))
     found.barred_why = "it is silent, but the EC2 endpoint cannot be reached"
     assert "no node serves the interface" in status.headline(found, NOW)
     assert kinds(found) == ["unserved", "ec2", "host-lost"]
@@ -162,8 +162,8 @@ def test_what_a_host_sees_of_itself_is_named_once_for_each_kind() -> None:
 def test_what_leaves_the_clients_without_nat_is_critical() -> None:
     """By the slow check's own words."""
     wanted = drift.Expected("eni-1", "10.0.1.100", "eipalloc-1", ["sg-1"], ["rtb-1", "rtb-2"])
-    cut = drift.Seen(True, "eni-attach-1", "i-1", False, "", ["sg-1"], {"rtb-1": "", "rtb-2": "eni-1"})
-    changed = drift.Seen(False, "eni-attach-1", "i-1", True, "eipalloc-2", [], {"rtb-1": "nat-1", "rtb-2": "eni-1"})
+    cut = drift.Observed(True, "eni-attach-1", "i-1", False, "", ["sg-1"], {"rtb-1": "", "rtb-2": "eni-1"})
+    changed = drift.Observed(False, "eni-attach-1", "i-1", True, "eipalloc-2", [], {"rtb-1": "nat-1", "rtb-2": "eni-1"})
     for shown, kind, count in ((cut, "cut-off", 3), (changed, "drift", 4)):
         found = seen()
         found.drift = [finding.reason for finding in drift.compare(wanted, shown, "i-1")]
@@ -200,7 +200,7 @@ def test_who_has_just_come_back_is_joining_and_needs_no_command(crmd: str) -> No
         assert {each.kind for each in named} == {"replication", "watcher"}
         assert all(each.remedy.startswith("wait: nat-b is joining") == is_joining for each in named)
         shown = "is joining" if is_joining else "could NOT take over the interface"
-        assert f"  nat-b        {shown}" in list(status.as_text([found], named, at))
+        assert f"  nat-b        {shown}" in list(status.format_lines([found], named, at))
 
 
 def test_a_host_that_is_not_a_member_yet_is_not_lost() -> None:
@@ -233,7 +233,7 @@ def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str
     assert count == 1
     found = seen("nat-b", replaced(MONITOR, (STARTED, STARTED.replace("Started", "Stopped"))), under_way)
     found.barred_why = "it is silent"
-    text = "\n".join(status.as_text([found], troubles.find(found), NOW))
+    text = "\n".join(status.format_lines([found], troubles.find(found), NOW))
     assert f"nat: {host} {said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100), since 2 s." in text
     assert "no node may" not in text
     assert f"  {host:12} {said} the interface\n" in text
@@ -263,7 +263,7 @@ def test_without_root_it_says_what_to_type() -> None:
     found.cluster, found.no_cluster, found.is_root, found.settings = None, "Permission denied", False, {}
     assert troubles.find(found) == []
     assert status.exit_code(found, []) == 3
-    text = "\n".join(status.as_text([found], [], NOW))
+    text = "\n".join(status.format_lines([found], [], NOW))
     assert "sudo evernat status" in text
     assert "Nothing needs attention" not in text
 
@@ -272,7 +272,7 @@ def test_the_elastic_ip_stands_in_the_first_line() -> None:
     found = seen()
     found.elastic_ip = "198.51.100.1"
     assert "serves the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100, Elastic IP 198.51.100.1) since" in next(
-        status.as_text([found], [], NOW)
+        status.format_lines([found], [], NOW)
     )
     assert status.as_data([found], [])["elastic_ip"] == "198.51.100.1"
 
@@ -296,7 +296,7 @@ def test_without_pacemaker_it_says_so_and_goes_on() -> None:
     assert "nothing monitors that" in trouble.text
     assert status.exit_code(found, [trouble]) == 3
     assert status.as_data([found], [trouble])["holder"] is None
-    assert "is unknown" in next(status.as_text([found], [trouble], NOW))
+    assert "is unknown" in next(status.format_lines([found], [trouble], NOW))
     assert status.headline(found, NOW).endswith("Pacemaker does not respond here.")
 
 
@@ -314,7 +314,7 @@ def test_a_daemon_of_pacemakers_that_is_not_started_again_is_told(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """Pacemaker answers now and then, so that its silence alone would raise no alert."""
-    monkeypatch.setattr(daemons, "PROC", str(tmp_path))
+    monkeypatch.setattr(daemons, "PROC_DIR", str(tmp_path))
     (tmp_path / "self").mkdir()
     for number, name in enumerate(("pacemakerd", *daemons.DAEMONS)):
         (tmp_path / str(number)).mkdir()
@@ -352,7 +352,7 @@ def test_json_has_what_the_screen_has() -> None:
     assert data["barred"] is True
     found.barred, found.unseen = None, ["the rules", "the watcher"]
     assert status.as_data([found], [])["barred"] is None
-    assert list(status.as_text([found], [], NOW))[-2:] == ["Not checked: the rules.", "Not checked: the watcher."]
+    assert list(status.format_lines([found], [], NOW))[-2:] == ["Not checked: the rules.", "Not checked: the watcher."]
 
 
 def test_numbers_for_prometheus() -> None:
@@ -398,7 +398,7 @@ def test_moves_are_kept_and_counted(tmp_path: Path) -> None:
     for number in range(30):
         moves.record({"at": number, "why": "a test"})
     kept = moves.read()
-    assert len(kept) == moves.KEPT
+    assert len(kept) == moves.MAX_ENTRIES
     assert kept[-1] == {"number": 30, "at": 29, "why": "a test"}
     (tmp_path / "moves").write_text('{"number": 7}\nhalf of a li')
     moves.record({"at": 1})
@@ -431,7 +431,7 @@ def test_ec2s_errors_are_counted_by_their_codes() -> None:
     for number in range(100):
         api_errors.count(f"Code{number}")
     counts = api_errors.read()
-    assert len(counts) <= api_errors.CODES_KEPT + 1
+    assert len(counts) <= api_errors.MAX_CODES + 1
     assert sum(counts.values()) == 105
 
 

@@ -13,7 +13,7 @@ from recorded import CIB, ZONES_CIB, ZONES_MONITOR, seen, seen_in_zones
 from evernat.cli import status
 from evernat.events import delivery
 from evernat.health import metrics, snapshot, troubles
-from evernat.health.snapshot import Snapshot, in_stored
+from evernat.health.snapshot import Snapshot, parse_saved_cib
 from evernat.pacemaker import cluster, commands
 from evernat.replication import conntrackd
 
@@ -81,14 +81,14 @@ def by_plan(status: str) -> tuple[str, str]:
         f'<lrm_rsc_op id="eip-nat-a_migrate_from_0" operation="migrate_from" op-status="{status}"'
         f' last-rc-change="{NOW - 5:.0f}" exec-time="3820"/>'
     )
-    role = "Migrating" if status == cluster.PENDING else "Started"
+    role = "Migrating" if status == cluster.PENDING_STATUS else "Started"
     monitor = re.sub(r'(<resource id="eip-nat-a"[^>]*role=")Started', rf"\1{role}", ZONES_MONITOR)
     return monitor, ZONES_CIB.replace(started[0], moved)
 
 
 def test_a_service_is_served_while_it_moves_by_plan() -> None:
     """By both hosts. The watchers may differ from Pacemaker in these seconds, and that is no trouble."""
-    snapshots = seen_in_zones("nat-b", *by_plan(cluster.PENDING))
+    snapshots = seen_in_zones("nat-b", *by_plan(cluster.PENDING_STATUS))
     pair = snapshots[0].cluster
     assert pair
     assert pair.step
@@ -168,7 +168,7 @@ def test_moves_are_counted_for_the_host_and_told_for_each_service() -> None:
     assert told['evernat_last_move_timestamp_seconds{home="nat-a"}'] == 50
     assert told['evernat_last_move_timestamp_seconds{home="nat-b"}'] == 60
     assert told['evernat_last_move_phase_seconds{home="nat-a",phase="routes"}'] == 0.5
-    text = list(status.as_text(snapshots, [], NOW))
+    text = list(status.format_lines(snapshots, [], NOW))
     assert text[text.index("Recent failovers of the Elastic IP of nat-b to this node:") + 1].endswith(
         "  0.7 s: a planned move"
     )
@@ -195,7 +195,7 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
         ("nat-a", "198.51.100.1", None),
         ("nat-b", "198.51.100.2", None),
     ]
-    text = "\n".join(status.as_text(snapshots, [trouble], NOW))
+    text = "\n".join(status.format_lines(snapshots, [trouble], NOW))
     assert (
         "The active node for the clients of nat-a (Elastic IP 198.51.100.1) is unknown:"
         " Pacemaker does not respond here." in text
@@ -230,7 +230,7 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
 )
 def test_each_host_is_told_with_its_clients(snapshots: list[Snapshot], lines: list[str]) -> None:
     """`nat-a serves nat-a` was not understood."""
-    text = list(status.as_text(snapshots, [], NOW))
+    text = list(status.format_lines(snapshots, [], NOW))
     assert [line for line in lines if not any(each.startswith(line) for each in text)] == [], text
 
 
@@ -238,22 +238,22 @@ def test_the_stored_cib_tells_a_host_what_is_its_own() -> None:
     """By its MAC: without Pacemaker it does not know its name."""
     stored = re.sub(r"<status>.*</status>", "", ZONES_CIB, flags=re.S)
     for service in cluster.services(stored):
-        pair, name, parameters = in_stored(stored, service, ["02:00:00:00:00:01", OF_NAT_B])
+        pair, name, parameters = parse_saved_cib(stored, service, ["02:00:00:00:00:01", OF_NAT_B])
         assert (pair, name) == ("nat", "nat-b")
         settings = snapshot._settings(parameters, service)
         assert settings
         assert settings.mac_address == OF_NAT_B
-    pair, name, parameters = in_stored(stored, service, [])
+    pair, name, parameters = parse_saved_cib(stored, service, [])
     assert (pair, name, parameters["public_ip"]) == ("nat", "", "198.51.100.2")
 
 
 def test_the_stored_cib_of_a_pair_with_one_interface_tells_no_name() -> None:
     found = seen()
     assert found.settings
-    pair, name, parameters = in_stored(CIB, cluster.INTERFACE, [str(found.settings.mac_address)])
+    pair, name, parameters = parse_saved_cib(CIB, cluster.FLOATING_ENI, [str(found.settings.mac_address)])
     assert (pair, name) == ("nat", "")
     assert parameters["interface_id"] == found.settings.interface_id
-    assert in_stored("", cluster.INTERFACE, []) == ("", "", {})
+    assert parse_saved_cib("", cluster.FLOATING_ENI, []) == ("", "", {})
 
 
 def test_an_event_gets_the_reason_of_its_own_service(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -269,8 +269,8 @@ def test_an_event_gets_the_reason_of_its_own_service(monkeypatch: pytest.MonkeyP
     told = {"crm_mon": ZONES_MONITOR, "cibadmin": cib}
     monkeypatch.setattr(commands, "begin", lambda argv: told[argv[0]])
     monkeypatch.setattr(commands, "end", lambda child, deadline: (0, child))
-    assert delivery.ask_for_reason("degraded", "nat-a", "nat-b") == "of nat-b"
-    assert delivery.ask_for_reason("degraded", "nat-a", "nat-a") == "of nat-a"
+    assert delivery.query_failure_reason("degraded", "nat-a", "nat-b") == "of nat-b"
+    assert delivery.query_failure_reason("degraded", "nat-a", "nat-a") == "of nat-a"
 
 
 def test_a_host_that_stands_in_for_others_is_none_of_a_services() -> None:
@@ -312,4 +312,4 @@ def test_of_three_hosts_each_is_judged_by_the_services_that_it_may_serve() -> No
     pair = snapshots[1].cluster
     pair.hosts["nat-c"], pair.takers = pair.hosts.pop("nat-a"), {"nat-c": True}
     assert [host["ready"] for host in status.as_data(snapshots, [])["hosts"]] == [True] * 3
-    assert "  nat-c        ready to take over the clients of nat-b" in status.as_text(snapshots, [], NOW)
+    assert "  nat-c        ready to take over the clients of nat-b" in status.format_lines(snapshots, [], NOW)

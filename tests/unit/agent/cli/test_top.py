@@ -53,7 +53,7 @@ def traffic(before: list[Any]) -> top.Traffic:
     return top.Traffic(before, lambda address: top.service_of(address, NETWORKS))
 
 
-def numbers(share: top.Share) -> tuple[int, ...]:
+def numbers(share: top.AddressTraffic) -> tuple[int, ...]:
     return share.sent, share.received, share.packets, share.connections, share.new, share.so_far
 
 
@@ -64,8 +64,8 @@ def test_the_kernels_messages_are_read(number_first: bool) -> None:
     one, other = conntrack.read(piece)
     assert one[1:] == (struct.pack(">I", 77), socket.inet_aton(CLIENT), socket.inet_aton(SERVER), (1, 100, 2, 1 << 40))
     assert other[4] is None
-    assert conntrack._ends(piece)
-    assert not conntrack._ends(piece[:-20])
+    assert conntrack._is_last_datagram(piece)
+    assert not conntrack._is_last_datagram(piece[:-20])
     for size in range(0, len(piece), 7):  # cut off anywhere
         assert len(list(conntrack.read(piece[:size]))) <= 2
 
@@ -110,18 +110,18 @@ def test_connections_without_counters_are_told() -> None:
     seen = traffic(table((CLIENT, 1, None)))
     seen.close(table((CLIENT, 1, None), (CLIENT, 2, (1, 10, 1, 20))))
     assert numbers(seen.all) == (10, 20, 2, 2, 1, 30)
-    assert any("1 connections are not counted" in line for line in top.as_text(seen, 5.0, True, top.Options()))
+    assert any("1 connections are not counted" in line for line in top.format_lines(seen, 5.0, True, top.Options()))
     data = top.as_data(seen, 5.0, True, top.Options())
     assert (data["seconds"], data["uncounted"], data["all"]) == (5.0, 1, vars(seen.all))
     assert data["destinations"] == [{"address": SERVER, **vars(seen.all)}]
-    assert top.INCOMPLETE not in top.as_text(seen, 5.0, True, top.Options())
+    assert top.INCOMPLETE_WARNING not in top.format_lines(seen, 5.0, True, top.Options())
 
 
 def test_the_clients_of_one_service_stand_without_its_name() -> None:
     """Also beside the host's own connections."""
     seen = traffic([])
     seen.close(table((CLIENT, 1, (1, 10, 1, 20)), ("192.0.2.99", 2, (1, 10, 1, 20))))
-    assert list(top.as_text(seen, 5.0, True, top.Options()))[2].startswith(f"{CLIENT}  ")
+    assert list(top.format_lines(seen, 5.0, True, top.Options()))[2].startswith(f"{CLIENT}  ")
 
 
 def test_the_largest_come_first() -> None:
@@ -133,11 +133,11 @@ def test_the_largest_come_first() -> None:
     data = json.loads(json.dumps(top.as_data(seen, 3.0, True, options)))
     assert [(each["address"], each["service"], each["packets"]) for each in data["clients"]] == [(OTHER, "nat-b", 102)]
     options.by, options.count = "bytes", 5
-    lines = list(top.as_text(seen, 3.0, False, options))
+    lines = list(top.format_lines(seen, 3.0, False, options))
     assert lines[2].startswith(f"{CLIENT} (nat-a)")
     assert [lines[place].split()[0] for place in (3, 6, 8)] == [OTHER, "destination", SERVER]
     assert [each["service"] for each in top.as_data(seen, 3.0, True, options)["clients"]] == ["nat-a", "nat-b"]
-    assert lines[-1] == top.INCOMPLETE
+    assert lines[-1] == top.INCOMPLETE_WARNING
 
 
 @pytest.mark.parametrize(
@@ -217,7 +217,7 @@ def test_the_screen_has_rates_under_their_names(
         f"{CLIENT} 8.00 2.00 5 0 0.0 0.0",
         "all 1 8.00 2.00 5 0 0.0 0.0",
     ]
-    assert (lines[-2][:18], lines[-1]) == ("Sampled for 2.0 s.", top.INCOMPLETE)
+    assert (lines[-2][:18], lines[-1]) == ("Sampled for 2.0 s.", top.INCOMPLETE_WARNING)
 
 
 @pytest.mark.parametrize(

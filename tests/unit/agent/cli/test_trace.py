@@ -110,7 +110,7 @@ def test_people_read_the_obstacle_with_its_remedy_and_need_root(
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     assert (trace.main([]), capsys.readouterr().out) == (BLOCKED, "a chain drops them\n    remove it\n")
     monkeypatch.setattr(trace, "find", lambda settings, url: None)
-    monkeypatch.setattr(trace, "_known", lambda settings: None)
+    monkeypatch.setattr(trace, "_drift_blocker", lambda settings: None)
     assert (trace.main([]), capsys.readouterr().out) == (PASSES, "A client reaches the internet.\n")
     monkeypatch.setattr(trace.os, "geteuid", lambda: 1000)
     assert trace.main([]) == UNKNOWN
@@ -119,7 +119,7 @@ def test_people_read_the_obstacle_with_its_remedy_and_need_root(
 
 def test_people_read_of_each_service_also_what_the_watcher_knows(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     monkeypatch.setattr(trace, "find", Mock(side_effect=[None, None, ProbeUnavailable("one"), ProbeUnavailable("two")]))
-    monkeypatch.setattr(trace, "_known", Mock(side_effect=[DROPPED, None]))
+    monkeypatch.setattr(trace, "_drift_blocker", Mock(side_effect=[DROPPED, None]))
     monkeypatch.setattr(
         trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=name), None) for name in "abcd"]
     )
@@ -134,7 +134,7 @@ def test_the_rule_that_leads_packets_elsewhere_is_named(monkeypatch: pytest.Monk
     """In the place of an endpoint of EC2 in the VPC, a server on the internet is asked."""
     config, view, route = settings.link_config(), SimpleNamespace(link=None), Mock(return_value="tun0")
     servers = {("ec2.eu-west-1.amazonaws.com", 443): ["10.0.1.9"], ("checkip.amazonaws.com", 443): ["192.0.2.1"]}
-    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, to: syn_probe.STAYED)
+    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, to: syn_probe.NOT_FORWARDED)
     monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
     monkeypatch.setattr(trace, "_resolve", lambda *server: servers[server])
     monkeypatch.setattr(netconfig, "read_view", lambda config: view)
@@ -163,6 +163,11 @@ def test_routes_are_blamed_for_what_does_not_leave_and_chains_at_each_hook_for_t
     monkeypatch.setattr(foreign_rules, "outgoing_link", lambda *packet: routes.get(packet, ""))
     monkeypatch.setattr(foreign_rules, "rules_before", lambda priority: [])
     monkeypatch.setattr(foreign_rules, "blocking_chains", lambda hooks: ["theirs"] * (hook in hooks))
-    for stage, told in ((syn_probe.STAYED, "has no route for them"), (syn_probe.KEPT_BACK, "'theirs' drops them")):
+    for stage, told in (
+        (syn_probe.NOT_FORWARDED, "has no route for them"),
+        (syn_probe.REPLY_DROPPED, "'theirs' drops them"),
+    ):
         assert trace._explain(stage, Mock(), "10.0.2.1", "192.0.2.1").text.endswith(told)
-    assert trace._explain(syn_probe.STAYED, Mock(mark=70), "10.0.2.1", "192.0.2.1").text.endswith("'theirs' drops them")
+    assert trace._explain(syn_probe.NOT_FORWARDED, Mock(mark=70), "10.0.2.1", "192.0.2.1").text.endswith(
+        "'theirs' drops them"
+    )

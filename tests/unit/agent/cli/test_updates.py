@@ -50,15 +50,15 @@ def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
 def test_what_apt_reads_and_what_waits(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    for name in ("SETTINGS", "WAITING"):
+    for name in ("APT_CONFIG_FILE", "PENDING_UPGRADES_FILE"):
         monkeypatch.setattr(updates, name, str(tmp_path / name))
-    monkeypatch.setattr(needs_restart, "OLD", str(tmp_path / "OLD"))
+    monkeypatch.setattr(needs_restart, "OUTDATED_PIDS_FILE", str(tmp_path / "OUTDATED_PIDS_FILE"))
     monkeypatch.setattr(snapshot, "take", lambda _is_root: [seen("nat-a")])
     monkeypatch.setattr(updates, "_simulated", lambda: SIMULATED)
     assert updates.main(["hold"]) == updates.main(["tell"]) == 0
-    assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "SETTINGS").read_text()
-    assert (tmp_path / "WAITING").read_text().split() == ["corosync", "pacemaker-cli-utils"]
-    assert (tmp_path / "OLD").exists()
+    assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "APT_CONFIG_FILE").read_text()
+    assert (tmp_path / "PENDING_UPGRADES_FILE").read_text().split() == ["corosync", "pacemaker-cli-utils"]
+    assert (tmp_path / "OUTDATED_PIDS_FILE").exists()
     assert updates.settings(restart=True) == "Unattended-Upgrade::Package-Blacklist {  };\n"
     assert updates.main([]) == 2
     assert capsys.readouterr().err.startswith("usage: evernat updates")
@@ -70,7 +70,7 @@ def test_one_service_that_is_here_holds_the_clusters_packages_back(
 ) -> None:
     own, other = seen_in_zones("nat-a")
     own.cluster.holder, own.here = holder, holder == "nat-a"
-    monkeypatch.setattr(updates, "SETTINGS", str(tmp_path / "apt.conf"))
+    monkeypatch.setattr(updates, "APT_CONFIG_FILE", str(tmp_path / "apt.conf"))
     monkeypatch.setattr(snapshot, "take", lambda is_root: [own, other] if is_root else [])
     assert updates.main(["hold"]) == 0
     assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
@@ -119,18 +119,18 @@ UNITS = {"12": ("ssh.service", ""), "34": ("corosync.service", " (deleted)"), "5
 @pytest.fixture
 def host(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     """One service has a replaced library in use, and so has a user's shell, which is nobody's business."""
-    for name in ("BOOT", "PROC"):
+    for name in ("BOOT_DIR", "PROC_DIR"):
         (tmp_path / name).mkdir()
         monkeypatch.setattr(needs_restart, name, str(tmp_path / name))
-    for name in ("REQUIRED", "OLD"):
+    for name in ("REBOOT_REQUIRED_FILE", "OUTDATED_PIDS_FILE"):
         monkeypatch.setattr(needs_restart, name, str(tmp_path / name))
     for process, (unit, end) in UNITS.items():
-        (tmp_path / "PROC" / process).mkdir()
-        (tmp_path / "PROC" / process / "maps").write_text(
+        (tmp_path / "PROC_DIR" / process).mkdir()
+        (tmp_path / "PROC_DIR" / process / "maps").write_text(
             f"7000-7001 rw-p 0 00:01 5   /memfd:x (deleted)\n{LIBRARY}{end}\n"
         )
         where = f"/system.slice/{unit}" if unit else "/user.slice/user-1000.slice/session-1.scope"
-        (tmp_path / "PROC" / process / "cgroup").write_text(f"0::{where}\n")
+        (tmp_path / "PROC_DIR" / process / "cgroup").write_text(f"0::{where}\n")
     return tmp_path
 
 
@@ -138,15 +138,15 @@ def test_services_with_replaced_libraries_are_told_until_they_are_new(
     host: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert needs_restart.reasons() == []  # nobody has looked yet
-    (host / "OLD").write_text(needs_restart.save_suspects())
-    assert (host / "OLD").read_text() == "34\n"
+    (host / "OUTDATED_PIDS_FILE").write_text(needs_restart.format_outdated_pids())
+    assert (host / "OUTDATED_PIDS_FILE").read_text() == "34\n"
     (reason,) = needs_restart.reasons()
     assert reason == "replaced libraries are in use, for example by corosync.service"
     assert updates.main(["boot"]) == 0
     assert capsys.readouterr().out == f"{reason}\n"
-    (host / "PROC" / "34" / "maps").write_text(f"{LIBRARY}\n")  # it was restarted
+    (host / "PROC_DIR" / "34" / "maps").write_text(f"{LIBRARY}\n")  # it was restarted
     assert needs_restart.reasons() == []
-    (host / "REQUIRED").touch()
+    (host / "REBOOT_REQUIRED_FILE").touch()
     assert needs_restart.reasons() == ["an upgraded package requires a reboot"]
 
 
@@ -162,7 +162,7 @@ def test_a_boot_is_asked_for_by_what_is_so_now(
     host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Nobody has looked before."""
-    for name in ("BOOT/vmlinuz-6.12.10-amd64", "BOOT/config-6.12.11-amd64", "REQUIRED"):
+    for name in ("BOOT_DIR/vmlinuz-6.12.10-amd64", "BOOT_DIR/config-6.12.11-amd64", "REBOOT_REQUIRED_FILE"):
         (host / name).touch()
     monkeypatch.setattr(os, "uname", lambda: SimpleNamespace(release="6.12.9-amd64"))
     assert updates.main(["boot"]) == 0
@@ -175,14 +175,14 @@ def test_a_boot_is_asked_for_by_what_is_so_now(
 def test_what_waits_is_not_forgotten_when_apt_fails(
     host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(updates, "WAITING", str(host / "WAITING"))
+    monkeypatch.setattr(updates, "PENDING_UPGRADES_FILE", str(host / "PENDING_UPGRADES_FILE"))
     monkeypatch.setenv("LC_ALL", "POSIX")
     for apt, code in (('[ "$LC_ALL" = C ] && echo Inst corosync', 0), ("exit 100", 1)):
-        monkeypatch.setattr(updates, "UPGRADABLE", ["sh", "-c", apt])
-        assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (code, "corosync\n")
+        monkeypatch.setattr(updates, "LIST_UPGRADES_COMMAND", ["sh", "-c", apt])
+        assert (updates.main(["tell"]), (host / "PENDING_UPGRADES_FILE").read_text()) == (code, "corosync\n")
     assert "exit status 100" in capsys.readouterr().err
-    monkeypatch.setattr(updates, "UPGRADABLE", [str(host / "no-apt-get")])
-    assert (updates.main(["tell"]), (host / "WAITING").read_text()) == (1, "corosync\n")
+    monkeypatch.setattr(updates, "LIST_UPGRADES_COMMAND", [str(host / "no-apt-get")])
+    assert (updates.main(["tell"]), (host / "PENDING_UPGRADES_FILE").read_text()) == (1, "corosync\n")
 
 
 def test_apt_has_the_hosts_environment_and_cannot_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:

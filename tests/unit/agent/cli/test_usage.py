@@ -87,10 +87,10 @@ def test_critical_is_red_on_a_terminal_alone(
     found = seen()
     found.faults, found.crowding = ["link ens6 is down"], ["nearly full"]
     named = troubles.find(found)
-    red = "\n".join(status.as_text([found], named, 0.0, in_colour=True))
+    red = "\n".join(status.format_lines([found], named, 0.0, in_colour=True))
     assert "\033[31mCRITICAL\033[0m broken: " in red
     assert "\nWARNING crowded" in red
-    assert "\033" not in "\n".join(status.as_text([found], named, 0.0))
+    assert "\033" not in "\n".join(status.format_lines([found], named, 0.0))
     monkeypatch.setattr(snapshot, "take", lambda is_root: [found])
     for terminal, environment, likes in (
         (True, {}, True), (False, {}, False), (True, {"NO_COLOR": "1"}, False), (True, {"TERM": "dumb"}, False),
@@ -102,7 +102,7 @@ def test_critical_is_red_on_a_terminal_alone(
 
 
 def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(snapshot, "MACHINES", str(tmp_path / "hosts.json"))
+    monkeypatch.setattr(snapshot, "HOSTS_FILE", str(tmp_path / "hosts.json"))
     assert snapshot._read_machines() == {}
     for broken in ("", "{}", "[1]", '[{"address": "10.0.1.10"}]'):
         (tmp_path / "hosts.json").write_text(broken)
@@ -113,7 +113,7 @@ def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, 
     (tmp_path / "hosts.json").write_text(json.dumps(hosts))
     found = seen()
     found.machines = snapshot._read_machines()
-    lines = list(status.as_text([found], [], 0.0))
+    lines = list(status.format_lines([found], [], 0.0))
     assert "  nat-a        serves the interface (10.0.1.10, eu-west-1a, i-1)" in lines
     assert "  nat-b        ready to take over the interface" in lines
     first, second = status.as_data([found], [])["hosts"]
@@ -124,7 +124,7 @@ def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, 
 def test_who_has_rules_of_his_own_reads_why_there_is_no_fast_path() -> None:
     found = seen("nat-a")
     found.fast_path_yields_to = ["ip filter FORWARD"]
-    text = "\n".join(status.as_text([found], troubles.find(found), 0.0))
+    text = "\n".join(status.format_lines([found], troubles.find(found), 0.0))
     assert "The fast path is off so that your firewall rules see all packets (ip filter FORWARD)." in text
     assert "Nothing needs attention." in text
     assert status.as_data([found], [])["fast_path_gives_way_to"] == ["ip filter FORWARD"]
@@ -133,8 +133,8 @@ def test_who_has_rules_of_his_own_reads_why_there_is_no_fast_path() -> None:
 @pytest.fixture
 def settings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     monkeypatch.setattr(events.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(spool, "FOLDER", str(tmp_path))
+    monkeypatch.setattr(spool, "SETTINGS_FILE", str(tmp_path / "events.json"))
+    monkeypatch.setattr(spool, "SPOOL_DIR", str(tmp_path))
     return tmp_path / "events.json"
 
 

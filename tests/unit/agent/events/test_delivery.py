@@ -65,9 +65,9 @@ def test_an_alert_is_an_event_or_everyday_business(environ: dict[str, str], name
 
 @pytest.fixture
 def spool(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
-    monkeypatch.setattr(events_spool, "FOLDER", str(tmp_path / "spool"))
-    monkeypatch.setattr(events_spool, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(events_alert, "JOURNAL", str(tmp_path / "journal"))
+    monkeypatch.setattr(events_spool, "SPOOL_DIR", str(tmp_path / "spool"))
+    monkeypatch.setattr(events_spool, "SETTINGS_FILE", str(tmp_path / "events.json"))
+    monkeypatch.setattr(events_alert, "JOURNAL_SOCKET", str(tmp_path / "journal"))
     for target in (events_spool.WEBHOOK, events_spool.TOPIC):
         (tmp_path / "spool" / target).mkdir(parents=True)
     return tmp_path / "spool"
@@ -189,8 +189,10 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     monkeypatch.setattr(commands, "end", lambda child, deadline: (0, child))
     assert delivery.explain(spooled, lambda: 1001.0) == spooled  # Pacemaker does not answer
     told.update(crm_mon=monitor, cibadmin=complaining)
-    assert delivery.ask_for_reason("degraded", "nat-a") == "the check is on"
-    assert delivery.ask_for_reason("failed", "nat-a") == delivery.ask_for_reason("degraded", "nat-gone") == ""
+    assert delivery.query_failure_reason("degraded", "nat-a") == "the check is on"
+    assert (
+        delivery.query_failure_reason("failed", "nat-a") == delivery.query_failure_reason("degraded", "nat-gone") == ""
+    )
     explained = delivery.explain(spooled, lambda: 1001.0)
     assert explained == {**spooled, "text": "eni on nat-a is active but needs attention: the check is on"}
     assert delivery.explain(spooled, lambda: 1061.0) == spooled  # what Pacemaker says by now may be another one's
@@ -205,7 +207,7 @@ def test_the_reason_is_that_of_the_events_service(monkeypatch: pytest.MonkeyPatc
     told = {"crm_mon": monitor, "cibadmin": ZONES_CIB}
     monkeypatch.setattr(commands, "begin", lambda argv: told[argv[0]])
     monkeypatch.setattr(commands, "end", lambda child, deadline: (0, child))
-    reasons = [delivery.ask_for_reason("failed", "nat-a", service) for service in ("nat-a", "nat-b", "")]
+    reasons = [delivery.query_failure_reason("failed", "nat-a", service) for service in ("nat-a", "nat-b", "")]
     assert reasons == ["", *["eip-nat-b start: no link"] * 2]
 
 
@@ -373,7 +375,7 @@ def test_everyday_business_is_told_to_nobody(spool: Path) -> None:
 def test_a_new_host_is_promised_only_where_aws_replaces_them(
     spool: Path, monkeypatch: pytest.MonkeyPatch, unit: str
 ) -> None:
-    monkeypatch.setattr(events_alert, "GROUP_UNIT", str(spool.parent / unit))
+    monkeypatch.setattr(events_alert, "AUTOSCALING_UNIT_FILE", str(spool.parent / unit))
     event = events_alert.read_alert(alert(kind="node", node="nat-a", desc="lost"))
     assert event.text.endswith("AWS will replace it unless it recovers") == (unit != "missing")
 
@@ -383,7 +385,7 @@ def test_each_target_gets_the_whole_event_in_its_own_way(spool: Path, monkeypatc
     monkeypatch.setenv("HA_LOGFACILITY", "none")
     monkeypatch.setattr(HttpClient, "request", request)
     monkeypatch.setattr(session, "service_client", lambda name, region: sns)
-    monkeypatch.setattr(delivery, "ask_for_reason", lambda *about: " ".join(about))
+    monkeypatch.setattr(delivery, "query_failure_reason", lambda *about: " ".join(about))
     settings(spool, webhook="http://localhost/", topic=topic)
     events_alert.handle_alert(operation("start", "1", "eip-nat-a"))
     assert delivery.deliver(sleep=pytest.fail) == 0

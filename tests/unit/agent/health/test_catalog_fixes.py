@@ -323,7 +323,7 @@ def test_a_start_that_fails_again_and_again_is_no_reason_to_wait() -> None:
     assert "nat-a or nat-b will take it. The last attempt on nat-b failed" in troubles.find(found)[0].text
 
 
-@pytest.mark.parametrize("why", snapshot.SERVED_ELSEWHERE)
+@pytest.mark.parametrize("why", snapshot.PEER_ACTIVE_REASONS)
 def test_a_lost_host_that_serves_is_left_running(why: str) -> None:
     found = lost_in_maintenance()
     assert found.cluster

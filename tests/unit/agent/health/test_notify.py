@@ -28,10 +28,10 @@ class Pair:
 
     def looks(self, seconds: int, *levels: str) -> list[str]:
         """What is told while troubles of these levels are there."""
-        present = {level: {"event": notify.BEGIN, "level": level, "text": level} for level in levels}
+        present = {level: {"event": notify.PROBLEM_EVENT, "level": level, "text": level} for level in levels}
         told = []
         for _unused in range(seconds // 15):
-            self.memory, new = notify.follow(self.memory, present, self.now)
+            self.memory, new = notify.advance_state(self.memory, present, self.now)
             self.now += 15
             told += [f"{event['event']} {event['level']}" for event in new]
         return told
@@ -51,13 +51,13 @@ def test_what_lasts_is_told_once_and_so_is_its_end() -> None:
 
 def test_the_end_of_a_trouble_has_no_remedy() -> None:
     memory = {"broken": {"told": True, "seen": 0.0, "event": {"text": "broken", "remedy": "mend it"}}}
-    assert [event["remedy"] for event in notify.follow(memory, {}, notify.RESOLVE_AFTER)[1]] == [""]
+    assert [event["remedy"] for event in notify.advance_state(memory, {}, notify.RESOLVE_AFTER_SECONDS)[1]] == [""]
 
 
 def test_it_lasts_as_long_as_for_an_alert() -> None:
     times = dict(re.findall(r"alert: Evernat(Critical|Warning)\n.*\n\s+for: (\w+)", RULES.read_text()))
     assert times == {"Critical": "30s", "Warning": "2m"}
-    assert notify.MIN_DURATION == {catalog.CRITICAL: 30, catalog.WARNING: 120}
+    assert notify.MIN_DURATION_SECONDS == {catalog.CRITICAL: 30, catalog.WARNING: 120}
 
 
 def tellers(snapshots: dict[str, list[Snapshot]]) -> dict[str, list[str]]:
@@ -93,10 +93,10 @@ def test_one_host_tells() -> None:
 def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     for target in (spool.WEBHOOK, spool.TOPIC):
         (tmp_path / target).mkdir()
-    monkeypatch.setattr(spool, "FOLDER", str(tmp_path))
-    monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(alert, "JOURNAL", str(tmp_path / "journal"))
-    monkeypatch.setattr(notify, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(spool, "SPOOL_DIR", str(tmp_path))
+    monkeypatch.setattr(spool, "SETTINGS_FILE", str(tmp_path / "events.json"))
+    monkeypatch.setattr(alert, "JOURNAL_SOCKET", str(tmp_path / "journal"))
+    monkeypatch.setattr(notify, "STATE_FILE", str(tmp_path / "troubles"))
     found = seen("nat-a")
     found.faults = ["link ens6 is down"]
     monkeypatch.setattr(snapshot, "take", lambda is_root: [found])
@@ -124,8 +124,8 @@ def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_p
 def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     lines, clock = [], [1000.0]
     monkeypatch.setattr(alert, "to_journal", lines.append)
-    monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(notify, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(spool, "SETTINGS_FILE", str(tmp_path / "events.json"))
+    monkeypatch.setattr(notify, "STATE_FILE", str(tmp_path / "troubles"))
     monkeypatch.setattr(notify.time, "monotonic", lambda: clock[0])
     troubled = seen("nat-a")
     (tmp_path / "troubles").write_text('{"half')
@@ -158,9 +158,9 @@ def test_the_same_trouble_is_told_for_each_service_and_each_host(
     monkeypatch.setattr(
         spool, "enqueue_for_all", lambda event, settings: told.append((event["host"], event["service"]))
     )
-    monkeypatch.setattr(spool, "SETTINGS", str(tmp_path / "events.json"))
-    monkeypatch.setattr(alert, "JOURNAL", str(tmp_path / "journal"))
-    monkeypatch.setattr(notify, "FILE", str(tmp_path / "troubles"))
+    monkeypatch.setattr(spool, "SETTINGS_FILE", str(tmp_path / "events.json"))
+    monkeypatch.setattr(alert, "JOURNAL_SOCKET", str(tmp_path / "journal"))
+    monkeypatch.setattr(notify, "STATE_FILE", str(tmp_path / "troubles"))
     monkeypatch.setattr(notify.time, "monotonic", lambda: clock[0])
     for clock[0] in (1000.0, 1200.0):
         notify.queue_events(seen_in_zones("nat-a"))

@@ -21,14 +21,14 @@ from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
 from evernat.pacemaker import commands, daemons
 from evernat.state import api_errors, findings, moves, restarts, throttling
 from evernat.watcher.checks import fast_path
-from evernat.watcher.heartbeat import FILE, Beat
+from evernat.watcher.heartbeat import HEARTBEAT_FILE, Heartbeat
 
 STATISTICS = "cache external:\ncurrent active connections: 21\nUDP traffic\n80 Pckts sent 79 Pckts recv\n2 Error send"
 TAKES = '<r><actions><rsc_action action="move" resource="eni" dest="nat-b"/></actions></r>'
 LINKS = "nodeid: 2 reachable\n   LINK: 0 udp (10.0.1.4->10.0.1.5) enabled {} mtu: 1397\n"
 INTERFACE_ID = "eni-4a2eee8d5d4b30a4f"
 BOTH_WAYS = {foreign_rules.INPUT, foreign_rules.OUTPUT}
-ZONES = {" ".join(commands.MONITOR): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)}
+ZONES = {" ".join(commands.CRM_MON_COMMAND): (0, ZONES_MONITOR), " ".join(commands.CIB): (0, ZONES_CIB)}
 
 
 class Host:
@@ -37,10 +37,10 @@ class Host:
     def __init__(self, patch: pytest.MonkeyPatch, folder: Path) -> None:
         self.folder = folder
         self.outputs: dict[str, tuple[int, str]] = {
-            " ".join(commands.MONITOR): (0, MONITOR),
+            " ".join(commands.CRM_MON_COMMAND): (0, MONITOR),
             " ".join(commands.CIB): (0, CIB),
-            " ".join(commands.OWN_NAME): (0, "nat-a\n"),
-            " ".join(commands.SIMULATE): (0, TAKES),
+            " ".join(commands.NODE_NAME_COMMAND): (0, "nat-a\n"),
+            " ".join(commands.SIMULATE_COMMAND): (0, TAKES),
             "corosync-cfgtool -n": (0, LINKS.format("connected")),
             "conntrackd -s": (0, STATISTICS),
             "conntrackd -s queue": (0, "queue rsqueue:\ncurrent elements: 3"),
@@ -49,14 +49,14 @@ class Host:
         self.faults: list[str] = []
         self.missing: list[str] = []
         self.watcher: int | None = 4711
-        self.beat: Beat | None = Beat(time.monotonic() + 1, 0, 1, None, "it is here")
+        self.beat: Heartbeat | None = Heartbeat(time.monotonic() + 1, 0, 1, None, "it is here")
         self.is_outdated = False
         self.is_unchanged = False
         self.files: list[str] = []  # of the watchers that were asked for
         self.paths: list[tuple[str | None, str]] = []  # the command and the memory of each data path that was checked
-        for name in ("UPDATES", "ELASTIC_IP", "INSTANCE_TYPE", "MACHINES", "STORED_CIB"):
+        for name in ("PENDING_UPGRADES_FILE", "ELASTIC_IP_FILE", "INSTANCE_TYPE_FILE", "HOSTS_FILE", "CIB_FILE"):
             patch.setattr(snapshot, name, str(folder / name))
-        patch.setattr(findings, "FILE", f"{folder}/{{0}}.{{1}}")
+        patch.setattr(findings, "FINDINGS_FILE", f"{folder}/{{0}}.{{1}}")
         stand_ins: dict[Any, dict[str, Any]] = {
             commands: {"begin": self.begin, "end": lambda asked, *more: self.outputs[asked]},
             netconfig: {
@@ -84,7 +84,7 @@ class Host:
             daemons: {"missing": lambda: ["pacemaker-fenced"]},
             needs_restart: {"reasons": lambda: ["a new kernel"]},
             restarts: {"waiting": lambda: ["corosync.service"]},
-            replacements: {"are_replaced": lambda: False},
+            replacements: {"uses_autoscaling": lambda: False},
             foreign_rules: {"blocking_chains": lambda hooks: ["a chain of others"] * ({*hooks} == BOTH_WAYS)},
         }
         for owner, functions in stand_ins.items():
@@ -92,7 +92,7 @@ class Host:
                 patch.setattr(owner, name, function)
 
     def begin(self, argv: list[str], takes_input: bool = False) -> str:
-        assert takes_input == (argv == commands.SIMULATE)
+        assert takes_input == (argv == commands.SIMULATE_COMMAND)
         return " ".join(argv)
 
     def look(self, config: netconfig.LinkConfig) -> Any:
@@ -116,14 +116,14 @@ class Host:
 
 @pytest.fixture
 def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Host:
-    monkeypatch.setattr(Beat, "age", lambda beat: 0.0 if beat.at else 3.5)
+    monkeypatch.setattr(Heartbeat, "age", lambda beat: 0.0 if beat.at else 3.5)
     return Host(monkeypatch, tmp_path)
 
 
 def test_each_source_has_its_field(here: Host) -> None:
-    here.write("ELASTIC_IP", "198.51.100.7\n")
-    here.write("UPDATES", "corosync\npacemaker\n")
-    here.write("MACHINES", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
+    here.write("ELASTIC_IP_FILE", "198.51.100.7\n")
+    here.write("PENDING_UPGRADES_FILE", "corosync\npacemaker\n")
+    here.write("HOSTS_FILE", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
     for kind in ("drift", "ec2", "clock", "rights", "not-forwarding"):
         here.write(f"{INTERFACE_ID}.{kind}", f"of {kind}\n")
     api_errors.count("Timeout")
@@ -167,7 +167,7 @@ def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
 @pytest.mark.parametrize(("serves", "faults"), [(True, ["link ens6 is down", "no SNAT"]), (False, ["no SNAT"])])
 def test_the_standby_is_judged_by_its_data_path_alone(here: Host, serves: bool, faults: list[str]) -> None:
     here.serves, here.faults, here.missing = serves, ["link ens6 is down"], ["no SNAT"]
-    here.write("UPDATES", "corosync\n")
+    here.write("PENDING_UPGRADES_FILE", "corosync\n")
     assert here.seen("here", "faults", "updates") == (serves, faults, ["corosync"] * serves)
 
 
@@ -175,7 +175,7 @@ def test_the_data_path_is_checked_by_its_command_unless_the_kernel_is_as_it_was(
     (settings,) = here.seen("settings")
     here.is_unchanged, here.missing = True, ["no SNAT"]
     assert here.seen("faults") == ([],)
-    assert here.paths == [(settings.data_path, data_path.FILE.format(INTERFACE_ID))]
+    assert here.paths == [(settings.data_path, data_path.STATE_FILE.format(INTERFACE_ID))]
 
 
 def test_what_cannot_be_read_is_no_health(here: Host) -> None:
@@ -190,7 +190,7 @@ def test_what_cannot_be_read_is_no_health(here: Host) -> None:
     [
         ({"watcher": None}, "its daemon is not running", None),
         ({"beat": None}, "its daemon hangs", None),
-        ({"beat": Beat(0.0, 1, 1, None)}, "its daemon hangs", None),
+        ({"beat": Heartbeat(0.0, 1, 1, None)}, "its daemon hangs", None),
         ({"is_outdated": True}, "still runs the code of another release", 0),
     ],
 )
@@ -202,11 +202,11 @@ def test_a_watcher_that_does_not_work(here: Host, changes: dict[str, Any], troub
 
 
 def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
-    for command in (commands.MONITOR, commands.CIB, commands.OWN_NAME):
+    for command in (commands.CRM_MON_COMMAND, commands.CIB, commands.NODE_NAME_COMMAND):
         here.outputs[" ".join(command)] = (102, "<status><error>Connection refused</error></status>")
     assert here.seen("cluster", "no_cluster", "settings") == (None, "Connection refused", None)
     assert list(snapshot.settings_here()) == []
-    here.write("STORED_CIB", CIB)
+    here.write("CIB_FILE", CIB)
     pair, serves, settings = here.seen("pair", "here", "settings")
     assert (pair, serves, settings.private_ip) == ("nat", True, "10.0.1.100")
     assert [settings.private_ip for _service, settings in snapshot.settings_here()] == ["10.0.1.100"]
@@ -216,15 +216,15 @@ def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
 
 @pytest.mark.parametrize(("answer", "takers"), [((0, "<r/>"), {"nat-b": False}), ((1, TAKES), {}), ((0, "no XML"), {})])
 def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer: Any, takers: Any) -> None:
-    here.outputs[" ".join(commands.SIMULATE)] = answer
+    here.outputs[" ".join(commands.SIMULATE_COMMAND)] = answer
     assert here.seen("cluster")[0].takers == takers
 
 
 @pytest.mark.parametrize(
     ("command", "answer", "why"),
     [
-        (commands.MONITOR, (102, ""), "ended with 102"),
-        (commands.MONITOR, (0, "?"), "invalid XML"),
+        (commands.CRM_MON_COMMAND, (102, ""), "ended with 102"),
+        (commands.CRM_MON_COMMAND, (0, "?"), "invalid XML"),
         (commands.CIB, (1, ""), "cibadmin ended with 1"),
         (commands.CIB, (124, "no answer within 5 s"), "no answer within 5 s"),
     ],
@@ -237,13 +237,15 @@ def test_half_an_answer_of_pacemaker_is_none(here: Host, command: Any, answer: A
 
 @pytest.mark.parametrize("answer", ['<status code="102" message="Not connected"/>', "Not connected\n"])
 def test_pacemakers_error_is_told_in_its_own_words(here: Host, answer: str) -> None:
-    here.outputs[" ".join(commands.MONITOR)] = (102, answer)
+    here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (102, answer)
     assert here.seen("no_cluster") == ("Not connected",)
 
 
 def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    here.outputs.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB, commands.OWN_NAME)})
-    here.write("STORED_CIB", ZONES_CIB)
+    here.outputs.update(
+        {" ".join(each): (102, "") for each in (commands.CRM_MON_COMMAND, commands.CIB, commands.NODE_NAME_COMMAND)}
+    )
+    here.write("CIB_FILE", ZONES_CIB)
     monkeypatch.setattr(snapshot, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
     assert [each.name for each in snapshot.take(True)] == ["nat-b", "nat-b"]
     served = [(service.name, settings.mac_address) for service, settings in snapshot.settings_here()]
@@ -260,7 +262,10 @@ def test_a_second_conntrackd_is_asked_itself(here: Host, monkeypatch: pytest.Mon
 def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
     here.outputs["corosync-cfgtool -n"] = (0, LINKS.format("disconnected"))
     assert here.seen("cut_from") == (["nat-b"],)
-    here.outputs[" ".join(commands.MONITOR)] = (0, MONITOR.replace('id="2" online="true"', 'id="2" online="false"'))
+    here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (
+        0,
+        MONITOR.replace('id="2" online="true"', 'id="2" online="false"'),
+    )
     assert here.seen("cut_from") == ([],)  # it is lost altogether
     assert here.seen("gone") == ({},)  # and AWS does not replace it
 
@@ -282,7 +287,10 @@ def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], wh
 def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
     here: Host, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    here.outputs[" ".join(commands.MONITOR)] = (0, MONITOR.replace('"replica" value="1"', '"replica" value="0"', 1))
+    here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (
+        0,
+        MONITOR.replace('"replica" value="1"', '"replica" value="0"', 1),
+    )
     assert here.seen("blocked_by") == (["a chain of others"],)
     monkeypatch.setattr(foreign_rules, "blocking_chains", Mock(side_effect=OSError("no nftables")))
     assert here.seen("blocked_by") == ([],)
@@ -294,37 +302,37 @@ def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
 def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
     throttled_packets = SimpleNamespace(totals={"pps": 7}, recent_limits=lambda now: ["pps"])
     monkeypatch.setattr(throttling, "load", lambda: throttled_packets)
-    here.write("INSTANCE_TYPE", product)
+    here.write("INSTANCE_TYPE_FILE", product)
     assert here.seen("throttled_packets", "limits", "instance_type") == ({"pps": 7}, ["pps"], told)
 
 
 def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replacements, "are_replaced", lambda: True)
+    monkeypatch.setattr(replacements, "uses_autoscaling", lambda: True)
     monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-new"})
     monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, booted < now))
-    here.write("MACHINES", json.dumps([{"name": "nat-a", "instance_id": "i-old"}]))
+    here.write("HOSTS_FILE", json.dumps([{"name": "nat-a", "instance_id": "i-old"}]))
     lost = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
-    here.outputs[" ".join(commands.MONITOR)] = (0, lost)
+    here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (0, lost)
     assert here.seen("machines", "gone") == ({"nat-a": {"name": "nat-a", "instance_id": "i-new"}}, {"nat-b": True})
 
 
 def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
     here: Host, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(replacements, "are_replaced", lambda: True)
+    monkeypatch.setattr(replacements, "uses_autoscaling", lambda: True)
     monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
     monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, (now, booted)))
     monkeypatch.setattr(snapshot, "_uptime", lambda: 100.0)
     monkeypatch.setattr(time, "time", lambda: 5000.0)
-    here.write("MACHINES", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
+    here.write("HOSTS_FILE", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
     here.outputs.update(ZONES)
-    here.outputs[" ".join(commands.MONITOR)] = (
+    here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (
         0,
         ZONES_MONITOR.replace('id="2" online="true"', 'id="2" online="false"'),
     )
     told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in snapshot.take(True)]
     assert told == [("i-2", {"nat-b": (5000.0, 4900.0)})] * 2
-    here.outputs[" ".join(commands.MONITOR)] = (102, "")  # then nobody knows who is there
+    here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (102, "")  # then nobody knows who is there
     assert [each.gone for each in snapshot.take(True)] == [{}, {}]
 
 
@@ -333,7 +341,7 @@ def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) 
     snapshots = snapshot.take(True)
     assert [each.service.name for each in snapshots] == ["nat-a", "nat-b"]
     assert [each.elastic_ip for each in snapshots] == [each.settings.public_ip for each in snapshots]
-    assert here.files == [FILE.format("barred-nat-a"), FILE.format("barred-nat-b")]
+    assert here.files == [HEARTBEAT_FILE.format("barred-nat-a"), HEARTBEAT_FILE.format("barred-nat-b")]
     assert snapshot.by_link(snapshots) == snapshots[:1]
     snapshots[0].replication = snapshots[1].cluster = None
     assert snapshot.by_link(snapshots) == snapshots[1:]
@@ -347,7 +355,7 @@ def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch:
 
 
 def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
-    here.outputs[" ".join(commands.OWN_NAME)] = (102, "Connection refused")
+    here.outputs[" ".join(commands.NODE_NAME_COMMAND)] = (102, "Connection refused")
     assert here.seen("name") == ("",)
 
 
@@ -357,7 +365,7 @@ def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, mon
 
 
 def test_files_of_any_bytes_tell_nothing(here: Host) -> None:
-    here.outputs.update({" ".join(each): (102, "") for each in (commands.MONITOR, commands.CIB)})
-    for name in ("ELASTIC_IP", "MACHINES", "STORED_CIB"):
+    here.outputs.update({" ".join(each): (102, "") for each in (commands.CRM_MON_COMMAND, commands.CIB)})
+    for name in ("ELASTIC_IP_FILE", "HOSTS_FILE", "CIB_FILE"):
         (here.folder / name).write_bytes(b"\xff\xfe")
     assert here.seen("elastic_ip", "machines", "settings") == ("", {}, None)

@@ -195,7 +195,7 @@ def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
 def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> None:
     trouble = troubles.find(changed("nat-b", barred_why="", **facts))[0]
     assert (trouble.message, trouble.passes) == (f"no node serves the interface{said}", passes)
-    assert (trouble.remedy == outage.WAIT) == ("yet" in said)
+    assert (trouble.remedy == outage.WAIT_FIX) == ("yet" in said)
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ NOW = 1_800_000_000.0
 
 
 def with_file(content: Any, surveys: list[Snapshot] | None = None) -> list[Snapshot]:
-    Path(terraform.FILE).write_bytes(content if isinstance(content, bytes) else json.dumps(content).encode())
+    Path(terraform.STATUS_FILE).write_bytes(content if isinstance(content, bytes) else json.dumps(content).encode())
     surveys = surveys or [seen()]
     for each in surveys:
         each.tool, each.terraform, each.at = managed.TERRAFORM, terraform.read(), NOW
@@ -83,15 +83,15 @@ def test_neither_is_a_reason_against_a_switchover(is_ready: bool) -> None:
     (found,) = with_file({"checked": 0, "failed": FAILED}, [seen("nat-b")])
     assert found.cluster
     found.cluster.accepts_move_requests, found.cluster.takers["nat-b"] = True, is_ready
-    reasons = move.against(move.Move(found, "nat-a", "nat-b"))
+    reasons = move.find_blockers(move.Move(found, "nat-a", "nat-b"))
     assert [reason.partition(":")[0] for reason in reasons] == ([] if is_ready else ["nat-b could not take over"])
 
 
 @pytest.mark.parametrize("tool", managed.TOOLS)
 def test_the_survey_reads_the_tool_the_ports_and_the_state(tool: str, monkeypatch: pytest.MonkeyPatch) -> None:
     with_file({"failed": FAILED})
-    Path(managed.FILE).write_text(tool)
-    Path(snapshot.SYNC_PORTS).write_text("3790-3792\n")
+    Path(managed.MANAGED_BY_FILE).write_text(tool)
+    Path(snapshot.SYNC_PORTS_FILE).write_text("3790-3792\n")
     monkeypatch.setattr(snapshot, "_ask_all", lambda deadline: {"cib": (1, "")})
     monkeypatch.setattr(snapshot, "_take", lambda *arguments: Snapshot())
     (found,) = snapshot.take(False)
@@ -102,7 +102,7 @@ def test_the_state_is_not_part_of_the_image_revision(tmp_path: Path, monkeypatch
     from ansible_collections.evernat.aws.plugins.module_utils._impl import host_revision
 
     monkeypatch.undo()
-    for path in (terraform.FILE, managed.FILE):
+    for path in (terraform.STATUS_FILE, managed.MANAGED_BY_FILE):
         (tmp_path / path[1:]).parent.mkdir(parents=True)
         (tmp_path / path[1:]).touch()
-    assert host_revision.files(tmp_path) == [f"{tmp_path}{managed.FILE}"]
+    assert host_revision.files(tmp_path) == [f"{tmp_path}{managed.MANAGED_BY_FILE}"]

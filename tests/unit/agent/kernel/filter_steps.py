@@ -51,7 +51,7 @@ def run(*argv: str, given: str = "") -> None:
 
 def connect(server: str, is_answered: bool = False) -> str:
     """The kernel does all of it within the call that sends, so only an answer is worth waiting for."""
-    syn_probe.SENT_AT, syn_probe.SECONDS = (0.0,), 30.0 if is_answered else 0.3
+    syn_probe.SEND_OFFSET_SECONDS, syn_probe.TIMEOUT_SECONDS = (0.0,), 30.0 if is_answered else 0.3
     return syn_probe.connect(MAC, CLIENT, (server, 80))
 
 

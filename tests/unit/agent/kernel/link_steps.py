@@ -65,7 +65,9 @@ def main(kind: str) -> None:
         switch.write("1")
     place = (MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90)
     config = (
-        netconfig.LinkConfig(*place) if kind == "shared" else netconfig.OwnLink(*place, mark=7, nat_ip="198.51.100.7")
+        netconfig.LinkConfig(*place)
+        if kind == "shared"
+        else netconfig.PermanentLinkConfig(*place, mark=7, nat_ip="198.51.100.7")
     )
     told: dict[str, object] = {"missing": netconfig.missing_for_start(config)}
     for name, step in (

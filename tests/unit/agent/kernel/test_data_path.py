@@ -43,7 +43,7 @@ def test_repairs_count_for_a_quarter_of_an_hour_or_until_they_were_seen(monkeypa
 
 @pytest.mark.parametrize("name", ["forwarding", "rp_filter", "send_redirects"])
 def test_a_links_switch_that_is_changed_is_noticed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, name: str) -> None:
-    monkeypatch.setattr(data_path, "IPV4", str(tmp_path))
+    monkeypatch.setattr(data_path, "IPV4_SYSCTL_DIR", str(tmp_path))
     monkeypatch.setattr(netlink, "ruleset_generation", lambda: 1)
     switch = tmp_path / "conf" / "ens6" / name
     switch.parent.mkdir(parents=True)
@@ -54,6 +54,6 @@ def test_a_links_switch_that_is_changed_is_noticed(monkeypatch: pytest.MonkeyPat
 def test_a_fingerprint_is_of_one_namespace_and_needs_no_tracking(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(data_path, "CONNTRACK", str(tmp_path / "missing"))
+    monkeypatch.setattr(data_path, "CONNTRACK_SYSCTL_DIR", str(tmp_path / "missing"))
     monkeypatch.setattr(netlink, "ruleset_generation", lambda: 1)
     assert f"net {os.stat('/proc/self/ns/net').st_ino}" in data_path.fingerprint().splitlines()

@@ -38,12 +38,12 @@ def test_only_links_whose_driver_counts_are_told(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(Netlink, "links", lambda self: links)
     monkeypatch.setattr(ena_counters, "fcntl", Mock(ioctl=driver))
     monkeypatch.setattr(procfs, "link_counter", lambda *asked: counted[asked])
-    monkeypatch.setattr(ena_counters, "_ask", Mock(wraps=ena_counters._ask))
+    monkeypatch.setattr(ena_counters, "_ethtool_ioctl", Mock(wraps=ena_counters._ethtool_ioctl))
     assert ena_counters.read() == {3: {"conntrack": 2, "packets": 120}}
-    assert [each.args[3] for each in ena_counters._ask.call_args_list[-2:]] == [5 * 32, 5 * 8]  # room for all
+    assert [each.args[3] for each in ena_counters._ethtool_ioctl.call_args_list[-2:]] == [5 * 32, 5 * 8]  # room for all
 
 
 def test_there_is_room_for_the_counters_of_queues_that_come_meanwhile(monkeypatch: pytest.MonkeyPatch) -> None:
     """The kernel writes all that there are, whatever the room."""
     monkeypatch.setattr(ena_counters, "fcntl", Mock())
-    assert len(ena_counters._ask(Mock(), "ens6", bytes(12), 64)) >= 12 + 64 + ena_counters.SPARE * 32
+    assert len(ena_counters._ethtool_ioctl(Mock(), "ens6", bytes(12), 64)) >= 12 + 64 + ena_counters.SPARE_COUNTERS * 32

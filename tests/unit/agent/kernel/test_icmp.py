@@ -15,7 +15,7 @@ import pytest
 from evernat.kernel import icmp, netconfig
 from evernat.resources import guard
 
-PRIMARY = netconfig.Primary("ens5", "10.0.1.4")
+PRIMARY = netconfig.PrimaryLink("ens5", "10.0.1.4")
 IP_HEADER = b"\x45" + bytes(19)
 
 

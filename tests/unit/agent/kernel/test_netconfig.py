@@ -116,7 +116,7 @@ def test_only_a_link_that_is_up_can_lack_its_other_end() -> None:
 
 
 def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(conntrack_stats, "STATISTICS", str(tmp_path / "counted"))
+    monkeypatch.setattr(conntrack_stats, "STATISTICS_FILE", str(tmp_path / "counted"))
     assert conntrack_stats.dropped() == {}
     (tmp_path / "counted").touch()
     assert conntrack_stats.dropped() == {}
@@ -132,7 +132,7 @@ def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatc
 def test_a_table_of_connections_without_room_is_told(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, count: int, most: int, is_told: bool
 ) -> None:
-    monkeypatch.setattr(conntrack_stats, "TRACKING", f"{tmp_path}/nf_conntrack_")
+    monkeypatch.setattr(conntrack_stats, "SYSCTL_PATH_PREFIX", f"{tmp_path}/nf_conntrack_")
     assert conntrack_stats.capacity_warnings() == []  # nothing is tracked yet
     (tmp_path / "nf_conntrack_count").write_text(f"{count}\n")
     (tmp_path / "nf_conntrack_max").write_text(f"{most}\n")
@@ -477,7 +477,9 @@ def test_the_size_of_packets_is_not_taken_from_the_loopback_or_the_link_itself(
 def test_a_hosts_own_link_keeps_an_address_and_the_mark_of_its_first_service(
     kernel: Mock, group: int, marked: list[Any]
 ) -> None:
-    own = netconfig.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
+    own = netconfig.PermanentLinkConfig(
+        MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7"
+    )
     kernel.links()[0].group = group
     netconfig.configure(own)
     added = [each.args[0] for each in kernel.add_address.call_args_list]
@@ -490,7 +492,9 @@ def test_a_hosts_own_link_keeps_an_address_and_the_mark_of_its_first_service(
 def test_a_stop_leaves_alone_what_is_not_the_services_on_a_hosts_own_link(
     kernel: Mock, mark: int | None, groups: list[int], rules: int
 ) -> None:
-    own = netconfig.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=mark, nat_ip="198.51.100.7")
+    own = netconfig.PermanentLinkConfig(
+        MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=mark, nat_ip="198.51.100.7"
+    )
     kernel.addresses.return_value = held = [Address(index, "10.0.1.100", 32) for index in (2, 3)]
     for group in groups:
         kernel.links()[0].group = group
@@ -508,7 +512,9 @@ def test_the_marks_of_services_keep_their_rules_at_a_start(wanted: LinkConfig, k
 
 
 def test_a_hosts_own_link_needs_nat_to_the_public_address(kernel: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
-    own = netconfig.OwnLink(MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7")
+    own = netconfig.PermanentLinkConfig(
+        MAC, "10.0.1.100", ("10.0.1.0", 24), None, 100, 90, mark=7, nat_ip="198.51.100.7"
+    )
     monkeypatch.setattr(netlink, "has_snat_to", lambda ip: ip == "198.51.100.7")
     assert (netconfig.missing_for_start(own), netconfig.read_view(own).snat) == ([], True)
 

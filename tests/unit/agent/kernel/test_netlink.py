@@ -110,7 +110,7 @@ def test_this_kernel_is_read_without_privileges() -> None:
         loopback = next(link for link in kernel.links() if link.name == "lo")
         assert loopback.mac == "00:00:00:00:00:00"
         assert kernel.routes(987654) == []
-        assert kernel._socket.gettimeout() == netlink.ANSWER_TIMEOUT
+        assert kernel._socket.gettimeout() == netlink.REPLY_TIMEOUT_SECONDS
         assert any(rule.table == netlink.MAIN_TABLE and rule.plain for rule in kernel.rules())
         assert all(address.prefix <= 32 for address in kernel.addresses())
 
@@ -138,7 +138,7 @@ def test_an_interrupted_dump_is_asked_for_again(monkeypatch: pytest.MonkeyPatch)
     with Netlink() as kernel:
         assert kernel._dump(netlink.RTM_GETLINK, b"") == [b"\x02"]
     sent.clear()
-    monkeypatch.setattr(netlink, "ATTEMPTS", 1)
+    monkeypatch.setattr(netlink, "DUMP_ATTEMPTS", 1)
     with Netlink() as kernel, pytest.raises(OSError, match="changed during each"):
         kernel._dump(netlink.RTM_GETLINK, b"")
 

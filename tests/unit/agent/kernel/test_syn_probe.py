@@ -41,13 +41,13 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Mock:
     ("shown", "stage", "waits"),
     [
         ([SILENCE, (ANSWER, LEAVES)], syn_probe.PASSED, [1.0, 2.0]),
-        ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], syn_probe.KEPT_BACK, [1.0, 2.0, 3.5, 3.5]),
-        ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], syn_probe.STAYED, [1.0, 1.0, 2.0, 3.5]),
-        ([(ANSWER[:30], LEAVES), *[SILENCE] * 3], syn_probe.STAYED, [1.0, 1.0, 2.0, 3.5]),
+        ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], syn_probe.REPLY_DROPPED, [1.0, 2.0, 3.5, 3.5]),
+        ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], syn_probe.NOT_FORWARDED, [1.0, 1.0, 2.0, 3.5]),
+        ([(ANSWER[:30], LEAVES), *[SILENCE] * 3], syn_probe.NOT_FORWARDED, [1.0, 1.0, 2.0, 3.5]),
         ([(ASKED, LEAVES), *[SILENCE] * 3], syn_probe.UNTRANSLATED, [1.0, 1.0, 2.0, 3.5]),
         (
             [(ANSWER[:19] + b"\x09" + ANSWER[20:], LEAVES), SILENCE, (TRANSLATED, LEAVES), SILENCE, SILENCE],
-            syn_probe.KEPT_BACK,  # it left for another address, and the SYN that is sent again changes nothing
+            syn_probe.REPLY_DROPPED,  # it left for another address, and the SYN that is sent again changes nothing
             [1.0, 1.0, 2.0, 2.0, 3.5],
         ),
     ],

@@ -25,8 +25,8 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """/run/udev of a host whose udev serves this network; the link is called eth0."""
     (tmp_path / "control").touch()
     (tmp_path / "data").mkdir()
-    monkeypatch.setattr(udev, "RUN", str(tmp_path))
-    monkeypatch.setattr(udev, "FIRST_PROCESS", f"/proc/{os.getpid()}")
+    monkeypatch.setattr(udev, "UDEV_RUN_DIR", str(tmp_path))
+    monkeypatch.setattr(udev, "INIT_PROC_DIR", f"/proc/{os.getpid()}")
     monkeypatch.setattr(socket, "if_indextoname", {3: "eth0"}.get)
     return tmp_path
 
@@ -62,7 +62,7 @@ def test_nobody_waits_where_no_udev_serves(run: Path, monkeypatch: pytest.Monkey
 
 
 def test_nobody_waits_outside_the_network_of_the_first_process(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(udev, "FIRST_PROCESS", str(run))
+    monkeypatch.setattr(udev, "INIT_PROC_DIR", str(run))
     assert udev.wait_until_named(LINK, Deadline(0.0))  # it cannot be seen
     (run / "ns/net").mkdir(parents=True)
     assert udev.wait_until_named(LINK, Deadline(0.0))

@@ -17,20 +17,28 @@ from _evernat_core.api import ApiError
 from evernat.kernel.netlink import Link, Netlink
 from evernat.lifecycle import lone_start
 from evernat.pacemaker.ocf import Failure
-from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, OURS, RUNS, Observation
+from evernat.watcher.partition.eni_witness import (
+    ATTACHED_HERE,
+    PEER_IMPAIRED,
+    PEER_RUNNING,
+    PEER_STOPPED,
+    UNATTACHED,
+    Observation,
+)
 
 CIB = Path(__file__).parents[1] / "pacemaker" / "cib.xml"
 
 
 @pytest.mark.parametrize(
-    ("who", "may_serve"), [(NOBODY, True), (OURS, True), (OFF, True), (IMPAIRED, True), (RUNS, False)]
+    ("who", "may_serve"),
+    [(UNATTACHED, True), (ATTACHED_HERE, True), (PEER_STOPPED, True), (PEER_IMPAIRED, True), (PEER_RUNNING, False)],
 )
 def test_ec2_says_whether_it_may_serve(who: str, may_serve: bool) -> None:
     assert lone_start.evaluate(lambda: False, lambda: Observation(who)) == ((who, "") if may_serve else ("", who))
 
 
 def test_it_may_at_once_if_the_interface_is_here() -> None:
-    assert lone_start.evaluate(lambda: True, None) == (OURS, "")
+    assert lone_start.evaluate(lambda: True, None) == (ATTACHED_HERE, "")
 
 
 def test_the_other_host_is_given_the_time_to_boot() -> None:
@@ -52,12 +60,12 @@ class Machine:
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.at, self.waits, self.cancelled_at = 0.0, True, 0.0
-        self.here, self.who = False, RUNS
+        self.here, self.who = False, PEER_RUNNING
         self.refusals: list[str] = []
         self.pauses: list[float] = []
         self.log = Recorder()
         wanted = {each.get("name"): each.get("value") for each in ElementTree.parse(CIB).iter("nvpair")}
-        monkeypatch.setattr(lone_start, "STORED_CIB", str(CIB))
+        monkeypatch.setattr(lone_start, "CIB_FILE", str(CIB))
         monkeypatch.setattr(lone_start, "run", self._run)
         monkeypatch.setattr(lone_start, "Log", lambda *_unused: self.log)
         monkeypatch.setattr(lone_start, "_is_here", lambda mac: self.here and mac == wanted["mac_address"])
@@ -94,7 +102,7 @@ def test_a_host_that_has_the_interface_serves_at_once(machine: Machine) -> None:
 
 
 def test_a_free_interface_is_taken_when_the_other_host_had_its_time(machine: Machine) -> None:
-    machine.who, machine.at = NOBODY, 30.0
+    machine.who, machine.at = UNATTACHED, 30.0
     assert lone_start.main() == 0
     assert machine.cancelled_at == pytest.approx(30.0 + lone_start.JOIN_SECONDS)
     assert [level for level, _fields in machine.log.lines] == ["notice"]
@@ -104,7 +112,7 @@ def test_it_waits_for_a_host_that_runs_and_says_so_once(machine: Machine) -> Non
     assert lone_start.main() == 0
     assert machine.cancelled_at == 0
     assert len(machine.log.lines) == 1
-    assert RUNS in machine.log.last()["reason"]
+    assert PEER_RUNNING in machine.log.last()["reason"]
     assert machine.pauses[:12] == [1.0] * 10 + [10.0] * 2  # EC2 is asked seldom
 
 
@@ -113,11 +121,11 @@ def test_a_corosync_that_refuses_is_asked_again(machine: Machine) -> None:
     assert (lone_start.main(), machine.cancelled_at) == (0, 1.0)
     (_unused, refused), (_unused, done) = machine.log.lines
     assert "CS_ERR_TRY_AGAIN" in refused["reason"]
-    assert OURS in done["reason"]
+    assert ATTACHED_HERE in done["reason"]
 
 
 def test_a_host_without_a_cluster_does_nothing(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(lone_start, "STORED_CIB", "/nowhere/cib.xml")
+    monkeypatch.setattr(lone_start, "CIB_FILE", "/nowhere/cib.xml")
     assert lone_start.main() == 0
     assert machine.at == 0
 
@@ -127,7 +135,7 @@ def test_nor_does_one_whose_cluster_is_being_made(
     machine: Machine, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, text: str
 ) -> None:
     (tmp_path / "cib.xml").write_text(text)
-    monkeypatch.setattr(lone_start, "STORED_CIB", str(tmp_path / "cib.xml"))
+    monkeypatch.setattr(lone_start, "CIB_FILE", str(tmp_path / "cib.xml"))
     assert (lone_start.main(), machine.at) == (0, 0)
 
 

@@ -22,7 +22,7 @@ class Machine:
     def __init__(self, monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
         self.serves, self.want = True, "install"
         self.processes = {"71": "corosync", "72": "pacemakerd", "73": "conntrackd"}
-        monkeypatch.setattr(restarts, "FILE", str(folder / "restarts"))
+        monkeypatch.setattr(restarts, "RESTARTS_FILE", str(folder / "restarts"))
         monkeypatch.setattr(policy_rc, "run", self._run)
         monkeypatch.setattr(restarts, "_name_of", lambda process: self.processes.get(process, ""))
         monkeypatch.setattr(snapshot, "settings_here", lambda: iter([("interface", None)] if self.serves else []))

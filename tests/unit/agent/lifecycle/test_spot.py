@@ -53,7 +53,7 @@ class Host:
     def _run(self, argv: list[str], seconds: float) -> subprocess.CompletedProcess[str]:
         self.ran.append(argv)
         assert "move" not in argv or seconds >= 60  # a planned move waits for its effect
-        is_name = argv == handover.OWN_NAME
+        is_name = argv == handover.NODE_NAME_COMMAND
         return subprocess.CompletedProcess(argv, 0 if is_name else self._code, "nat-a\n" if is_name else "", "")
 
 
@@ -82,9 +82,9 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     told = spot.poll_notice(host, log, "")
     move = ["/usr/local/bin/evernat", "move", "--from", "nat-a"]
     note = ["attrd_updater", "--name", "taken-back", "--update", str(AT)]
-    assert host.ran == [handover.OWN_NAME, note, move]
+    assert host.ran == [handover.NODE_NAME_COMMAND, note, move]
     assert spot.poll_notice(host, log, told) == told
-    assert host.ran[3:] == [handover.OWN_NAME, move]
+    assert host.ran[3:] == [handover.NODE_NAME_COMMAND, move]
     assert len(host.events) == len(log.lines) == 1
     assert "AWS reclaims nat-a at" in host.events[0]["MESSAGE"]
     assert {*host.events[0].values()} >= {"evernat", "taken-back", "nat-a", "5"}
@@ -107,7 +107,7 @@ def test_when_it_ends(notice: str, at: int) -> None:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("TZ", "JST-9")
         time.tzset()
-        found = spot.taken_back_at(notice, 5.4)
+        found = spot.interruption_time(notice, 5.4)
     time.tzset()
     assert found == at
 

@@ -187,13 +187,13 @@ def test_only_a_members_start_or_stop_of_the_service_is_a_move(name: str, of: st
 @pytest.mark.parametrize("action", ["start", "move", "recover", "migrate"])
 def test_a_host_could_take_over_only_if_the_scheduler_names_it(action: str) -> None:
     answer = f'<r><actions><rsc_action action="{action}" resource="eni" source="nat-a" dest="nat-b"/></actions></r>'
-    assert [cluster.takes(answer, name) for name in ("nat-a", "nat-b")] == [False, True]
-    assert not cluster.takes(answer.replace(f'"{action}"', '"stop"').replace("dest", "node"), "nat-b")
+    assert [cluster.would_start_on(answer, name) for name in ("nat-a", "nat-b")] == [False, True]
+    assert not cluster.would_start_on(answer.replace(f'"{action}"', '"stop"').replace("dest", "node"), "nat-b")
 
 
 def test_with_a_host_per_zone_the_scheduler_is_asked_about_one_service() -> None:
     service = Service("nat-a")
-    asked = ElementTree.fromstring(cluster.as_if_lost(ZONES_CIB, "nat-b", service))
+    asked = ElementTree.fromstring(cluster.failover_cib(ZONES_CIB, "nat-b", service))
     assert [each.get("name") for each in asked.iterfind(".//nvpair[@value='1']") if "barred" in each.get("name")] == [
         "barred-nat-b"
     ]
@@ -201,12 +201,12 @@ def test_with_a_host_per_zone_the_scheduler_is_asked_about_one_service() -> None
         "eip-nat-a"
     ]
     answer = '<r><actions><rsc_action action="start" resource="eip-nat-a" node="nat-b"/></actions></r>'
-    assert [cluster.takes(answer, "nat-b", each) for each in (service, Service("nat-b"))] == [True, False]
+    assert [cluster.would_start_on(answer, "nat-b", each) for each in (service, Service("nat-b"))] == [True, False]
 
 
 def test_the_scheduler_is_told_that_all_other_hosts_are_out() -> None:
     nodes = "".join(f'<node id="{name}" uname="{name}"/>' for name in "abc")
-    asked = cluster.as_if_lost(f"<cib><configuration><nodes>{nodes}</nodes><constraints/></configuration></cib>", "a")
+    asked = cluster.failover_cib(f"<cib><configuration><nodes>{nodes}</nodes><constraints/></configuration></cib>", "a")
     assert [each.get("node") for each in ElementTree.fromstring(asked).iter("rsc_location")] == ["b", "c"]
 
 

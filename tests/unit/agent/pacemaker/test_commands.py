@@ -143,9 +143,9 @@ def test_a_slow_command_has_its_time_and_its_complaint_is_kept() -> None:
 @pytest.mark.parametrize(
     ("argv", "asked"),
     [
-        (commands.SIMULATE, "crm_simulate --run --output-as=xml --xml-pipe"),
-        (commands.MONITOR, "crm_mon -1 --output-as=xml"),
-        (commands.OWN_NAME, "crm_node --name"),
+        (commands.SIMULATE_COMMAND, "crm_simulate --run --output-as=xml --xml-pipe"),
+        (commands.CRM_MON_COMMAND, "crm_mon -1 --output-as=xml"),
+        (commands.NODE_NAME_COMMAND, "crm_node --name"),
     ],
 )
 def test_a_command_is_found_in_sbin_speaks_english_and_gets_its_input(

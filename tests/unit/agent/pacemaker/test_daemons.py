@@ -15,5 +15,5 @@ def test_a_process_whose_name_is_no_text_hides_nothing(monkeypatch: pytest.Monke
     for number, name in enumerate((b"\xff", b"pacemakerd", b"pacemaker-attrd")):
         (tmp_path / str(number)).mkdir()
         (tmp_path / str(number) / "comm").write_bytes(name + b"\n")
-    monkeypatch.setattr(daemons, "PROC", str(tmp_path))
+    monkeypatch.setattr(daemons, "PROC_DIR", str(tmp_path))
     assert daemons.missing() == list(daemons.DAEMONS[1:])

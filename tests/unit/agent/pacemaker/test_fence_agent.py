@@ -16,7 +16,7 @@ from evernat.pacemaker import fence_agent, ocf
 from evernat.util.deadline import Deadline
 
 OWN, PEER = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
-RealAccount = fence_agent.Account
+RealAccount = fence_agent.FencingClient
 
 
 @pytest.mark.parametrize(
@@ -205,7 +205,7 @@ def account(monkeypatch: pytest.MonkeyPatch) -> Iterator[type[PretendedAccount]]
     class Account(PretendedAccount):
         pass
 
-    monkeypatch.setattr(fence_agent, "Account", Account)
+    monkeypatch.setattr(fence_agent, "FencingClient", Account)
     return Account
 
 

@@ -21,7 +21,7 @@ from evernat.resources.eni.agent import AGENT as ENI
 from evernat.util import lock, parsers
 from evernat.util.deadline import Deadline
 from evernat.util.lock import Lock, is_locked, last_action
-from evernat.util.log import REASON_MAX, Log
+from evernat.util.log import MAX_REASON_CHARS, Log
 from evernat.watcher.agent import AGENT as WATCH
 
 
@@ -117,7 +117,7 @@ def test_the_reason_is_one_line_of_bounded_length(capsys: pytest.CaptureFixture[
     assert line.startswith("ocf-exit-reason:first second [1m x")
     assert line.count("\n") == 1
     assert line.endswith("x...\n")
-    assert len(line) <= len("ocf-exit-reason:") + REASON_MAX + 1
+    assert len(line) <= len("ocf-exit-reason:") + MAX_REASON_CHARS + 1
 
 
 def test_an_unexpected_error_is_a_generic_failure_with_a_reason(capsys: pytest.CaptureFixture[str]) -> None:
@@ -246,12 +246,12 @@ def test_an_empty_value_is_quoted_and_a_long_one_is_logged_whole(monkeypatch: py
 
 
 def test_the_lock_is_exclusive_and_bounded(monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> None:
-    monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
     with Lock("eni-1", Deadline(1.0)) as first, Lock("eni-1", Deadline(0.1)) as second:
         assert (first, second) == (True, False)
     with Lock("eni-1", Deadline(0.0)) as again, Lock("eni-2", Deadline(0.0)) as other:
         assert (again, other) == (True, True)
-    monkeypatch.setattr(lock, "FILE", "/nowhere/{}")
+    monkeypatch.setattr(lock, "LOCK_FILE", "/nowhere/{}")
     with Lock("eni-1", Deadline(0.0)) as nowhere:
         assert not nowhere
 
@@ -316,7 +316,7 @@ def test_failure_has_a_generic_code_by_default() -> None:
 
 
 def test_a_lock_tells_what_it_was_held_for_last(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
     assert last_action("eni-1") == ""
     assert not is_locked("eni-1")
     for deed, told in (("start", "start"), ("stop", "stop"), ("", "stop")):

@@ -12,7 +12,7 @@ import pytest
 from evernat.replication import conntrackd
 from evernat.util import process
 
-SECOND = f"conntrackd -C {conntrackd.SETTINGS.format(2)}"
+SECOND = f"conntrackd -C {conntrackd.CONFIG_FILE.format(2)}"
 
 
 @pytest.mark.parametrize(("number", "command"), [(1, "conntrackd"), (2, SECOND)])
@@ -43,4 +43,4 @@ def test_each_is_known_by_its_own_socket() -> None:
     }
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(conntrackd, "os", Mock(stat=sockets.get))
-        assert (conntrackd.identity(1), conntrackd.identity(2)) == ((1, 10), (2, 20))
+        assert (conntrackd.socket_identity(1), conntrackd.socket_identity(2)) == ((1, 10), (2, 20))

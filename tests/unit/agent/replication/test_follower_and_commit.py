@@ -22,7 +22,7 @@ from malformed import broken, outcome
 
 from evernat.replication import conntrackd, markers
 from evernat.replication.commit import COMMIT_SECONDS, RESYNC_SECONDS, RETRY_SECONDS, Commit
-from evernat.replication.follower import Follower, MultiServiceFollower, is_whole
+from evernat.replication.follower import Follower, MultiServiceFollower, is_resync_complete
 from evernat.util.deadline import Deadline
 from evernat.watcher.attributes import Attribute, Replica
 
@@ -98,8 +98,8 @@ class Conntrackd:
 
 @pytest.fixture
 def daemon(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Conntrackd:
-    monkeypatch.setattr(markers, "MARK", str(tmp_path / "mark"))
-    monkeypatch.setattr(markers, "STATE", str(tmp_path / "state"))
+    monkeypatch.setattr(markers, "START_TIME_FILE", str(tmp_path / "mark"))
+    monkeypatch.setattr(markers, "REPLICA_COMPLETE_FILE", str(tmp_path / "state"))
     return Conntrackd()
 
 
@@ -149,14 +149,14 @@ def test_whatever_conntrackd_tells_is_read_or_refused(output: bytes) -> None:
 
 def test_output_and_files_of_any_bytes_are_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert conntrackd.run_command(["printf", "a\\377"], 5.0) == "a\ufffd"
-    monkeypatch.setattr(markers, "STATE", str(tmp_path / "state"))
-    Path(markers.STATE).write_bytes(b"\xff\xfe1")
-    assert markers.read_state() is False
+    monkeypatch.setattr(markers, "REPLICA_COMPLETE_FILE", str(tmp_path / "state"))
+    Path(markers.REPLICA_COMPLETE_FILE).write_bytes(b"\xff\xfe1")
+    assert markers.is_replica_complete() is False
 
 
 @pytest.mark.parametrize("text", ["nan", "inf", "-inf", "1e300", "\ufeff", ""])
 def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: str) -> None:
-    Path(markers.MARK).write_text(text)
+    Path(markers.START_TIME_FILE).write_text(text)
     daemon.steps(5)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(12)
@@ -168,12 +168,12 @@ def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
     daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, clears: str
 ) -> None:
     run = Mock(return_value=STATISTICS.format(flows=1, received=1))
-    monkeypatch.setattr(conntrackd, "identity", lambda link=1: link)
+    monkeypatch.setattr(conntrackd, "socket_identity", lambda link=1: link)
     daemon.follower = (
         Follower(run) if clears == "-F" else MultiServiceFollower("eipalloc-1", "198.51.100.1", daemon.alone, run)
     )
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
-    Path(markers.MARK).mkdir()
+    Path(markers.START_TIME_FILE).mkdir()
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(3)
     assert clears in [each.args[0][1] for each in run.call_args_list]
@@ -211,7 +211,7 @@ def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
 def test_when_a_replica_is_whole(
     asked: conntrackd.Sample, before: conntrackd.Sample, now: conntrackd.Sample, whole: bool
 ) -> None:
-    assert is_whole(asked, before, now) is whole
+    assert is_resync_complete(asked, before, now) is whole
 
 
 # The follower
@@ -222,10 +222,10 @@ def test_a_rejoined_host_asks_and_is_whole_once_the_answer_is_there(daemon: Conn
     assert daemon.asked == ["-n"]
     daemon.steps(5, grow=60_000)
     assert not daemon.follower.whole
-    assert not markers.read_state()
+    assert not markers.is_replica_complete()
     daemon.steps(1)
     assert daemon.follower.whole
-    assert markers.read_state()
+    assert markers.is_replica_complete()
     daemon.steps(60)
     assert daemon.asked == ["-n"]
 
@@ -279,7 +279,7 @@ def test_it_follows_in_the_background_each_second_and_at_a_change(
     changed.wait.side_effect = [True, Over]
     monkeypatch.setattr("evernat.replication.follower.threading", threads)
     monkeypatch.setattr(conntrackd, "run_command", daemon)
-    monkeypatch.setattr(conntrackd, "identity", lambda: 1)
+    monkeypatch.setattr(conntrackd, "socket_identity", lambda: 1)
     follower = Follower()
     follower.observe(here=False, answers=True)
     follower.start()
@@ -410,7 +410,7 @@ def test_the_time_as_holder_is_no_silence_of_the_other_host(daemon: Conntrackd) 
 
 
 def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(daemon: Conntrackd) -> None:
-    Path(markers.MARK).write_text("50.0")
+    Path(markers.START_TIME_FILE).write_text("50.0")
     daemon.steps(5)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(2)
@@ -421,7 +421,7 @@ def test_connections_of_an_old_holder_are_cleared_once_the_other_host_serves(dae
 
 @pytest.mark.parametrize("here", [False, True])
 def test_the_other_host_must_serve_without_a_break_before_they_are_cleared(daemon: Conntrackd, here: bool) -> None:
-    Path(markers.MARK).write_text("50.0")
+    Path(markers.START_TIME_FILE).write_text("50.0")
     for seen, seconds in (((False, True), 1), ((here, False), 5), ((False, True), 1)):
         daemon.follower.observe(*seen)
         daemon.steps(seconds)
@@ -433,10 +433,10 @@ def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleare
 ) -> None:
     run = Mock(return_value=STATISTICS.format(flows=1, received=1))
     monkeypatch.setattr(conntrackd, "run_command", run)
-    monkeypatch.setattr(conntrackd, "identity", lambda link: link)
+    monkeypatch.setattr(conntrackd, "socket_identity", lambda link: link)
     daemon.follower = MultiServiceFollower("eipalloc-1", "198.51.100.1", daemon.alone, link=2)
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
-    markers.mark(50.0, "eipalloc-1")
+    markers.record_start_time(50.0, "eipalloc-1")
     daemon.follower.observe(here=False, answers=True)
     daemon.starting = True
     daemon.steps(10)
@@ -456,7 +456,7 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
 ) -> None:
     """conntrack fails where there is nothing to delete."""
     delete = Mock(side_effect=conntrackd.ReplicaError("0 flow entries have been deleted"))
-    monkeypatch.setattr(conntrackd, "identity", lambda link: link)
+    monkeypatch.setattr(conntrackd, "socket_identity", lambda link: link)
     daemon.follower = MultiServiceFollower(
         "eipalloc-1",
         "198.51.100.1",
@@ -464,12 +464,12 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
         lambda argv, seconds: {"conntrack": delete}.get(argv[0], daemon)(argv, seconds),
     )
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
-    markers.mark(began, service)
+    markers.record_start_time(began, service)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(3)
     assert (delete.call_count, daemon.follower.why) == (times, "requested a resync from the peer")
     daemon.steps(1)
-    assert (markers.read_state("eipalloc-1"), markers.read_state()) == (True, False)
+    assert (markers.is_replica_complete("eipalloc-1"), markers.is_replica_complete()) == (True, False)
 
 
 def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
@@ -506,7 +506,7 @@ def test_nothing_is_cleared_while_a_start_is_under_way(daemon: Conntrackd) -> No
 
 def test_a_start_that_came_in_between_keeps_what_it_has_committed(daemon: Conntrackd) -> None:
     """Both hosts are busy, and the interface comes back at once."""
-    Path(markers.MARK).write_text("50.0")
+    Path(markers.START_TIME_FILE).write_text("50.0")
     daemon.steps(5)
     daemon.before_clearing = lambda: Commit(daemon, lambda: daemon.now).join(Deadline(10))
     daemon.follower.observe(here=False, answers=True)
@@ -526,7 +526,7 @@ def test_what_a_start_that_was_refused_has_committed_is_cleared_in_the_end(daemo
 
 
 def test_connections_are_kept_while_nobody_serves_or_this_host_does(daemon: Conntrackd) -> None:
-    Path(markers.MARK).write_text("50.0")
+    Path(markers.START_TIME_FILE).write_text("50.0")
     daemon.steps(20)
     daemon.follower.observe(here=True, answers=False)
     daemon.steps(20)
@@ -539,9 +539,9 @@ def test_what_a_full_run_did_not_take_is_written_later(daemon: Conntrackd, monke
         daemon.follower.observe(here=True, answers=False)
         daemon.steps(1)
         assert daemon.follower.whole
-        Path(markers.STATE).write_text("")  # what is left of it
+        Path(markers.REPLICA_COMPLETE_FILE).write_text("")  # what is left of it
     daemon.steps(1)
-    assert markers.read_state()
+    assert markers.is_replica_complete()
 
 
 def _no_room(path: str, text: str) -> None:
@@ -587,7 +587,7 @@ def test_a_commit_tells_how_many_and_how_long(daemon: Conntrackd) -> None:
     commit = Commit(daemon)
     commit.join(Deadline(10))
     assert daemon.asked[0] == "-c"
-    assert Path(markers.MARK).exists()
+    assert Path(markers.START_TIME_FILE).exists()
     assert (commit.flows, commit.whole) == (20480, False)
     assert commit.seconds is not None
     assert commit.error == ""
@@ -595,19 +595,19 @@ def test_a_commit_tells_how_many_and_how_long(daemon: Conntrackd) -> None:
 
 def test_a_full_run_keeps_no_connection_from_the_commit(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(markers, "write", _no_room)
-    Path(markers.MARK).write_text("")  # what is left of it
+    Path(markers.START_TIME_FILE).write_text("")  # what is left of it
     commit = Commit(daemon)
     commit.join(Deadline(10))
     assert daemon.asked[0] == "-c"
     assert commit.error == ""
-    assert not Path(markers.MARK).exists()
+    assert not Path(markers.START_TIME_FILE).exists()
 
 
 @pytest.mark.usefixtures("daemon")
 def test_a_mark_that_cannot_even_be_made_fails_no_start(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(markers, "write", _no_room)
-    markers.mark(50.0)
-    assert markers.marked() is None
+    markers.record_start_time(50.0)
+    assert markers.read_start_time() is None
 
 
 def test_the_internal_cache_is_compared_with_the_kernel_after_the_commit_and_only_once(daemon: Conntrackd) -> None:
@@ -634,7 +634,7 @@ def test_what_was_committed_is_told_to_the_fast_path(
     daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """It gives connections a state that came without."""
-    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path))
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH_RULES_FILE", str(tmp_path))
     asked: list[str] = []
 
     def run(argv: Sequence[str], seconds: float) -> str:
@@ -698,7 +698,7 @@ def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatc
 def test_without_a_fast_path_only_conntrackd_is_asked(
     daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, command: str, fast_path: str
 ) -> None:
-    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path / fast_path))
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH_RULES_FILE", str(tmp_path / fast_path))
     monkeypatch.setattr(conntrackd, "run_command", daemon)
     commit = Commit(now=lambda: daemon.now, data_path=command)
     daemon.now += 0.5
@@ -710,7 +710,7 @@ def test_without_a_fast_path_only_conntrackd_is_asked(
 def test_what_fails_after_a_commit_is_left_for_afterwards(
     daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr("evernat.replication.commit.FAST_PATH", str(tmp_path))
+    monkeypatch.setattr("evernat.replication.commit.FAST_PATH_RULES_FILE", str(tmp_path))
     run = Mock(side_effect=[STATISTICS.format(flows=1, received=1), "", *[conntrackd.ReplicaError("busy")] * 2])
     commit = Commit(run, lambda: daemon.now, data_path="router")
     threads.Thread.call_args.kwargs["target"]()

@@ -21,7 +21,7 @@ from evernat.pacemaker import ocf
 from evernat.resources import repair
 from evernat.resources.eni import agent
 from evernat.resources.eni.agent import AGENT as ENI
-from evernat.resources.repair import BUSY, FAIL, FINE, GONE, REPAIR, REPORT, Findings
+from evernat.resources.repair import BUSY, DEGRADED, FAIL, HEALTHY, NOT_RUNNING, REPAIR, Findings
 from evernat.state import findings
 from evernat.util import lock, process
 from evernat.util.deadline import Deadline
@@ -36,21 +36,21 @@ RULE = "missing: iptables -t filter -A FORWARD"
 @pytest.mark.parametrize(
     ("found", "may_repair", "locked", "step"),
     [
-        (Findings(), True, True, FINE),
+        (Findings(), True, True, HEALTHY),
         (Findings(faults=FAULT), True, True, REPAIR),
         (Findings(lesser=LESSER), True, True, REPAIR),
         (Findings(faults=FAULT, unknown="check did not end"), True, True, REPAIR),
         # A stop may have taken it down, an EC2 detach may have taken it away.
-        (Findings(gone=True), True, True, GONE),
+        (Findings(gone=True), True, True, NOT_RUNNING),
         (Findings(faults=FAULT), True, False, BUSY),
-        (Findings(lesser=LESSER), True, False, REPORT),
+        (Findings(lesser=LESSER), True, False, DEGRADED),
         # Nothing on this host mends a link without its other end.
         (Findings(faults=["link ens6 has no carrier"], has_carrier=False), True, True, FAIL),
         (Findings(faults=FAULT), False, True, FAIL),
-        (Findings(lesser=LESSER), False, True, REPORT),
+        (Findings(lesser=LESSER), False, True, DEGRADED),
         # A command that does not answer is no evidence of a fault.
-        (Findings(unknown="check did not end"), True, True, REPORT),
-        (Findings(unknown="check did not end"), False, False, REPORT),
+        (Findings(unknown="check did not end"), True, True, DEGRADED),
+        (Findings(unknown="check did not end"), False, False, DEGRADED),
     ],
 )
 def test_the_next_step(found: Findings, may_repair: bool, locked: bool, step: str) -> None:
@@ -82,9 +82,9 @@ class Machine:
         monkeypatch.setattr(
             data_path, "process", types.SimpleNamespace(run=self.run, failure_reason=process.failure_reason)
         )
-        monkeypatch.setattr(data_path, "FILE", str(folder / "{}.path"))
-        monkeypatch.setattr(lock, "FILE", str(folder / "{}.lock"))
-        monkeypatch.setattr(findings, "FILE", str(folder / "{}.{}"))
+        monkeypatch.setattr(data_path, "STATE_FILE", str(folder / "{}.path"))
+        monkeypatch.setattr(lock, "LOCK_FILE", str(folder / "{}.lock"))
+        monkeypatch.setattr(findings, "FINDINGS_FILE", str(folder / "{}.{}"))
 
     def configure(self, wanted: netconfig.LinkConfig) -> None:
         self.steps.append("configure")
@@ -285,11 +285,11 @@ def test_repairs_that_do_not_last_are_told_at_each_monitor(
     machine: Machine, monitor: Callable[..., int], capsys: pytest.CaptureFixture[str], log: Recorder
 ) -> None:
     codes = []
-    for _unused in range(data_path.REPEATED):
+    for _unused in range(data_path.REPEATED_REPAIR_COUNT):
         machine.faults = list(FAULT)
         codes.append(monitor())
     assert codes == [0, 0, ocf.OCF_DEGRADED]
-    assert log.last()["repairs"] == data_path.REPEATED
+    assert log.last()["repairs"] == data_path.REPEATED_REPAIR_COUNT
     assert monitor() == ocf.OCF_DEGRADED
     assert capsys.readouterr().err.count("repaired 3 times or more within 15 min") == 2
 
@@ -297,7 +297,7 @@ def test_repairs_that_do_not_last_are_told_at_each_monitor(
 def test_a_probe_as_an_operators_cleanup_has_it_run_ends_the_complaint(
     machine: Machine, monitor: Callable[..., int], settings: Any
 ) -> None:
-    path_of(settings).save_state(CheckState("", [int(time.monotonic())] * data_path.REPEATED))
+    path_of(settings).save_state(CheckState("", [int(time.monotonic())] * data_path.REPEATED_REPAIR_COUNT))
     assert monitor() == ocf.OCF_DEGRADED
     assert monitor(interval="0") == ocf.OCF_SUCCESS
     machine.steps.clear()
@@ -371,7 +371,7 @@ def test_the_other_host_tells_which_part_of_its_repair_failed(
 
 def test_the_other_host_tells_of_repairs_that_do_not_last(machine: Machine, reserve: Callable[..., int]) -> None:
     codes = []
-    for _unused in range(data_path.REPEATED):
+    for _unused in range(data_path.REPEATED_REPAIR_COUNT):
         machine.missing = [RULE]
         codes.append(reserve())
     assert codes == [0, 0, ocf.OCF_DEGRADED]
@@ -513,8 +513,8 @@ def kernel(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> dict[str, Any]:
         if isinstance(path, Path):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text("1\n")
-    monkeypatch.setattr(data_path, "IPV4", str(tmp_path / "ipv4"))
-    monkeypatch.setattr(data_path, "CONNTRACK", str(tmp_path / "netfilter"))
+    monkeypatch.setattr(data_path, "IPV4_SYSCTL_DIR", str(tmp_path / "ipv4"))
+    monkeypatch.setattr(data_path, "CONNTRACK_SYSCTL_DIR", str(tmp_path / "netfilter"))
     monkeypatch.setattr(netlink, "ruleset_generation", lambda: state["generation"])
     monkeypatch.setattr(netlink.Netlink, "rules", lambda self: state["rules"])
     monkeypatch.setattr(netlink.Netlink, "links", lambda self: state["links"])

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import RANGES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import VALID_RANGES
 
 from evernat.pacemaker.ocf import Parameter
 from evernat.resources.eip import settings as eip_settings
@@ -35,7 +35,7 @@ def test_a_parameter_has_the_default_and_the_range_of_its_variable(name: str) ->
     if parameter.default and default is not None and parameter.name not in OFF:
         assert parameter.parse(parameter.default) == default
     if isinstance(default, int) and not isinstance(default, bool) and parameter.name != "check_interval":
-        least, most = RANGES[parameter.name]
+        least, most = VALID_RANGES[parameter.name]
         assert [parameter.parse(str(value)) for value in (least, most)] == [least, most]
         for value in (least - 1, most + 1):
             with pytest.raises(ValueError, match=f"from {least} to {most}"):

@@ -56,7 +56,7 @@ class Kernel:
 def kernel(settings: Any, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Kernel:
     made = Kernel(settings)
     monkeypatch.setattr(netconfig, "Netlink", lambda: made)
-    monkeypatch.setattr(failed_starts, "FILE", str(tmp_path / "{}.starts"))
+    monkeypatch.setattr(failed_starts, "COUNT_FILE", str(tmp_path / "{}.starts"))
     return made
 
 
@@ -91,7 +91,7 @@ def test_a_start_that_hangs_holds_a_stop_up_for_seconds_only(
 
 
 def test_after_a_start_that_failed_this_host_has_not_served(kernel: Kernel, settings: Any, log: Recorder) -> None:
-    failed_starts.begin(settings.service_id)
+    failed_starts.record_start(settings.service_id)
     told: list[bool] = []
     stop.stop(call(settings, log), told.append)
     assert told == [False]

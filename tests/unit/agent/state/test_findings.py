@@ -12,7 +12,7 @@ from evernat.state import findings
 
 
 def test_root_alone_reads_them_also_after_a_writer_was_killed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
+    monkeypatch.setattr(findings, "FINDINGS_FILE", f"{tmp_path}/{{}}.{{}}")
     (tmp_path / "eni-1.drift.new").write_text("half")
     findings.write("eni-1", ["a route", "a group"])
     findings.write("eni-1", ["no packet passes", "its remedy"], findings.NOT_FORWARDING)

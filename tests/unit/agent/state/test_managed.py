@@ -40,14 +40,14 @@ NO_ROUTE = ApiError("InvalidParameterValue", "There is no route defined for '0.0
 
 @pytest.fixture(params=managed.TOOLS)
 def tool(request: pytest.FixtureRequest) -> str:
-    Path(managed.FILE).write_text(f"{request.param}\n")
+    Path(managed.MANAGED_BY_FILE).write_text(f"{request.param}\n")
     return str(request.param)
 
 
 @pytest.mark.parametrize("content", [None, b"", b"puppet\n", b"\xff"])
 def test_without_a_known_tool_it_is_site(content: bytes | None) -> None:
     if content is not None:
-        Path(managed.FILE).write_bytes(content)
+        Path(managed.MANAGED_BY_FILE).write_bytes(content)
     assert managed.read_tool() == "site"
 
 
@@ -74,7 +74,7 @@ def test_a_start_logs_and_leaves_a_missing_route_of_terraform(tool: str, log: Re
 def test_drift_repair_never_creates_a_route_of_terraform(tool: str, environ: dict[str, str]) -> None:
     more = {"OCF_RESKEY_route_tables": TABLES[0], "OCF_RESKEY_repair_drift": "route"}
     made: Any = drift_scan.build_scanner(WATCH.settings_of({**environ, **more}))
-    seen = drift.Seen(False, "", "", False, "", (), {TABLES[0]: ""})
+    seen = drift.Observed(False, "", "", False, "", (), {TABLES[0]: ""})
     found = drift.compare(made.expected, seen, "")
     assert [each.cuts_off for each in found] == [True]
     assert len(drift.calls(found, ["route"])) == (tool != "terraform")

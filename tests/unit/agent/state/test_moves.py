@@ -15,7 +15,7 @@ from evernat.state import directory, moves
 def test_everybody_may_read_them_from_the_first_one_on(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     file = tmp_path / "evernat" / "moves"
     monkeypatch.setattr(directory, "PATH", str(file.parent))
-    monkeypatch.setattr(moves, "FILE", str(file))
+    monkeypatch.setattr(moves, "HISTORY_FILE", str(file))
     before = os.umask(0o077)
     try:
         moves.record({"seconds": 1.5})
@@ -25,12 +25,12 @@ def test_everybody_may_read_them_from_the_first_one_on(monkeypatch: pytest.Monke
 
 
 def test_lines_that_are_no_moves_are_left_out() -> None:
-    Path(moves.FILE).write_text('{"number": 7}\n[8]\n{"seconds": 2}\n')
+    Path(moves.HISTORY_FILE).write_text('{"number": 7}\n[8]\n{"seconds": 2}\n')
     moves.record({})
     assert moves.read() == [{"number": 7}, {"number": 8}]
 
 
 def test_a_move_that_cannot_be_written_down_fails_no_start() -> None:
-    Path(f"{moves.FILE}.new").mkdir()
+    Path(f"{moves.HISTORY_FILE}.new").mkdir()
     moves.record({})
     assert moves.read() == []

@@ -12,7 +12,7 @@ from evernat.state import restarts
 
 
 def test_a_unit_waits_while_its_noted_process_runs(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(restarts, "FILE", str(tmp_path / "restarts"))
+    monkeypatch.setattr(restarts, "RESTARTS_FILE", str(tmp_path / "restarts"))
     monkeypatch.setattr(restarts, "_name_of", {"7": "conntrackd", "8": "corosync", "9": "sshd"}.get)
     assert restarts.waiting() == []
     for unit, process in (("conntrackd-2", "7"), ("corosync", "8"), ("pacemaker", "9"), ("ssh", "9"), ("half", "")):

@@ -13,10 +13,10 @@ from evernat.state import throttling
 
 
 def link(packets: int, **throttled_packets: int) -> dict[str, int]:
-    return {**dict.fromkeys(ena_counters.REASONS, 0), **throttled_packets, "packets": packets}
+    return {**dict.fromkeys(ena_counters.ALLOWANCES, 0), **throttled_packets, "packets": packets}
 
 
-def lately(*readings: dict[int, dict[str, int]], every: float = throttling.INTERVAL) -> list[str]:
+def lately(*readings: dict[int, dict[str, int]], every: float = throttling.INTERVAL_SECONDS) -> list[str]:
     """The limits that are told after these readings."""
     state, now = None, 1000.0
     for read in readings:
@@ -93,8 +93,8 @@ def test_the_totals_stay_while_no_link_has_counters() -> None:
 
 
 def test_a_state_that_cannot_be_written_or_read_is_none() -> None:
-    Path(throttling.FILE).mkdir()
+    Path(throttling.STATE_FILE).mkdir()
     throttling.save(throttling.State(0.0, {}, {}, {}))
-    Path(throttling.FILE).rmdir()
-    Path(throttling.FILE).write_text("null")
+    Path(throttling.STATE_FILE).rmdir()
+    Path(throttling.STATE_FILE).write_text("null")
     assert throttling.load() is None

@@ -20,7 +20,7 @@ HERE = [(True,)] * 5
 PARTS = {
     "forwarding": (lambda now: forwarding.Forwarding("eni-1", Mock(), Mock(), Mock(), now), HERE),
     "holder": (lambda now: last_holder.HolderRecorder(Mock(), Mock(), now), [(True, False), (False, False)] * 2),
-    "path": (lambda now: uplink.UplinkCheck(uplink.Health(0), Mock(), Mock(), Mock(), now), HERE),
+    "path": (lambda now: uplink.UplinkCheck(uplink.UplinkState(0), Mock(), Mock(), Mock(), now), HERE),
     "throttling": (lambda now: throttling.Throttling(Mock(), now), HERE),
     "unheard": (lambda now: hold_off.HoldOff(Mock(), Mock(), Mock(), Mock(), now, True), [(False, False)] * 5),
 }

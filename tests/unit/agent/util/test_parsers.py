@@ -31,7 +31,7 @@ def test_a_parameter_is_read_or_named(text: str) -> None:
 
 @given(broken(b"20000").map(lambda text: text.decode(errors="replace")))
 def test_an_action_has_a_day_at_most(timeout: str) -> None:
-    assert 0 < ocf.action_seconds({"OCF_RESKEY_CRM_meta_timeout": timeout}, 20.0) <= ocf.TIMEOUT_MAX
+    assert 0 < ocf.action_seconds({"OCF_RESKEY_CRM_meta_timeout": timeout}, 20.0) <= ocf.MAX_TIMEOUT_SECONDS
 
 
 def test_each_default_is_a_value_and_an_attributes_name_is_one_word() -> None:

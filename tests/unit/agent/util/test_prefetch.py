@@ -7,7 +7,7 @@ from __future__ import annotations
 import threading
 from unittest.mock import Mock
 
-from evernat.util.prefetch import HOLDS, Prefetch
+from evernat.util.prefetch import VALID_SECONDS, Prefetch
 
 
 def test_the_early_answer_is_waited_for_and_used_once() -> None:
@@ -17,7 +17,7 @@ def test_the_early_answer_is_waited_for_and_used_once() -> None:
 
 
 def test_an_answer_of_long_ago_is_asked_for_again() -> None:
-    assert Prefetch(Mock(side_effect=["early", "anew"]), Mock(side_effect=[100.0, 100.0 + HOLDS]))() == "anew"
+    assert Prefetch(Mock(side_effect=["early", "anew"]), Mock(side_effect=[100.0, 100.0 + VALID_SECONDS]))() == "anew"
 
 
 def test_an_early_question_that_fails_is_asked_again() -> None:

@@ -28,7 +28,7 @@ from evernat.util.deadline import Deadline
 from evernat.watcher import agent, heartbeat, loop
 from evernat.watcher import daemon as watcher_daemon
 from evernat.watcher.checks import drift_scan
-from evernat.watcher.decision import BARRED, FREE, TAKEN_SECONDS, Loss, ProbeThresholds, decide
+from evernat.watcher.decision import BARRED, FREE, PEER_FAILOVER_SECONDS, DetachDetector, ProbeThresholds, decide
 from evernat.watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
 from evernat.watcher.settings import Settings
 
@@ -103,7 +103,7 @@ def verdicts_of(script: list[Seen], replica: Any = None, stopped: bool = True, *
     keep = {"set": lambda self, verdict: verdicts.append(verdict.value), "tick": lambda self: None}
     way: Any = type("Open", (), {"refresh": lambda self: None, "is_reachable": lambda self: True})()
     probes: Any = Scripted(script)
-    loss = Loss(lambda: stopped, PATIENCE)
+    loss = DetachDetector(lambda: stopped, PATIENCE)
     attribute: Any = type("Keep", (), keep)()
     parts["replica"] = replica
     made = loop.Watcher(probes, 0.1, PATIENCE, way, loss, attribute, lambda *values: None, **parts)
@@ -147,14 +147,14 @@ def test_a_service_does_not_go_home_to_a_host_that_ec2_would_refuse() -> None:
 
 def test_an_interface_that_went_away_is_free_again_after_a_while() -> None:
     now = [100.0]
-    loss = Loss(lambda: False, PATIENCE, lambda: now[0])
+    loss = DetachDetector(lambda: False, PATIENCE, lambda: now[0])
     assert [loss.tick(here, False, True) for here in (False, True, False)] == [False, False, True]
-    now[0] += TAKEN_SECONDS
+    now[0] += PEER_FAILOVER_SECONDS
     assert not loss.tick(False, False, True)
 
 
 def test_a_dead_host_takes_nothing() -> None:
-    loss = Loss(lambda: False, PATIENCE)
+    loss = DetachDetector(lambda: False, PATIENCE)
     loss.tick(True, False, True)
     assert [loss.tick(False, False, False) for _unused in range(3)] == [True, True, False]
 
@@ -209,9 +209,9 @@ def test_the_hosts_addresses() -> None:
 
 @pytest.fixture
 def call(log: Recorder, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Callable[..., ocf.Call]:
-    monkeypatch.setattr(heartbeat, "FILE", str(tmp_path / "{}.watch"))
-    monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
-    monkeypatch.setattr(agent, "BEAT_WAIT_SECONDS", 0.2)
+    monkeypatch.setattr(heartbeat, "HEARTBEAT_FILE", str(tmp_path / "{}.watch"))
+    monkeypatch.setattr(data_path, "STATE_FILE", str(tmp_path / "{}.path"))
+    monkeypatch.setattr(agent, "HEARTBEAT_WAIT_SECONDS", 0.2)
     settings = {
         "mac_address": "02:00:00:00:00:01",
         "private_ip": "10.0.1.100",
@@ -318,7 +318,7 @@ def test_a_probe_tells_of_a_daemon_that_is_not_there_or_hangs(
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: pytest.fail("a probe changes nothing"))
     assert agent.monitor(call("monitor", **PROBE)) == ocf.OCF_NOT_RUNNING
     child = daemon()
-    assert lock_holder(agent._path(call("monitor"))) == child
+    assert lock_holder(agent._heartbeat_file(call("monitor"))) == child
     assert agent.monitor(call("monitor", **PROBE)) == ocf.OCF_SUCCESS
     os.kill(child, signal.SIGKILL)
     until = time.monotonic() + 30
@@ -333,7 +333,7 @@ def test_a_probe_tells_of_a_daemon_that_is_not_there_or_hangs(
 @pytest.fixture
 def dead(call: Callable[..., ocf.Call]) -> None:
     """What a daemon that was killed has left: its last heartbeat."""
-    with open(agent._path(call("monitor")), "w") as file:
+    with open(agent._heartbeat_file(call("monitor")), "w") as file:
         write_beat(file.fileno(), 1, None)
 
 
@@ -371,11 +371,11 @@ def test_a_daemon_that_hangs_before_its_first_heartbeat_is_replaced_with_the_sam
 ) -> None:
     daemon()
     monitor, spawn = call("monitor"), Mock(side_effect=lambda call, path: daemon())
-    heartbeat.forget_beat(agent._path(monitor))
+    heartbeat.forget_beat(agent._heartbeat_file(monitor))
     monkeypatch.setattr(watcher_daemon, "spawn", spawn)
     assert agent.monitor(monitor) == ocf.OCF_SUCCESS
     given, path = spawn.call_args.args
-    assert (given.action, given.environ, path) == ("monitor", monitor.environ, agent._path(monitor))
+    assert (given.action, given.environ, path) == ("monitor", monitor.environ, agent._heartbeat_file(monitor))
 
 
 def test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_end(
@@ -385,7 +385,7 @@ def test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_
     monkeypatch.setattr(agent, "_signal", lambda pid, number: None)
     monkeypatch.setattr(agent.time, "sleep", lambda seconds: None)
     with pytest.raises(ocf.Failure, match=r"could not be stopped within 1\d s"):
-        agent._end_daemon("barred.watch", Deadline(ocf.TIMEOUT_MAX, itertools.count(0.0, 0.5).__next__))
+        agent._end_daemon("barred.watch", Deadline(ocf.MAX_TIMEOUT_SECONDS, itertools.count(0.0, 0.5).__next__))
 
 
 def test_a_daemon_that_cannot_be_replaced_is_pacemakers_concern(
@@ -463,7 +463,7 @@ def test_what_the_cib_says_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
       <nvpair id="status-1-barred-nat-b" name="barred-nat-b" value="1"/>
       <nvpair id="status-1-.feature-set" name="#feature-set" value="3.20.0"/>
     </transient_attributes>"""
-    said: list[tuple[int, str]] = [(0, answer), (commands.NONE_THERE, ""), (commands.TIMED_OUT, "late")]
+    said: list[tuple[int, str]] = [(0, answer), (commands.NO_MATCH_EXIT_CODE, ""), (commands.TIMED_OUT, "late")]
     monkeypatch.setattr(commands, "begin", lambda argv: None)
     monkeypatch.setattr(commands, "end", lambda child, deadline: said.pop(0))
     seen = [commands.attributes_in_cib("nat-a", Deadline(1)) for _unused in range(3)]
@@ -490,7 +490,7 @@ def test_start_replaces_a_daemon_that_hangs(
     hung = daemon(age=100.0)
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon())
     assert agent.start(call("start")) == ocf.OCF_SUCCESS
-    assert lock_holder(agent._path(call("start"))) not in (None, hung)
+    assert lock_holder(agent._heartbeat_file(call("start"))) not in (None, hung)
 
 
 def test_a_start_sleeps_until_the_daemon_is_ready(
@@ -510,7 +510,7 @@ def test_start_of_a_daemon_that_is_not_ready_in_time(
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon(value="-") if runs else None)
     with pytest.raises(ocf.Failure, match=reason):
         agent.start(call("start", 0.5))
-    assert lock_holder(agent._path(call("start"))) is None
+    assert lock_holder(agent._heartbeat_file(call("start"))) is None
 
 
 def test_a_daemon_that_has_died_after_its_first_heartbeat_is_not_started(
@@ -528,7 +528,7 @@ def test_stop_ends_the_daemon_and_deletes_the_attribute(
     monkeypatch.setattr(agent, "TERM_SECONDS", 0.3)
     daemon(stubborn=stubborn)
     assert agent.stop(call("stop")) == ocf.OCF_SUCCESS
-    assert lock_holder(agent._path(call("stop"))) is None
+    assert lock_holder(agent._heartbeat_file(call("stop"))) is None
     assert attrd.asked == [(name, "--delete") for name in ("barred", "replica", "path")]
     assert agent.stop(call("stop")) == ocf.OCF_SUCCESS
 
@@ -548,7 +548,7 @@ def test_a_reload_replaces_the_daemon_and_keeps_the_attribute(
     old = daemon()
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: daemon(value="0"))
     assert agent.reload_agent(call("reload-agent", replication=replication)) == ocf.OCF_SUCCESS
-    assert lock_holder(agent._path(call("monitor"))) not in (None, old)
+    assert lock_holder(agent._heartbeat_file(call("monitor"))) not in (None, old)
     assert attrd.asked == asked
 
 
@@ -643,7 +643,7 @@ def test_the_endpoints_address(endpoint: str | None, address: tuple[str, int]) -
 
 def test_an_interface_that_leaves_after_a_stop_is_no_loss(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """Also if the next start here is under way by then: a host would be barred from what it is just taking."""
-    monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
     assert watcher_daemon._may_leave(None)
     for deed in ("stop", "start"):
         with lock.Lock("eni-1", Deadline(0.0), deed):
@@ -661,7 +661,7 @@ def test_a_monitor_replaces_the_daemon_of_another_release(
     call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch, is_outdated: bool
 ) -> None:
     reloaded = Mock()
-    monkeypatch.setattr(agent, "_trouble", lambda call: "")
+    monkeypatch.setattr(agent, "_daemon_problem", lambda call: "")
     monkeypatch.setattr(heartbeat, "is_outdated", lambda path: is_outdated)
     monkeypatch.setattr(agent, "reload_agent", reloaded)
     assert agent.monitor(call("monitor")) == ocf.OCF_SUCCESS
@@ -674,19 +674,19 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     asked = Mock(**{"dry_run.return_value": "", "scan_from_standby.return_value": drift_scan.Outcome([])})
     asked.find.return_value = [Finding("routes", "still so")]
     monkeypatch.setattr(drift_scan, "build_scanner", lambda settings: {"eni-1": asked}[settings.service_id])
-    monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
+    monkeypatch.setattr(findings, "FINDINGS_FILE", f"{tmp_path}/{{}}.{{}}")
     agent.validate_all(Mock(check_level=10, settings=Mock(service_id="eni-1")))
     assert not asked.find.called, "a standby would find that the interface is not its own"
     assert not asked.scan_from_standby.called
     findings.write("eni-1", ["over by now", "still so"])
-    findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
+    findings.write("eni-1", ["EC2 would refuse"], findings.EC2_ERROR)
     validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))
     assert agent.validate_all(validation) == ocf.OCF_SUCCESS
-    assert (findings.read("eni-1"), findings.read("eni-1", findings.TROUBLE)) == (["still so"], [])
-    findings.write("eni-1", ["EC2 would refuse"], findings.TROUBLE)
+    assert (findings.read("eni-1"), findings.read("eni-1", findings.EC2_ERROR)) == (["still so"], [])
+    findings.write("eni-1", ["EC2 would refuse"], findings.EC2_ERROR)
     asked.scan_from_standby.return_value = drift_scan.Outcome([], "it still would")
     agent.validate_all(validation)
-    assert findings.read("eni-1", findings.TROUBLE) == ["it still would"]
+    assert findings.read("eni-1", findings.EC2_ERROR) == ["it still would"]
     asked.dry_run.return_value = "the clock is wrong"
     with pytest.raises(ocf.Failure, match="the clock is wrong"):
         agent.validate_all(validation)
@@ -771,13 +771,13 @@ def test_a_data_path_that_was_repaired_too_often_is_told_though_it_is_whole(
 
 
 def test_an_interface_that_comes_back_is_not_on_its_way_to_the_other_host() -> None:
-    loss = Loss(lambda: False, PATIENCE)
+    loss = DetachDetector(lambda: False, PATIENCE)
     assert [loss.tick(here, False, True) for here in (True, False, True)] == [False, True, False]
 
 
 def test_a_host_that_was_silent_before_the_interface_left_is_given_its_time() -> None:
     """The host that serves does not probe the other one."""
-    loss = Loss(lambda: False, PATIENCE)
+    loss = DetachDetector(lambda: False, PATIENCE)
     assert not any(loss.tick(True, False, False) for _unused in range(20))
     assert loss.tick(False, False, False)
 
@@ -794,14 +794,14 @@ def test_a_data_path_that_cannot_be_looked_at_is_not_taken_for_whole(
 
 
 def test_the_data_path_has_the_memory_that_the_agent_of_the_service_keeps(call: Callable[..., ocf.Call]) -> None:
-    assert agent._data_path(call("monitor", interface_id="eni-1")).file == data_path.FILE.format("eni-1")
+    assert agent._data_path(call("monitor", interface_id="eni-1")).file == data_path.STATE_FILE.format("eni-1")
 
 
 def test_a_watcher_touches_only_the_attributes_of_its_own_service(
     call: Callable[..., ocf.Call], attrd: Attrd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     own = call("monitor", attribute="barred-nat-b", home_after=60, replication=False, path_targets=[("192.0.2.1", 443)])
-    with open(heartbeat.FILE.format("barred-nat-b"), "w") as file:
+    with open(heartbeat.HEARTBEAT_FILE.format("barred-nat-b"), "w") as file:
         write_beat(file.fileno(), 0, 1, 2)
     agent._restore_attributes(own)
     assert attrd.known == {"barred-nat-b": "0", "replica-nat-b": "1", "path-nat-b": "2"}

@@ -150,9 +150,9 @@ def test_a_replica_is_followed_from_the_beginning(begin: Begin) -> None:
 def test_only_watchers_that_share_a_link_choose_who_looks_after_the_fast_path(
     begin: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(fast_path, "Choice", Mock())
+    monkeypatch.setattr(fast_path, "Election", Mock())
     assert begin(interface_id=ENI, data_path="/bin/true").fast_path._is_chosen is None
-    assert begin(**OF_ZONES, data_path="/bin/true").fast_path._is_chosen is fast_path.Choice().is_mine
+    assert begin(**OF_ZONES, data_path="/bin/true").fast_path._is_chosen is fast_path.Election().is_mine
 
 
 def test_a_watcher_that_is_told_to_end_ends_though_it_beats_once_more(begin: Begin) -> None:
@@ -218,7 +218,7 @@ def test_each_part_has_its_own_time(begin: Begin) -> None:
 
 def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
     done = Mock()
-    for module, name in ((last_holder, "write"), (forwarding, "trace"), (process, "run"), (fast_path, "Choice")):
+    for module, name in ((last_holder, "write"), (forwarding, "trace"), (process, "run"), (fast_path, "Election")):
         monkeypatch.setattr(module, name, getattr(done, name))
     more = {"data_path": "/bin/true", "CRM_meta_on_node": "nat-a", "path_targets": "192.0.2.1:443"}
     watcher = begin(**OF_ZONES, **more, attribute="barred-nat-b", check_interval="300")

@@ -39,7 +39,7 @@ def inside(role: str, given: Mapping[str, Any], host: str = "localhost") -> dict
 
 @functools.cache
 def _of_role(role: str, folder: str) -> dict[str, Any]:
-    return loaded(role_settings.ROLES / role / folder / "main.yml")
+    return loaded(role_settings.ROLES_DIR / role / folder / "main.yml")
 
 
 def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.Validated:

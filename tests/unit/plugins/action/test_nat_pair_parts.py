@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule
-from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES, Validated
+from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES_DIR, Validated
 from fake_host import action
 from role_variables import loaded, module
 
@@ -16,7 +16,7 @@ SHARED, ZONES = "existing.yml", "existing-zones.yml"
 
 
 def variables(example: str, changes: dict[str, Any]) -> dict[str, Any]:
-    given = loaded(ROLES.parent / "playbooks" / "inventory" / example)["evernat_hosts"]["vars"]
+    given = loaded(ROLES_DIR.parent / "playbooks" / "inventory" / example)["evernat_hosts"]["vars"]
     magic = {"inventory_hostname": "nat-a", "groups": {"evernat_hosts": ["nat-a", "nat-b"]}}
     return {**given, **magic, **changes}
 
@@ -60,7 +60,7 @@ def test_mistakes_of_all_kinds_are_named_at_once() -> None:
 
 
 def test_a_mistake_of_each_host_is_named_at_once() -> None:
-    nodes = loaded(ROLES.parent / "playbooks" / "inventory" / ZONES)["evernat_hosts"]["vars"]["cluster_nodes"]
+    nodes = loaded(ROLES_DIR.parent / "playbooks" / "inventory" / ZONES)["evernat_hosts"]["vars"]["cluster_nodes"]
     wrong = [{**nodes[0], "mac_address": None}, {**nodes[1], "subnet_cidr": "10.0.3.0"}]
     said = judged(ZONES, {"cluster_nodes": wrong}).problems
     assert len(said) == 2

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.action.role_settings import (
     HOST_CHECKS,
-    ROLES,
+    ROLES_DIR,
     ActionModule,
     trust_as_template,
 )
@@ -18,7 +18,7 @@ from role_variables import inside, judged, loaded, module
 
 SUBNET, TABLE = "subnet-0123456789abcdef0", "rtb-0123456789abcdef0"
 PAIR = {"provision_name": "nat", "provision_subnet_id": SUBNET, "provision_route_table_ids": [TABLE]}
-VARS = ROLES.parent / "playbooks" / "vars"
+VARS = ROLES_DIR.parent / "playbooks" / "vars"
 
 
 @pytest.fixture(autouse=True)

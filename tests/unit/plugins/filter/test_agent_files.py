@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.plugins.filter.agent_files import ROOT, FilterModule
+from ansible_collections.evernat.aws.plugins.filter.agent_files import COLLECTION_ROOT, FilterModule
 
 agent_files = FilterModule().filters()["agent_files"]
 
@@ -14,7 +14,7 @@ def test_only_the_entry_point_and_both_packages_are_collected() -> None:
     assert {path.split("/")[0] for path in files} == {"__main__.py", "evernat", "_evernat_core"}
     assert {"evernat/resources/eni/agent.py", "_evernat_core/__init__.py"} <= files.keys()
     assert all(path.endswith(".py") for path in files)
-    assert files["evernat/main.py"] == (ROOT / "agent/evernat/main.py").read_text("utf-8")
+    assert files["evernat/main.py"] == (COLLECTION_ROOT / "agent/evernat/main.py").read_text("utf-8")
 
 
 def test_the_order_does_not_depend_on_the_file_system() -> None:

@@ -20,7 +20,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
     ATTACH,
     DESCRIBE,
     DETACH,
-    MAX_READ_AGE,
+    MAX_READ_AGE_SECONDS,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
@@ -58,7 +58,7 @@ def read_before(calls: list[Call], number: int) -> Optional[Interface]:
         if calls[at].result not in BUSY:
             return None
         at -= 1
-    return calls[at].read if write.sent <= calls[at].sent + MAX_READ_AGE else None
+    return calls[at].read if write.sent <= calls[at].sent + MAX_READ_AGE_SECONDS else None
 
 
 @dataclass(frozen=True)

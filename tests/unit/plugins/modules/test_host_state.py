@@ -14,7 +14,13 @@ from unittest import mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.modules import host_state
-from ansible_collections.evernat.aws.plugins.modules.host_state import State, Unit, present_state, put, verbs
+from ansible_collections.evernat.aws.plugins.modules.host_state import (
+    State,
+    Unit,
+    apply_state,
+    present_state,
+    systemctl_commands,
+)
 from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
 
 RUNNING = Unit(runs=True, is_enabled=True, is_outdated=False, since=1000.0)
@@ -36,7 +42,7 @@ def test_what_was_put_is_found(tmp_path: Path, access: str) -> None:
         ("new", State()),
     ):
         path = str(tmp_path / name)
-        put(path, state)
+        apply_state(path, state)
         assert present_state(path) == state
     assert list(tmp_path.iterdir()) == []
 
@@ -44,7 +50,7 @@ def test_what_was_put_is_found(tmp_path: Path, access: str) -> None:
 def test_folders_above_are_open_whatever_the_umask_is(tmp_path: Path, access: str) -> None:
     before = os.umask(0o077)
     try:
-        put(str(tmp_path / "a/b/file"), State("file", "", f"{access} 0644"))
+        apply_state(str(tmp_path / "a/b/file"), State("file", "", f"{access} 0644"))
     finally:
         os.umask(before)
     assert [present_state(str(tmp_path / name)).access for name in ("a", "a/b")] == [f"{access} 0755"] * 2
@@ -57,17 +63,17 @@ def test_a_link_to_a_folder_stays_and_one_to_a_file_is_replaced(tmp_path: Path, 
         (tmp_path / f"to-{name}").symlink_to(name)
     assert present_state(str(tmp_path / "to-folder")).kind == "directory"
     assert present_state(str(tmp_path / "to-file")).kind == "other"
-    put(str(tmp_path / "to-file"), State("file", "ours", f"{access} 0644"))
+    apply_state(str(tmp_path / "to-file"), State("file", "ours", f"{access} 0644"))
     assert (tmp_path / "file").read_text() == "theirs"
     assert (tmp_path / "to-file").read_text() == "ours"
-    put(str(tmp_path / "to-folder"), State())
+    apply_state(str(tmp_path / "to-folder"), State())
     assert [path.name for path in tmp_path.glob("*folder")] == ["folder"]
 
 
 def test_what_cannot_be_written_leaves_nothing_behind(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("old")
     with pytest.raises(LookupError):
-        put(str(tmp_path / "file"), State("file", "new", "nobody-of-that-name:root 0644"))
+        apply_state(str(tmp_path / "file"), State("file", "new", "nobody-of-that-name:root 0644"))
     assert [(path.name, path.read_text()) for path in tmp_path.iterdir()] == [("file", "old")]
 
 
@@ -83,7 +89,7 @@ def test_what_cannot_be_written_leaves_nothing_behind(tmp_path: Path) -> None:
     ],
 )
 def test_systemctl_is_told_what_is_missing_alone(unit: Unit, started: bool, newest: float, told: list[str]) -> None:
-    assert verbs(unit, started, newest) == told
+    assert systemctl_commands(unit, started, newest) == told
 
 
 @pytest.fixture
@@ -121,7 +127,7 @@ ActiveEnterTimestamp=
     ],
 )
 def test_a_unit_is_known_by_the_paths_of_its_files(path: str, unit: str | None) -> None:
-    found = host_state.UNIT.fullmatch(f"/etc/systemd/system/{path}")
+    found = host_state.UNIT_PATH_PATTERN.fullmatch(f"/etc/systemd/system/{path}")
     assert (found[1] if found else None) == unit
 
 
@@ -138,7 +144,7 @@ SYSTEMD, BROKEN = {"systemctl show": (0, shown(), "")}, (2, "", "broken")
 def item(tmp_path: Path, access: str) -> dict[str, Any]:
     """Of a file that is there as described, and older than any unit's start."""
     path = tmp_path / "a.conf"
-    put(str(path), State("file", "old text", f"{access} 0644"))
+    apply_state(str(path), State("file", "old text", f"{access} 0644"))
     os.utime(path, (1, 1))
     return {"path": str(path), "content": "old text", **dict(zip(("owner", "group"), access.split(":")))}
 

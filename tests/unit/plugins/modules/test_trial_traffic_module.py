@@ -19,4 +19,4 @@ def test_a_client_is_read_without_a_proxy_and_may_be_silent_at_first() -> None:
         trial_traffic, open_url=opened, run=lambda read, *more: {"read": [read(), read(), read()]}
     ):
         assert Module({}, check_mode=True).run(trial_traffic, url=URL) == {"read": ["", "", "record"]}
-    opened.assert_called_with(URL, timeout=trial_traffic.READ_SECONDS, use_proxy=False)
+    opened.assert_called_with(URL, timeout=trial_traffic.HTTP_TIMEOUT_SECONDS, use_proxy=False)

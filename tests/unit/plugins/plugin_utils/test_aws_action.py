@@ -110,7 +110,7 @@ def test_only_a_mac_without_a_proxy_of_the_users_gets_the_systems(
 ) -> None:
     monkeypatch.setattr(_aws_action, "PROXIES_SCRIPT", """print('{"https": "system"}')""")
     monkeypatch.setattr(_aws_action, "sys", SimpleNamespace(platform=platform, executable=_aws_action.sys.executable))
-    monkeypatch.setattr(_aws_action, "PROXIES_SECONDS", None)
+    monkeypatch.setattr(_aws_action, "PROXIES_TIMEOUT_SECONDS", None)
     os.environ.update(own)
     _aws_action.connect({})
     assert os.environ.get("https_proxy") == proxy

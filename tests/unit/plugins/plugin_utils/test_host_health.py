@@ -141,7 +141,7 @@ def test_in_two_zones_it_says_whose_clients_it_serves(holder: str, part: str) ->
     services = [{"name": name, "holder": holder} for name in ("nat-a", "nat-b")]
     verdict = judged(status=status(services=services, holder=None))
     assert verdict.passed[0] == f"is active for {part}, and can take over the others."
-    assert host_verify.serves({"services": services}, "nat-a") is (holder == "nat-a")
+    assert host_verify.is_active_node({"services": services}, "nat-a") is (holder == "nat-a")
 
 
 def test_an_agent_is_asked_as_by_pacemaker() -> None:

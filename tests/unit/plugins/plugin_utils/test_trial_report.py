@@ -75,7 +75,7 @@ def test_harm_is_named_with_what_to_do() -> None:
     dead = a_run(connections_alive=1, died=["echo-1: no data"])
     lines = report([dead], {**PAIR, "causes": ["AWS tracks the flows. Fix: do this."]})["lines"]
     unexplained = report([dead], PAIR)
-    assert unexplained["lines"][3:7:3] == ["What went wrong:", f"  {_trial_report.UNEXPLAINED}"]
+    assert unexplained["lines"][3:7:3] == ["What went wrong:", f"  {_trial_report.NO_CAUSE_HINT}"]
     assert unexplained["lines"][5] == "What to do:"
     assert (unexplained["record"]["harm"], unexplained["record"]["runs"]) == (unexplained["harm"], [dead])
     assert "  crash of nat-a: 20 of 21 connections died (echo-1: no data)." in lines

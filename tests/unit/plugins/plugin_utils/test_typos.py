@@ -94,7 +94,7 @@ def test_what_the_hosts_are_told_is_declared() -> None:
         for role in ("router", "cluster")
     ]
     declared = {name for spec in specs for entry in spec.values() for name in entry["options"]}
-    assert declared | {*_typos.PLAYBOOKS} >= _typos.DERIVED_VARIABLES
+    assert declared | {*_typos.PLAYBOOK_VARIABLES} >= _typos.DERIVED_VARIABLES
 
 
 def test_a_variable_is_complained_of_once() -> None:

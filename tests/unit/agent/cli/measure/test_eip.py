@@ -19,7 +19,7 @@ from _evernat_core.api import ApiError
 from evernat import __version__
 from evernat.cli.measure import command, eip
 from evernat.cli.measure.command import Refused, choose, summary, table
-from evernat.cli.measure.eip import STEPS, Measurement
+from evernat.cli.measure.eip import STEP_DESCRIPTIONS, Measurement
 from evernat.kernel.netconfig import HostError
 from evernat.pacemaker.names import Service
 from evernat.resources.eip.association import Association
@@ -102,7 +102,7 @@ def subject(aws: Aws) -> Measurement:
 
 def test_a_run_finds_out_what_ec2_takes(aws: Aws, subject: Measurement) -> None:
     took = subject.move_off_and_on()
-    assert set(took) == set(STEPS)
+    assert set(took) == set(STEP_DESCRIPTIONS)
     assert took["call"] == pytest.approx(CALL)
     assert took["off"] == pytest.approx(EFFECT, abs=0.06)
     assert took["on"] == pytest.approx(EFFECT, abs=0.13)
@@ -165,9 +165,9 @@ def both(monkeypatch: pytest.MonkeyPatch) -> Mock:
     for each, name, took in ((made.a, "nat-a", 1.0), (made.b, "nat-b", 2.0)):
         each.configure_mock(name=name, what=name, steps={"on": ""}, instance_type="t3.small", settings=SETTINGS)
         each.move_off_and_on.return_value = {"on": took}
-    monkeypatch.setattr(command, "_open", lambda service: [made.a, made.b])
+    monkeypatch.setattr(command, "_build_measurements", lambda service: [made.a, made.b])
     monkeypatch.setattr(command, "_set_maintenance", Mock())
-    monkeypatch.setattr(command, "PAUSE", 0.0)
+    monkeypatch.setattr(command, "PAUSE_SECONDS", 0.0)
     return made
 
 
@@ -224,13 +224,13 @@ def test_each_service_that_is_here_is_measured_or_the_one_that_is_named() -> Non
 
 def test_its_table_has_its_own_steps() -> None:
     runs = [{"call": 0.1, "off": 1.0, "on": 1.1, "route": 0.1}]
-    result = summary(runs, "t3.small", "eu-west-1", STEPS)
+    result = summary(runs, "t3.small", "eu-west-1", STEP_DESCRIPTIONS)
     assert result["runs"] == runs
     assert (result["kernel"], result["version"]) == (platform.release(), __version__)
-    assert summary(runs, "t3.small", "eu-west-1", STEPS, lambda: 86400.0)["measured"] == "1970-01-02"
-    lines = table(result, STEPS, "nat-a")
+    assert summary(runs, "t3.small", "eu-west-1", STEP_DESCRIPTIONS, lambda: 86400.0)["measured"] == "1970-01-02"
+    lines = table(result, STEP_DESCRIPTIONS, "nat-a")
     assert lines[0] == "nat-a, t3.small in eu-west-1, 1 runs, seconds:"
-    assert [line.split()[0] for line in lines[2:]] == list(STEPS)
+    assert [line.split()[0] for line in lines[2:]] == list(STEP_DESCRIPTIONS)
 
 
 def test_the_service_is_an_option() -> None:
@@ -271,4 +271,4 @@ def test_without_an_endpoint_the_regions_own_is_asked(monkeypatch: pytest.Monkey
     monkeypatch.setattr(eip, "Metadata", Mock())
     Measurement("nat-a", Mock(**vars(SETTINGS), endpoint=None))._flows()
     client.assert_called_once_with("eu-west-1", None, "eipalloc-1")
-    assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), eip.PACKET_SECONDS)
+    assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), eip.CONNECT_SECONDS)

@@ -73,7 +73,7 @@ def test_a_host_that_has_stopped_sends_no_more_copies(monkeypatch: pytest.Monkey
 
 def test_the_watcher_finds_the_service_by_its_address(call: Any) -> None:
     """The link of an Elastic IP is always there."""
-    addresses = [Address(3, netconfig.OWN_ADDRESS, 32)]
+    addresses = [Address(3, netconfig.PLACEHOLDER_ADDRESS, 32)]
     kernel: Any = SimpleNamespace(addresses=lambda: addresses)
     assert not eip.is_here(call.settings, kernel)
     addresses.append(Address(3, PARAMETERS["private_ip"], 32))
@@ -214,7 +214,9 @@ def test_a_witness_claims_its_own_elastic_ip_at_its_own_endpoint(monkeypatch: py
     assert 2.0 < clock.now() - began <= eip_witness.CALL_SECONDS, "it is tried again while EC2 throttles"
     with pytest.raises(ApiError):
         made.claimed_for(is_patient=False)
-    assert to_ec2.return_value.ask.call_args.args[1] == eip_witness.TRY_SECONDS, "a question has more time than a claim"
+    assert to_ec2.return_value.ask.call_args.args[1] == eip_witness.ATTEMPT_SECONDS, (
+        "a question has more time than a claim"
+    )
 
 
 @pytest.mark.parametrize("is_patient", [True, False])

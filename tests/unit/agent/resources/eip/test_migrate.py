@@ -51,8 +51,8 @@ class Bench:
         self.steps: list[str] = []
         self.fails: dict[str, Exception] = {}
         self.arguments: dict[str, tuple[Any, ...]] = {}
-        monkeypatch.setattr(failed_starts, "FILE", f"{tmp_path}/{{}}.starts")
-        monkeypatch.setattr(cleanup, "FILE", f"{tmp_path}/{{}}.moved")
+        monkeypatch.setattr(failed_starts, "COUNT_FILE", f"{tmp_path}/{{}}.starts")
+        monkeypatch.setattr(cleanup, "SOURCE_NODE_FILE", f"{tmp_path}/{{}}.moved")
         monkeypatch.setattr(migrate, "Lock", lambda *_unused: nullcontext())
         monkeypatch.setattr(migrate, "EipMover", lambda call, tools: SimpleNamespace(take_planned=self._take))
         outcome = self._step(MOVE[6], 3.0)
@@ -98,7 +98,7 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     """Its connections are there before that, and the old host's packets go to both until the end."""
     assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
-    assert bench.given <= 180 - migrate.EFFECT_MAX_SECONDS  # what is left is for its effect, or to undo it
+    assert bench.given <= 180 - migrate.MAX_PROPAGATION_SECONDS  # what is left is for its effect, or to undo it
     assert bench.arguments[MOVE[0]] == bench.arguments[MOVE[8]] == (70,)
     assert bench.arguments[MOVE[2]][0].left() <= 180 / 2
     assert bench.arguments[MOVE[6]] == (bench.call.settings, bench.call.deadline)
@@ -157,10 +157,10 @@ def test_the_watcher_takes_a_planned_move_for_a_start(bench: Bench, monkeypatch:
 
 def test_a_move_that_is_over_leaves_its_traces(bench: Bench, tmp_path: Any) -> None:
     """Starts that failed before count no more, and a later monitor has Pacemaker forget the old host's part."""
-    failed_starts.begin(EIP)
+    failed_starts.record_start(EIP)
     bench.call.environ["OCF_RESKEY_CRM_meta_migrate_source"] = "nat-a"
     migrate.migrate_from(bench.call, bench.tools)
-    assert failed_starts.begin(EIP) == 0
+    assert failed_starts.record_start(EIP) == 0
     assert (tmp_path / f"{EIP}.moved").read_text() == "nat-a"
 
 

@@ -25,7 +25,7 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
         return SimpleNamespace(returncode=0, stderr="Warning: that is no failure")
 
     monkeypatch.setattr(mirror, "run", run)
-    monkeypatch.setattr(mirror, "FAST_PATH", str(tmp_path / "fast"))
+    monkeypatch.setattr(mirror, "FAST_PATH_RULES_FILE", str(tmp_path / "fast"))
     monkeypatch.setattr(mirror, "ROUTE_CACHE_FLUSH", str(tmp_path / "flush"))
     return commands
 

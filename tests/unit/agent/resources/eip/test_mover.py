@@ -20,12 +20,12 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.api import ApiError
 from evernat.kernel import netconfig, netlink
-from evernat.kernel.netconfig import OwnLink, View
+from evernat.kernel.netconfig import PermanentLinkConfig, View
 from evernat.kernel.netlink import Address, Link, Route, Rule
 from evernat.pacemaker import commands, ocf
 from evernat.resources.eip import claim_tags, cleanup, mover
 from evernat.resources.eip.agent import AGENT
-from evernat.resources.eip.association import HERE, LOST, REREAD, TAKE, Association, next_step
+from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, REREAD, TAKE_OVER, Association, next_step
 from evernat.resources.eip.client import Client
 from evernat.resources.eip.mover import EipMover
 from evernat.util.deadline import Deadline
@@ -136,10 +136,10 @@ def bench(log: Recorder) -> Callable[..., Bench]:
 
 def test_only_the_association_that_was_read_is_ended() -> None:
     peers, another = Association(EIP, "one", PEER_ENI), Association(EIP, "two", PEER_ENI)
-    assert next_step(peers, True, None, 1) == HERE
-    assert next_step(peers, False, None, 1) == next_step(peers, False, "one", 3) == TAKE
-    assert next_step(Association(EIP), False, "one", 1) == TAKE
-    assert [next_step(another, False, "one", reads) for reads in (1, 2)] == [REREAD, LOST]
+    assert next_step(peers, True, None, 1) == ALREADY_HERE
+    assert next_step(peers, False, None, 1) == next_step(peers, False, "one", 3) == TAKE_OVER
+    assert next_step(Association(EIP), False, "one", 1) == TAKE_OVER
+    assert [next_step(another, False, "one", reads) for reads in (1, 2)] == [REREAD, LOST_RACE]
 
 
 @pytest.mark.parametrize(
@@ -574,7 +574,9 @@ def test_an_address_that_is_gone_is_named() -> None:
 # --- in the kernel: the link stays, and the address tells
 
 
-CONFIG = OwnLink("02:00:00:00:00:01", OWN_IP, ("10.0.1.0", 24), None, 100, 100, mark=70, nat_ip="198.51.100.1")
+CONFIG = PermanentLinkConfig(
+    "02:00:00:00:00:01", OWN_IP, ("10.0.1.0", 24), None, 100, 100, mark=70, nat_ip="198.51.100.1"
+)
 
 
 def view(*addresses: str, rules: tuple[Rule, ...] = (), snat: bool = True) -> View:
@@ -584,8 +586,8 @@ def view(*addresses: str, rules: tuple[Rule, ...] = (), snat: bool = True) -> Vi
 
 
 def test_the_address_alone_tells_who_serves() -> None:
-    assert netconfig.is_stopped(view(netconfig.OWN_ADDRESS), CONFIG)
-    assert not netconfig.is_stopped(view(netconfig.OWN_ADDRESS, OWN_IP), CONFIG)
+    assert netconfig.is_stopped(view(netconfig.PLACEHOLDER_ADDRESS), CONFIG)
+    assert not netconfig.is_stopped(view(netconfig.PLACEHOLDER_ADDRESS, OWN_IP), CONFIG)
 
 
 def test_what_leads_the_clients_packets_here_is_looked_at() -> None:
@@ -599,7 +601,7 @@ class KernelWithBoth:
     """A kernel in which the service's address is on the link that stays. Keeps what was taken away, in order."""
 
     def __init__(self) -> None:
-        self.held = [Address(3, netconfig.OWN_ADDRESS, 32), Address(3, OWN_IP, 32)]
+        self.held = [Address(3, netconfig.PLACEHOLDER_ADDRESS, 32), Address(3, OWN_IP, 32)]
         self.group = CONFIG.mark
         self.gone: list[Any] = []
 
@@ -654,13 +656,15 @@ def a_call(action: str, **environ: str) -> Any:
     return SimpleNamespace(action=action, environ=environ, settings=settings, deadline=Deadline(5), log=Recorder())
 
 
-@pytest.mark.parametrize(("code", "asked", "warned"), [(0, 2, False), (commands.NONE_THERE, 1, False), (1, 1, True)])
+@pytest.mark.parametrize(
+    ("code", "asked", "warned"), [(0, 2, False), (commands.NO_MATCH_EXIT_CODE, 1, False), (1, 1, True)]
+)
 def test_the_old_hosts_part_is_forgotten_once(
     tmp_path: Any, monkeypatch: pytest.MonkeyPatch, code: int, asked: int, warned: bool
 ) -> None:
     """If the old host has not stopped yet, it is not there to be forgotten."""
     begun: list[list[str]] = []
-    monkeypatch.setattr(cleanup, "FILE", f"{tmp_path}/{{}}")
+    monkeypatch.setattr(cleanup, "SOURCE_NODE_FILE", f"{tmp_path}/{{}}")
     monkeypatch.setattr(commands, "begin", begun.append)
     monkeypatch.setattr(commands, "end", lambda child, deadline: (code, ""))
     monitor = a_call("monitor", OCF_RESOURCE_INSTANCE="eip-nat-a")
@@ -668,7 +672,7 @@ def test_the_old_hosts_part_is_forgotten_once(
     cleanup.record_switchover(a_call("migrate_from", OCF_RESKEY_CRM_meta_migrate_source="nat-a"))
     cleanup.clear(monitor)
     assert begun == []
-    ended = time.time() - cleanup.STOPPED_SECONDS
+    ended = time.time() - cleanup.CLEANUP_DELAY_SECONDS
     os.utime(tmp_path / EIP, (ended, ended))
     cleanup.clear(monitor)
     cleanup.clear(monitor)

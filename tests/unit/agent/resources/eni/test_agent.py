@@ -29,7 +29,7 @@ from evernat.resources.eni import mover as eni_mover
 from evernat.state import failed_starts, moves
 from evernat.util import lock
 from evernat.util.deadline import Deadline
-from evernat.util.prefetch import HOLDS, Prefetch
+from evernat.util.prefetch import VALID_SECONDS, Prefetch
 from evernat.watcher.modes import eni
 from evernat.watcher.partition import eni_witness
 
@@ -266,9 +266,9 @@ class Bench:
 
 @pytest.fixture
 def bench(settings: Any, log: Recorder, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Callable[..., Bench]:
-    monkeypatch.setattr(lock, "FILE", str(tmp_path / "{}.lock"))
-    monkeypatch.setattr(data_path, "FILE", str(tmp_path / "{}.path"))
-    monkeypatch.setattr(failed_starts, "FILE", str(tmp_path / "{}.starts"))
+    monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(data_path, "STATE_FILE", str(tmp_path / "{}.path"))
+    monkeypatch.setattr(failed_starts, "COUNT_FILE", str(tmp_path / "{}.starts"))
 
     def make(holder: str | None = None, **changes: Any) -> Bench:
         made = Bench(but(settings, **changes), log, holder)
@@ -464,11 +464,11 @@ def test_connections_are_waited_for_half_of_the_time_at_most_and_each_wait_is_to
 def test_start_is_done_if_it_runs_already(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.host.link, made.host.configured = ENI, True
-    failed_starts.begin(ENI)  # one that was killed at its very end
+    failed_starts.record_start(ENI)  # one that was killed at its very end
     assert made.start() == ocf.OCF_SUCCESS
     assert made.ec2.calls == []
     assert made.host.steps == []
-    assert (made.forgotten, failed_starts.undo(ENI)) == (["fail-count-eni#start_0"], 0)
+    assert (made.forgotten, failed_starts.record_stop(ENI)) == (["fail-count-eni#start_0"], 0)
 
 
 def test_start_never_takes_it_from_a_holder_that_answers(bench: Callable[..., Bench]) -> None:
@@ -494,7 +494,7 @@ def test_an_instance_from_which_it_may_not_be_taken_is_named(
     shown = capsys.readouterr().err
     assert f"attached to {STRANGER}" in shown
     assert "DetachNetworkInterface was refused: UnauthorizedOperation" in shown
-    assert made.writes() == [f"attach {ME} 1"] + ["detach"] * (1 + len(mover.REFUSED_PAUSES))
+    assert made.writes() == [f"attach {ME} 1"] + ["detach"] * (1 + len(mover.RETRY_DELAY_SECONDS))
 
 
 @pytest.mark.parametrize("grace", [1, 5, 30])
@@ -619,7 +619,7 @@ def test_an_early_answer_of_long_ago_is_asked_for_again() -> None:
     clock, heard = VirtualClock(), [False, True]
     answer = Prefetch(lambda: heard.pop(0), clock.now)
     answer._thread.join()  # type: ignore[union-attr]
-    clock.sleep(HOLDS)
+    clock.sleep(VALID_SECONDS)
     assert answer()
 
 
@@ -807,7 +807,7 @@ def test_what_ec2_refuses_for_a_moment_is_asked_for_again(bench: Callable[..., B
     made.ec2.errors[action] = ["UnauthorizedOperation"] * times
     began = made.clock.now()
     assert made.start() == ocf.OCF_SUCCESS
-    assert 0.99 * sum(mover.REFUSED_PAUSES[:times]) < made.clock.now() - began < 2.0
+    assert 0.99 * sum(mover.RETRY_DELAY_SECONDS[:times]) < made.clock.now() - began < 2.0
     assert made.host.configured
 
 
@@ -909,7 +909,7 @@ def test_a_failure_that_repeats_for_ever_does_not_hammer_ec2(bench: Callable[...
 def test_the_pause_after_failures_leaves_a_short_start_its_time(bench: Callable[..., Bench]) -> None:
     made = bench()
     for _unused in range(10):
-        failed_starts.begin(ENI)
+        failed_starts.record_start(ENI)
     assert made.start(10.0) == ocf.OCF_SUCCESS
     assert dict(made.log.lines)["warning"]["pause"] == 4.0
 
@@ -921,7 +921,7 @@ def test_after_a_start_that_was_killed_it_stays_attached_where_nobody_else_could
     made = bench(ME)
     made.alone = alone
     made.host.link = ENI
-    failed_starts.begin(ENI)
+    failed_starts.record_start(ENI)
     assert made.stop() == ocf.OCF_SUCCESS
     assert made.host.steps == ["tear_down"]  # nobody was served, so nobody waited for the link to leave
     assert made.writes() == writes
@@ -930,7 +930,7 @@ def test_after_a_start_that_was_killed_it_stays_attached_where_nobody_else_could
 def test_a_stop_does_not_fail_where_nobody_tells_who_is_there(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.host.link = ENI
-    failed_starts.begin(ENI)
+    failed_starts.record_start(ENI)
 
     def fail(timeout: float) -> bool:
         raise ValueError("says the test")
@@ -1186,7 +1186,7 @@ def test_ec2_is_asked_about_a_holder_that_is_switched_off_too(
     connect = Mock(return_value=ec2)
     monkeypatch.setattr(session, "ec2_client", connect)
     monkeypatch.setattr(imds, "find_instance_id", lambda service, timeout: timeout > 0 and ME)
-    assert eni_witness.connect(made.settings, ENI)().who == eni_witness.OFF
+    assert eni_witness.connect(made.settings, ENI)().who == eni_witness.PEER_STOPPED
     asked = {"Action": "DescribeInstanceStatus", "InstanceId.1": PEER, "IncludeAllInstances": "true"}
     ec2.ask.assert_called_once_with(asked, ANY)
     connect.assert_called_once_with("eu-west-1", None, ANY, private_ip="10.0.1.100")

@@ -18,7 +18,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from _evernat_core import drift
 from _evernat_core.api import ApiError
-from _evernat_core.routes import Gone
+from _evernat_core.routes import DeletedTarget
 from evernat.aws import ec2
 from evernat.pacemaker import ocf
 from evernat.state import findings
@@ -35,7 +35,7 @@ TABLE = "rtb-0123456789abcdef0"
 WANTED = drift.Expected(ENI, "10.0.1.100", "eipalloc-0123456789abcdef0", ["sg-1", "sg-2"], [TABLE])
 
 
-def seen(**changes: Any) -> drift.Seen:
+def seen(**changes: Any) -> drift.Observed:
     """What EC2 shows of an ENI that is as it should be, but for the changes."""
     sound = {
         "source_dest_check": False,
@@ -46,7 +46,7 @@ def seen(**changes: Any) -> drift.Seen:
         "groups": ["sg-2", "sg-1"],
         "routes": {TABLE: ENI},
     }
-    return drift.Seen(**{**sound, **changes})
+    return drift.Observed(**{**sound, **changes})
 
 
 def kinds(**changes: Any) -> list[str]:
@@ -72,7 +72,7 @@ def test_what_is_not_expected_is_not_looked_at() -> None:
         ({"groups": []}, "security_groups", "none"),
         ({"routes": {TABLE: "nat-1"}}, "route", "leads to nat-1"),
         ({"routes": {TABLE: ""}}, "route", "is missing"),
-        ({"routes": {TABLE: Gone("nat-1")}}, "route", "leads to nat-1, which is gone"),
+        ({"routes": {TABLE: DeletedTarget("nat-1")}}, "route", "leads to nat-1, which is gone"),
         ({"routes": {}}, "route", "is gone"),
         ({"instance_id": ""}, "attachment", "attached to nobody"),
         ({"instance_id": OTHER}, "attachment", f"attached to {OTHER}"),
@@ -102,7 +102,7 @@ def test_clients_that_are_led_to_the_internet_gateway_are_cut_off() -> None:
 
 
 def test_the_own_interface_may_be_called_gone_while_it_moves() -> None:
-    assert kinds(routes={TABLE: Gone(ENI)}) == []
+    assert kinds(routes={TABLE: DeletedTarget(ENI)}) == []
 
 
 def test_what_cuts_the_clients_off_is_told_first() -> None:
@@ -113,7 +113,11 @@ def test_what_cuts_the_clients_off_is_told_first() -> None:
 
 
 def test_what_an_earlier_release_wrote_is_still_understood() -> None:
-    for text in (drift.CHECK_IS_ON, f"{drift.NO_ELASTIC_IP}, and should have one", "0.0.0.0/0 of rtb-1 is missing"):
+    for text in (
+        drift.SOURCE_DEST_CHECK_MESSAGE,
+        f"{drift.NO_ELASTIC_IP_MESSAGE}, and should have one",
+        "0.0.0.0/0 of rtb-1 is missing",
+    ):
         assert drift.cuts_off(text)
 
 
@@ -134,7 +138,7 @@ def test_nothing_is_put_right_unless_it_is_allowed() -> None:
 def test_the_calls_that_put_things_right() -> None:
     modify = {"Action": "ModifyNetworkInterfaceAttribute", "NetworkInterfaceId": ENI}
     route = {"RouteTableId": TABLE, "DestinationCidrBlock": "0.0.0.0/0", "NetworkInterfaceId": ENI}
-    everything = list(drift.REPAIRABLE)
+    everything = list(drift.REPAIRABLE_KINDS)
     assert calls(everything, source_dest_check=True) == [{**modify, "SourceDestCheck.Value": "false"}]
     attachment = {"Attachment.AttachmentId": "eni-attach-1", "Attachment.DeleteOnTermination": "false"}
     assert calls(everything, delete_on_termination=True) == [{**modify, **attachment}]
@@ -155,7 +159,7 @@ def test_the_calls_that_put_things_right() -> None:
     [{"elastic_ip": "eipalloc-9"}, {"groups": []}, {"routes": {}}, {"instance_id": OTHER}, {"instance_id": ""}],
 )
 def test_what_somebody_else_decided_is_never_overwritten(changes: dict[str, Any]) -> None:
-    assert calls(list(drift.REPAIRABLE), **changes) == []
+    assert calls(list(drift.REPAIRABLE_KINDS), **changes) == []
 
 
 INTERFACE = f"""<R xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"><networkInterfaceSet><item>
@@ -227,7 +231,7 @@ def test_a_look_is_five_filtered_calls() -> None:
 @pytest.mark.parametrize("action", ["DescribeNetworkInterfaces", "DescribeRouteTables"])
 def test_an_api_error_is_no_finding(action: str) -> None:
     client = FakeEc2(**{action: ApiError("RequestLimitExceeded", "slow down")})
-    outcome = account_of(client, *drift.REPAIRABLE).scan()
+    outcome = account_of(client, *drift.REPAIRABLE_KINDS).scan()
     assert outcome.found is None
     assert "RequestLimitExceeded" in outcome.trouble
     assert set(client.actions()) <= {"DescribeNetworkInterfaces", "DescribeRouteTables"}
@@ -269,7 +273,7 @@ def test_after_a_repair_it_looks_again() -> None:
     reads = [f"Describe{each}" for each in SHOWN]
     assert client.actions() == [*reads, "ModifyNetworkInterfaceAttribute", *reads]
     assert [finding.kind for finding in outcome.found or []] == ["source_dest_check"]  # as EC2 still shows it
-    assert outcome.repaired == [f"cut-off: {drift.CHECK_IS_ON}"]
+    assert outcome.repaired == [f"cut-off: {drift.SOURCE_DEST_CHECK_MESSAGE}"]
     shown = iter([on, INTERFACE])
 
     def ask(parameters: dict[str, str], timeout: float) -> Any:
@@ -296,7 +300,7 @@ def test_the_rehearsal_tries_each_repair_that_is_allowed() -> None:
     client = FakeEc2()
     client.dry_run = Mock()
     account_of(client).dry_run()
-    account_of(client, *drift.REPAIRABLE).dry_run()
+    account_of(client, *drift.REPAIRABLE_KINDS).dry_run()
     assert client.actions() == ["DescribeNetworkInterfaces", "DescribeRouteTables"] * 2, "nothing is changed"
     assert [each.args[0]["Action"] for each in client.dry_run.call_args_list] == [
         "ModifyNetworkInterfaceAttribute",
@@ -337,7 +341,7 @@ def test_a_default_route_that_leads_elsewhere_is_named() -> None:
 def test_a_repair_that_is_refused_keeps_no_other_one_back() -> None:
     wrong = INTERFACE.replace(">false<", ">true<").replace(WANTED.elastic_ip, "")
     client = FakeEc2(DescribeNetworkInterfaces=wrong, ModifyNetworkInterfaceAttribute=ApiError("UnauthorizedOperation"))
-    outcome = account_of(client, *drift.REPAIRABLE).scan()
+    outcome = account_of(client, *drift.REPAIRABLE_KINDS).scan()
     changes = [action for action in client.actions() if not action.startswith("Describe")]
     assert (changes, len(outcome.repaired)) == (["ModifyNetworkInterfaceAttribute"] * 2 + ["AssociateAddress"], 1)
 
@@ -386,7 +390,7 @@ def test_all_calls_of_a_look_share_its_time(way: str) -> None:
     connected = client, lambda timeout: given.append(timeout) or HERE
     made = DriftScanner(
         WANTED,
-        drift.REPAIRABLE,
+        drift.REPAIRABLE_KINDS,
         lambda: connected,
         lambda *told: given.append(told[2]),
         now=lambda: 1000.0 + len(given),
@@ -406,7 +410,7 @@ class Looks:
     """A check whose looks end at once, on a clock of the test's."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, folder: Path, log: Recorder) -> None:
-        monkeypatch.setattr(findings, "FILE", f"{folder}/{{}}.{{}}")
+        monkeypatch.setattr(findings, "FINDINGS_FILE", f"{folder}/{{}}.{{}}")
         self.outcome = Outcome([])
         self.now = 1000.0
         self.looks = self.rehearsals = 0
@@ -442,7 +446,7 @@ class Looks:
         return findings.read(ENI)
 
     def trouble(self) -> list[str]:
-        return findings.read(ENI, findings.TROUBLE)
+        return findings.read(ENI, findings.EC2_ERROR)
 
 
 @pytest.fixture
@@ -509,10 +513,10 @@ def test_rights_that_are_lacking_are_a_note_and_no_finding(looks: Looks, log: Re
     looks.outcome = Outcome([], lacking="this instance's IAM role may not call ec2:DescribeNetworkAcls")
     looks.run(600)
     assert looks.told() == looks.trouble() == []
-    assert findings.read(ENI, checks_drift.RIGHTS) == [looks.outcome.lacking]
+    assert findings.read(ENI, checks_drift.PERMISSIONS_KIND) == [looks.outcome.lacking]
     assert len(log.lines) == 1
     looks.check.close()
-    assert findings.read(ENI, checks_drift.RIGHTS) == []
+    assert findings.read(ENI, checks_drift.PERMISSIONS_KIND) == []
 
 
 def test_a_takeover_that_ec2_did_not_answer_for_is_rehearsed_again_soon(looks: Looks) -> None:
@@ -623,7 +627,7 @@ def test_what_an_earlier_daemon_left_is_removed(looks: Looks) -> None:
 
 
 def test_a_look_that_hangs_holds_up_no_round(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> None:
-    monkeypatch.setattr(findings, "FILE", f"{tmp_path}/{{}}.{{}}")
+    monkeypatch.setattr(findings, "FINDINGS_FILE", f"{tmp_path}/{{}}.{{}}")
     begun: list[float] = []
 
     def hang() -> Outcome:
@@ -652,7 +656,7 @@ def test_a_fault_of_ours_ends_no_watcher(looks: Looks, log: Recorder) -> None:
 def test_the_file_is_for_root_alone_and_a_full_disk_is_said_once(looks: Looks, log: Recorder) -> None:
     looks.outcome = found("the check is on")
     looks.run(FIRST)
-    path = findings.FILE.format(ENI, findings.DRIFT)
+    path = findings.FINDINGS_FILE.format(ENI, findings.DRIFT)
     assert stat.S_IMODE(os.stat(path).st_mode) == 0o600
     findings_write, findings.write = findings.write, no_space
     try:
@@ -674,7 +678,7 @@ def no_space(*arguments: Any) -> None:
 def test_a_wrong_clock_is_a_note_of_its_own_and_no_trouble(looks: Looks) -> None:
     looks.outcome = Outcome([], clock="10 min behind")
     looks.run(SERVING)
-    assert (findings.read(ENI, findings.CLOCK), looks.trouble(), looks.check.has_trouble()) == (
+    assert (findings.read(ENI, findings.CLOCK_SKEW), looks.trouble(), looks.check.has_trouble()) == (
         ["10 min behind"],
         [],
         False,

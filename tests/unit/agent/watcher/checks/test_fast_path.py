@@ -13,16 +13,16 @@ import pytest
 from evernat.kernel.netlink import EGRESS, INGRESS
 from evernat.watcher.checks import fast_path
 from evernat.watcher.checks.fast_path import (
-    AGAIN,
     BROKEN,
-    INTERVAL,
+    INTERVAL_SECONDS,
     OFF,
     ON,
-    QUIET_SECONDS,
+    RECHECK_ARGUMENT,
     REPAIR_SECONDS,
+    RETEST_SECONDS,
     RULES_SECONDS,
     WINDOW_SAMPLES,
-    Choice,
+    Election,
     FastPath,
     Sample,
     StallDetector,
@@ -44,7 +44,7 @@ class Traffic:
             self.came, self.left, self.slow = self.came + came, self.left + left, self.slow + slow
             self.looks += 1
             look = Sample(self.came, self.came * PACKET, self.left * PACKET, self.slow, [self.came, self.slow])
-            wanted = self.evaluate.take(look, self.looks * INTERVAL)
+            wanted = self.evaluate.take(look, self.looks * INTERVAL_SECONDS)
         return wanted
 
 
@@ -91,7 +91,7 @@ def test_it_stays_off_until_something_comes(traffic: Traffic) -> None:
 def test_it_comes_back_if_it_was_not_to_blame_and_is_left_alone_for_a_while(traffic: Traffic) -> None:
     assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
     assert traffic.look(100, 0, WINDOW_SAMPLES + 1) == ON
-    quiet = int(QUIET_SECONDS / INTERVAL)
+    quiet = int(RETEST_SECONDS / INTERVAL_SECONDS)
     assert {traffic.look(100, 0) for _unused in range(quiet - 1)} == {""}
     assert traffic.look(100, 0) == OFF
 
@@ -101,10 +101,10 @@ class World:
 
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.counters, self.given_up = folder / "dev", folder / "given-up"
-        monkeypatch.setattr(fast_path, "FAST_PATH", str(folder / "rules"))
-        monkeypatch.setattr(fast_path, "COUNTERS", str(self.counters))
-        monkeypatch.setattr(fast_path, "GIVEN_UP", str(self.given_up))
-        monkeypatch.setattr(fast_path, "CHOSEN", str(folder / "chosen"))
+        monkeypatch.setattr(fast_path, "FAST_PATH_RULES_FILE", str(folder / "rules"))
+        monkeypatch.setattr(fast_path, "COUNTERS_FILE", str(self.counters))
+        monkeypatch.setattr(fast_path, "DISABLED_FILE", str(self.given_up))
+        monkeypatch.setattr(fast_path, "ELECTION_LOCK_FILE", str(folder / "chosen"))
         monkeypatch.setattr(fast_path.netlink, "counters", self.count)
         self.rules = 1
         monkeypatch.setattr(fast_path.netlink, "ruleset_generation", lambda: self.rules)
@@ -127,7 +127,7 @@ class World:
         return {"slow": 0, **self.own}
 
     def look(self, came: int, left: int, here: bool = True) -> None:
-        self.came, self.left, self.time = self.came + came, self.left + left, self.time + INTERVAL
+        self.came, self.left, self.time = self.came + came, self.left + left, self.time + INTERVAL_SECONDS
         numbers = f"{self.came * PACKET} {self.came} 0 0 0 0 0 0 {self.left * PACKET} {self.left} 0"
         self.counters.write_text(f"Inter-|   Receive\n face |bytes\n  ens5: 1 1\n  ens6: {numbers}\n")
         self.part.tick(here)
@@ -181,27 +181,27 @@ def test_the_router_is_asked_again_when_rules_have_changed(world: World) -> None
     assert world.told == [""]
     for _unused in range(2):
         world.rules += 1
-        for _again in range(int(RULES_SECONDS / INTERVAL) + 1):
+        for _again in range(int(RULES_SECONDS / INTERVAL_SECONDS) + 1):
             world.look(1, 1)
-    assert world.told == ["", AGAIN, AGAIN]
+    assert world.told == ["", RECHECK_ARGUMENT, RECHECK_ARGUMENT]
 
 
 def test_rules_that_change_just_after_the_link_has_come_are_noticed(world: World) -> None:
-    for _unused in range(int(RULES_SECONDS / INTERVAL) + 2):
+    for _unused in range(int(RULES_SECONDS / INTERVAL_SECONDS) + 2):
         world.look(1, 1)
         world.rules = 2
-    assert world.told == ["", AGAIN]
+    assert world.told == ["", RECHECK_ARGUMENT]
 
 
 def test_rules_that_change_all_the_time_are_no_burden(world: World) -> None:
-    for _unused in range(int(3 * RULES_SECONDS / INTERVAL)):
+    for _unused in range(int(3 * RULES_SECONDS / INTERVAL_SECONDS)):
         world.rules += 1
         world.look(1, 1)
-    assert world.told == ["", AGAIN, AGAIN]
+    assert world.told == ["", RECHECK_ARGUMENT, RECHECK_ARGUMENT]
 
 
 def test_nothing_is_done_where_nobody_wants_it(world: World) -> None:
-    Path(fast_path.FAST_PATH).unlink()
+    Path(fast_path.FAST_PATH_RULES_FILE).unlink()
     for _unused in range(2 * WINDOW_SAMPLES):
         world.look(100, 0)
     assert world.told == []
@@ -234,7 +234,7 @@ def test_lost_filters_are_made_again_at_once_and_not_for_ever(shared_link: World
     shared_link.seen[place] = None
     shared_link.look(1, 1)
     assert shared_link.told == ["", ""]
-    for _unused in range(int(REPAIR_SECONDS / INTERVAL) - 1):
+    for _unused in range(int(REPAIR_SECONDS / INTERVAL_SECONDS) - 1):
         shared_link.look(1, 1)
     assert shared_link.told == ["", ""]
     shared_link.look(1, 1)
@@ -247,7 +247,7 @@ def test_of_several_watchers_one_looks_after_it_whoever_serves(world: World) -> 
     for here in (False, True, True, False):
         world.look(100, 100, here)
     assert world.told == ["", ""]
-    assert Choice().is_mine()
+    assert Election().is_mine()
 
 
 @pytest.mark.parametrize("counted", [[0, 100], [400, 0], [150, 100]])
@@ -271,16 +271,16 @@ def test_strangers_packets_of_long_ago_hide_nothing(traffic: Traffic) -> None:
 def test_it_is_looked_at_once_in_an_interval(world: World) -> None:
     world.look(0, 0)
     for _unused in range(2 * WINDOW_SAMPLES):
-        world.time -= INTERVAL
+        world.time -= INTERVAL_SECONDS
         world.look(100, 0)
     assert world.told == [""]
 
 
 def test_one_that_is_switched_on_again_is_told_its_link(world: World) -> None:
     world.look(1, 1)
-    Path(fast_path.FAST_PATH).unlink()
+    Path(fast_path.FAST_PATH_RULES_FILE).unlink()
     world.look(1, 1)
-    Path(fast_path.FAST_PATH).touch()
+    Path(fast_path.FAST_PATH_RULES_FILE).touch()
     world.look(1, 1)
     assert world.told == ["", ""]
 
@@ -293,11 +293,11 @@ def test_a_standby_does_nothing(world: World) -> None:
 
 
 def test_a_second_watcher_is_not_chosen(world: World) -> None:
-    assert Choice().is_mine()
+    assert Election().is_mine()
     child = os.fork()
     if not child:
         try:
-            os._exit(Choice().is_mine())
+            os._exit(Election().is_mine())
         finally:
             os._exit(2)
     assert os.waitpid(child, 0)[1] == 0
@@ -331,7 +331,7 @@ def test_a_filter_that_was_made_anew_is_noticed(shared_link: World, place: int) 
 @pytest.mark.parametrize("error", [OSError, ValueError])
 def test_rules_that_cannot_be_read_have_not_changed(monkeypatch: pytest.MonkeyPatch, error: type[Exception]) -> None:
     monkeypatch.setattr(fast_path.netlink, "ruleset_generation", Mock(side_effect=[1, error, 2]))
-    rules = fast_path.Rules()
+    rules = fast_path.RulesetMonitor()
     assert [rules.have_changed(number * RULES_SECONDS) for number in range(3)] == [False, False, True]
 
 

@@ -18,19 +18,19 @@ from recorded import CIB, seen
 from evernat.cli import trace
 from evernat.health import metrics, troubles
 from evernat.kernel import foreign_rules, netconfig, syn_probe
-from evernat.kernel.syn_probe import KEPT_BACK, PASSED, STAYED, UNANSWERED, UNTRANSLATED, Segment
+from evernat.kernel.syn_probe import NOT_FORWARDED, PASSED, REPLY_DROPPED, UNANSWERED, UNTRANSLATED, Segment
 from evernat.pacemaker import ocf
 from evernat.pacemaker.names import Service
 from evernat.state import findings
 from evernat.watcher.checks import forwarding
-from evernat.watcher.checks.forwarding import Silence
+from evernat.watcher.checks.forwarding import SilenceDetector
 
 CLIENT, SERVER, OURS = "10.0.2.1", "192.0.2.10", "10.0.1.100"
 
 
 def times(*readings: tuple[int, int] | None, every: float = 10.0) -> list[float]:
     """When it is time to ask why, of readings (asked, answered)."""
-    silence, found = Silence(), []
+    silence, found = SilenceDetector(), []
     for number, reading in enumerate(readings):
         counters = "" if reading is None else "asked={} left=0 answered={}\n".format(*reading)
         if silence.take(counters, number * every):
@@ -64,7 +64,7 @@ class World:
     """The watcher's part with a data path and a trace of the test's; its calls are over at once."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, folder: Path, log: Recorder) -> None:
-        monkeypatch.setattr(findings, "FILE", str(folder / "{}.{}"))
+        monkeypatch.setattr(findings, "FINDINGS_FILE", str(folder / "{}.{}"))
         self.asked = self.answered = self.traces = 0
         self.works, self.obstacle, self.now = True, list[str](), 1000.0
         self.watcher = forwarding.Forwarding("eni-1", self._count, self._trace, log, lambda: self.now)
@@ -170,11 +170,11 @@ RETURNS = Segment(SERVER, CLIENT, syn_probe.SYN | syn_probe.ACK, True)
 @pytest.mark.parametrize(
     ("shown", "stage"),
     [
-        ([], STAYED),
-        ([ARRIVES, ARRIVES], STAYED),
+        ([], NOT_FORWARDED),
+        ([ARRIVES, ARRIVES], NOT_FORWARDED),
         ([ARRIVES, Segment(CLIENT, SERVER, syn_probe.SYN, True)], UNTRANSLATED),
         ([ARRIVES, LEAVES, ARRIVES, LEAVES], UNANSWERED),
-        ([ARRIVES, LEAVES, ANSWER], KEPT_BACK),
+        ([ARRIVES, LEAVES, ANSWER], REPLY_DROPPED),
         ([ARRIVES, LEAVES, ANSWER, RETURNS], PASSED),
         ([ARRIVES, LEAVES, Segment(SERVER, CLIENT, syn_probe.RST | syn_probe.ACK, True)], PASSED),
     ],
@@ -200,8 +200,8 @@ def test_chains_of_others_that_may_drop_are_named() -> None:
         chain("inet docker", "nat", foreign_rules.POSTROUTING),
         chain("inet other", "input", foreign_rules.INPUT, True),
     ]
-    assert foreign_rules.of_others([*ours, *ufw, *harmless], trace.HOOKS) == ["ip filter FORWARD"]
-    assert foreign_rules.of_others([*ours, *harmless], (foreign_rules.INPUT,)) == ["inet other input"]
+    assert foreign_rules.foreign_drop_chains([*ours, *ufw, *harmless], trace.NETFILTER_HOOKS) == ["ip filter FORWARD"]
+    assert foreign_rules.foreign_drop_chains([*ours, *harmless], (foreign_rules.INPUT,)) == ["inet other input"]
 
 
 def test_the_pairs_own_chains_in_iptables_tables_are_no_others() -> None:
@@ -213,7 +213,9 @@ def test_the_pairs_own_chains_in_iptables_tables_are_no_others() -> None:
         chain("ip filter", "evernat-input", None, True),
         chain("ip raw", "PREROUTING", foreign_rules.PREROUTING, True, "evernat-prerouting"),
     ]
-    assert foreign_rules.of_others(iptables, (*trace.HOOKS, foreign_rules.INPUT)) == ["ip raw PREROUTING"]
+    assert foreign_rules.foreign_drop_chains(iptables, (*trace.NETFILTER_HOOKS, foreign_rules.INPUT)) == [
+        "ip raw PREROUTING"
+    ]
 
 
 @pytest.fixture
@@ -239,11 +241,19 @@ def traced(monkeypatch: pytest.MonkeyPatch, settings: Any) -> Any:
 @pytest.mark.parametrize(
     ("stage", "found", "words"),
     [
-        (STAYED, {"chains": ["inet filter forward"]}, "do not leave this node: the chain 'inet filter forward' drops"),
-        (KEPT_BACK, {"chains": ["ip raw PREROUTING"]}, "get no replies: the chain 'ip raw PREROUTING' drops"),
-        (STAYED, {"link": "", "rules": ["7: from all lookup 52"]}, "the routing rule '7: from all lookup 52' diverts"),
-        (STAYED, {"faults": ["net.ipv4.ip_forward is 0"]}, "net.ipv4.ip_forward is 0"),
-        (STAYED, {}, "this node drops them"),
+        (
+            NOT_FORWARDED,
+            {"chains": ["inet filter forward"]},
+            "do not leave this node: the chain 'inet filter forward' drops",
+        ),
+        (REPLY_DROPPED, {"chains": ["ip raw PREROUTING"]}, "get no replies: the chain 'ip raw PREROUTING' drops"),
+        (
+            NOT_FORWARDED,
+            {"link": "", "rules": ["7: from all lookup 52"]},
+            "the routing rule '7: from all lookup 52' diverts",
+        ),
+        (NOT_FORWARDED, {"faults": ["net.ipv4.ip_forward is 0"]}, "net.ipv4.ip_forward is 0"),
+        (NOT_FORWARDED, {}, "this node drops them"),
         (UNTRANSLATED, {}, "without source NAT"),
         (UNANSWERED, {}, "get no replies (server: ec2.eu-west-1.amazonaws.com)"),
         (UNANSWERED, {"addresses": ["10.0.1.9"]}, "get no replies (server: checkip.amazonaws.com)"),
@@ -293,7 +303,7 @@ def test_the_active_host_tells_it_with_its_remedy() -> None:
 def test_the_standby_tells_it_by_what_the_monitor_said(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(findings, "FILE", str(tmp_path / "{}.{}"))
+    monkeypatch.setattr(findings, "FINDINGS_FILE", str(tmp_path / "{}.{}"))
     findings.write("eni-1", ["the security groups are wrong" * 9])
     findings.write("eni-1", FOUND, findings.NOT_FORWARDING)
     assert ocf.degraded(findings.worst_first("eni-1")) == ocf.OCF_DEGRADED
@@ -325,12 +335,12 @@ def test_one_connection_that_passes_does_not_speak_for_all(
 
 
 def test_a_cut_in_aws_is_told_after_a_connection_that_passed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(findings, "FILE", str(tmp_path / "{}.{}"))
+    monkeypatch.setattr(findings, "FINDINGS_FILE", str(tmp_path / "{}.{}"))
     settings = seen().settings
     assert settings
-    assert trace._known(settings) is None
+    assert trace._drift_blocker(settings) is None
     findings.write(settings.service_id, ["DeleteOnTermination is on", "cut-off: the interface has no Elastic IP"])
-    obstacle = trace._known(settings)
+    obstacle = trace._drift_blocker(settings)
     assert obstacle
     assert obstacle.text == "the interface has no Elastic IP"
     assert "evernat.aws.site" in obstacle.remedy
@@ -411,7 +421,7 @@ def test_clients_that_always_got_few_answers_are_no_reason_for_a_trace(world: Wo
 def test_the_counters_are_read_once_in_an_interval(world: World) -> None:
     count = world.watcher._count = Mock(return_value="")
     world.run(61)
-    assert count.call_count == 60 / forwarding.INTERVAL
+    assert count.call_count == 60 / forwarding.INTERVAL_SECONDS
 
 
 def test_a_silence_that_was_harmless_begins_anew(world: World) -> None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from _evernat_core import drift
 from evernat.watcher.checks.subnet_baseline import EXPIRY_SECONDS, SubnetBaseline
 
 NOWHERE = {"RouteTableId": "rtb-closed", "Routes": []}
@@ -25,6 +26,7 @@ def test_a_subnet_that_was_led_away_is_told_for_a_day() -> None:
         "subnet-1, whose clients used the cluster, is now associated with rtb-closed, which has no route for 0.0.0.0/0"
     )
     assert found(before, NOWHERE, EXPIRY_SECONDS) == [(text, True)]
+    assert drift.needs_manual_fix(text)
     assert found(before, NOWHERE, EXPIRY_SECONDS + 2) == []
 
 

@@ -21,7 +21,7 @@ DOCS = Path(__file__).resolve().parents[5] / "docs"
 
 
 def link(packets: int, **throttled_packets: int) -> dict[str, int]:
-    return {**dict.fromkeys(ena_counters.REASONS, 0), **throttled_packets, "packets": packets}
+    return {**dict.fromkeys(ena_counters.ALLOWANCES, 0), **throttled_packets, "packets": packets}
 
 
 def test_the_drivers_counters_are_found_by_their_names() -> None:
@@ -45,13 +45,13 @@ def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) 
     for _unused in range(5):
         throttling.poll_counters()
         throttling.poll_counters()  # another service's watcher
-        clock[0] += state_throttling.INTERVAL - 0.01  # a thread may begin late, and the next one in time
+        clock[0] += state_throttling.INTERVAL_SECONDS - 0.01  # a thread may begin late, and the next one in time
         packets[0] += 100
     state = state_throttling.load()
     assert state is not None
     assert (state.totals["bw_out"], state.recent_limits(clock[0])) == (400, ["bw_out"])
     assert read.call_count == 5
-    Path(state_throttling.FILE).write_text('{"at": 1}')
+    Path(state_throttling.STATE_FILE).write_text('{"at": 1}')
     assert state_throttling.load() is None
 
 
@@ -59,7 +59,7 @@ def test_it_is_remembered_for_the_next_program(monkeypatch: pytest.MonkeyPatch) 
 def test_a_reading_that_brings_nothing_leaves_nothing(monkeypatch: pytest.MonkeyPatch, reading: object) -> None:
     monkeypatch.setattr(ena_counters, "read", Mock(side_effect=[reading]))
     throttling.poll_counters()
-    assert not Path(state_throttling.FILE).exists()
+    assert not Path(state_throttling.STATE_FILE).exists()
 
 
 def test_the_watcher_reads_beside_its_loop() -> None:
@@ -89,4 +89,4 @@ def test_the_trouble_names_the_limit_and_the_next_type() -> None:
 
 def test_the_types_are_those_of_the_manual() -> None:
     table = (DOCS / "planning.md").read_text().partition("## Instance sizing")[2].partition("\n- ")[0]
-    assert tuple(re.findall(r"Gbit/s \| `([\w.]+)`", table)) == troubles.TYPES
+    assert tuple(re.findall(r"Gbit/s \| `([\w.]+)`", table)) == troubles.X86_INSTANCE_TYPES

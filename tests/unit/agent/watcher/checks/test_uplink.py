@@ -26,9 +26,9 @@ from evernat.watcher.tcp_probe import TcpProbe
 HOLDDOWN = 600.0
 
 
-def health(here: bool, rounds: str, now: float = 0.0) -> uplink.Health:
+def health(here: bool, rounds: str, now: float = 0.0) -> uplink.UplinkState:
     """A host after some rounds: "+" was answered, "-" was not."""
-    made = uplink.Health(HOLDDOWN)
+    made = uplink.UplinkState(HOLDDOWN)
     made.place(here, now)
     for answered in rounds:
         made.count(answered == "+")
@@ -126,10 +126,10 @@ class Pair:
         self.ring_is_cut = ring_is_cut
         self.holder = "a"
         self.moves = 0
-        self.healths = {host: uplink.Health(HOLDDOWN) for host in "ab"}
+        self.healths = {host: uplink.UplinkState(HOLDDOWN) for host in "ab"}
         self.told: dict[str, list[tuple[float, int]]] = {host: [] for host in "ab"}
         phase = random.Random(seed)
-        self.due = {host: phase.uniform(0, uplink.INTERVAL) for host in "ab"}
+        self.due = {host: phase.uniform(0, uplink.INTERVAL_SECONDS) for host in "ab"}
 
     def run(self, seconds: float) -> None:
         step = 0.25
@@ -142,7 +142,7 @@ class Pair:
         health.place(here, now)
         if now < self.due[host]:
             return
-        self.due[host] = now + uplink.INTERVAL
+        self.due[host] = now + uplink.INTERVAL_SECONDS
         asks = health.may_give_up(now)
         answered = self.answers(host, here, now)
         health.count(answered)
@@ -229,7 +229,7 @@ class Rounds:
         self.trouble: Exception | None = None
         self.asked_other = 0
         self.attribute = FakeAttribute()
-        self.path = uplink.UplinkCheck(uplink.Health(holddown), self._ask, self.attribute, log, lambda: self.now)  # type: ignore[arg-type]
+        self.path = uplink.UplinkCheck(uplink.UplinkState(holddown), self._ask, self.attribute, log, lambda: self.now)  # type: ignore[arg-type]
 
     def _ask(self, here: bool, ask_other: bool) -> uplink.Round:
         self.asked_other += ask_other
@@ -243,7 +243,7 @@ class Rounds:
             self.path.tick(here)
             if self.path._background.thread is not None:
                 self.path._background.thread.join()
-            self.now += uplink.INTERVAL
+            self.now += uplink.INTERVAL_SECONDS
         return self.path.tick(here)
 
 
@@ -294,7 +294,9 @@ def test_targets_that_never_answer_are_told_once_and_move_nothing(log: Recorder,
     assert not rounds.run(50, here)
     assert rounds.attribute.settled == uplink.UNKNOWN
     assert rounds.asked_other == 0
-    assert [(level, fields["reason"]) for level, fields in log.lines] == [("warning", uplink.NEVER_REACHED[here])]
+    assert [(level, fields["reason"]) for level, fields in log.lines] == [
+        ("warning", uplink.NEVER_REACHED_WARNINGS[here])
+    ]
 
 
 def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
@@ -303,8 +305,8 @@ def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
     rounds.run(20, here=True)
     rounds.run(20, here=False)
     assert [fields["reason"] for _unused, fields in log.lines] == [
-        uplink.NEVER_REACHED[True],
-        uplink.NEVER_REACHED[False],
+        uplink.NEVER_REACHED_WARNINGS[True],
+        uplink.NEVER_REACHED_WARNINGS[False],
     ]
 
 
@@ -332,7 +334,7 @@ def test_rounds_that_hang_hold_up_nobody(log: Recorder) -> None:
         time.sleep(30)
         return uplink.Round(here, True, False)
 
-    made = uplink.UplinkCheck(uplink.Health(0), hang, FakeAttribute(), log)  # type: ignore[arg-type]
+    made = uplink.UplinkCheck(uplink.UplinkState(0), hang, FakeAttribute(), log)  # type: ignore[arg-type]
     began = time.monotonic()
     for _unused in range(20):
         assert not made.tick(True)
@@ -402,7 +404,7 @@ def test_a_target_that_has_moved_is_not_lost(monkeypatch: pytest.MonkeyPatch) ->
         rounds = []
         for _unused in range(uplink.LOST_ROUNDS):
             rounds.append(round_of())
-            now[0] += uplink.INTERVAL
+            now[0] += uplink.INTERVAL_SECONDS
         assert rounds == [False, True, True, True, True]
         assert len(resolved) == 2
 
@@ -461,7 +463,7 @@ def test_the_heartbeat_carries_all_three_attributes(tmp_path: Any) -> None:
 
 
 def test_what_was_known_of_the_other_path_is_forgotten_when_the_interface_comes() -> None:
-    made = uplink.Health(0.0)
+    made = uplink.UplinkState(0.0)
     made.place(False, 0.0)
     for answered in [True] + [False] * 9:
         made.count(answered)
@@ -476,12 +478,12 @@ def test_what_was_known_of_the_other_path_is_forgotten_when_the_interface_comes(
 
 def test_the_targets_are_asked_once_in_an_interval_and_the_attribute_is_looked_after_each_time(log: Recorder) -> None:
     ask, attribute, now = Mock(return_value=uplink.Round(True, True)), Mock(), [0.0]
-    path = uplink.UplinkCheck(uplink.Health(0.0), ask, attribute, log, lambda: now[0])
+    path = uplink.UplinkCheck(uplink.UplinkState(0.0), ask, attribute, log, lambda: now[0])
     for now[0] in range(100, 110):
         path.tick(True)
         if path._background.thread is not None:
             path._background.thread.join()
-    assert (ask.call_count, attribute.tick.call_count) == (10 / uplink.INTERVAL, 10)
+    assert (ask.call_count, attribute.tick.call_count) == (10 / uplink.INTERVAL_SECONDS, 10)
 
 
 @pytest.mark.parametrize(("value", "is_good"), [(0, False), (1, True)])

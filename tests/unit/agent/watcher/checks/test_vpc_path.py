@@ -343,7 +343,7 @@ def test_an_ec2_that_throttles_is_no_finding() -> None:
 def test_who_has_to_put_it_right() -> None:
     for name, (answers, _words) in CUTS.items():
         is_sites = "group" in name or "may leave" in name or "clients' route" in name
-        assert {drift.is_yours(reason) for reason in told(**answers)} == {not is_sites}, name
+        assert {drift.needs_manual_fix(reason) for reason in told(**answers)} == {not is_sites}, name
 
 
 # --- the clients' subnets, beside what they were ---------------------------------------------------------------------

@@ -541,7 +541,7 @@ def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log
 
 
 def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    for name in ("MARK", "STATE"):
+    for name in ("START_TIME_FILE", "REPLICA_COMPLETE_FILE"):
         monkeypatch.setattr(markers, name, str(tmp_path / name))
     asked: list[str] = []
 
@@ -565,7 +565,7 @@ def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.Mon
 
     follower.observe(here=False, answers=True)
     assert seconds(10) == 0
-    markers.mark(time[0], "eipalloc-2")  # another service was taken, with the connections of all
+    markers.record_start_time(time[0], "eipalloc-2")  # another service was taken, with the connections of all
     assert seconds(10) == 1
     assert seconds(10) == 1
     assert f"{conntrackd.COMMAND} -F" not in asked

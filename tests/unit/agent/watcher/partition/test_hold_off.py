@@ -11,12 +11,19 @@ from xml.etree import ElementTree
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
-from _evernat_core.api import DENIED, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.eni_plan import Attachment, Interface
 from evernat.watcher.decision import BARRED, PARTITIONED, ProbeThresholds, decide
 from evernat.watcher.partition import eni_witness
-from evernat.watcher.partition.eni_witness import IMPAIRED, NOBODY, OFF, OURS, RUNS, Observation
-from evernat.watcher.partition.hold_off import FIRST_SECONDS, FREE_SECONDS, HoldOff
+from evernat.watcher.partition.eni_witness import (
+    ATTACHED_HERE,
+    PEER_IMPAIRED,
+    PEER_RUNNING,
+    PEER_STOPPED,
+    UNATTACHED,
+    Observation,
+)
+from evernat.watcher.partition.hold_off import DETACHED_SECONDS, MIN_HOLD_OFF_SECONDS, HoldOff
 
 ROUND = 0.1
 OURS_ID, OTHERS_ID = "i-0a", "i-0b"
@@ -25,7 +32,9 @@ OURS_ID, OTHERS_ID = "i-0a", "i-0b"
 class Rig:
     """A host that has just lost the interface, on a clock of its own. sees: what EC2 says; an error is raised."""
 
-    def __init__(self, sees: Any = RUNS, *, stopped: bool = False, resumed: bool = False, age: float = 0.0) -> None:
+    def __init__(
+        self, sees: Any = PEER_RUNNING, *, stopped: bool = False, resumed: bool = False, age: float = 0.0
+    ) -> None:
         self.at = 1000.0
         self.sees, self.age = sees, age  # age: of the other host's attachment then
         self.has_joined = False
@@ -56,16 +65,16 @@ class Rig:
 
 def test_it_is_left_to_the_other_host_and_tried_once_more_after_a_while() -> None:
     rig = Rig()
-    assert rig.rounds(FIRST_SECONDS - 1)
+    assert rig.rounds(MIN_HOLD_OFF_SECONDS - 1)
     assert not rig.rounds(2), "the other host may run and not serve"
 
 
 def test_each_time_it_is_left_for_longer() -> None:
     rig = Rig()
-    rig.rounds(FIRST_SECONDS + 1)
+    rig.rounds(MIN_HOLD_OFF_SECONDS + 1)
     rig.rounds(1, here=True)
     rig.lost_at = rig.at
-    assert rig.rounds(2 * FIRST_SECONDS - 1)
+    assert rig.rounds(2 * MIN_HOLD_OFF_SECONDS - 1)
     assert not rig.rounds(2)
 
 
@@ -94,33 +103,33 @@ def test_hosts_that_are_one_cluster_again_leave_it_to_pacemaker() -> None:
 def test_what_nobody_has_is_free_soon() -> None:
     rig = Rig()
     assert rig.rounds(60)
-    rig.sees = NOBODY
-    assert not rig.rounds(10 + FREE_SECONDS + 2)
+    rig.sees = UNATTACHED
+    assert not rig.rounds(10 + DETACHED_SECONDS + 2)
 
 
 def test_ec2_is_asked_often_for_as_long_as_nobody_has_it() -> None:
     rig = Rig()
     assert rig.rounds(8)
-    rig.sees = NOBODY
-    assert not rig.rounds(FREE_SECONDS + 3)
+    rig.sees = UNATTACHED
+    assert not rig.rounds(DETACHED_SECONDS + 3)
 
 
 def test_ec2_is_asked_often_again_if_it_comes_free_late() -> None:
     rig = Rig()
     assert rig.rounds(18)  # the next question comes within 3 s
-    rig.sees = NOBODY
-    assert rig.rounds(FREE_SECONDS)
+    rig.sees = UNATTACHED
+    assert rig.rounds(DETACHED_SECONDS)
     assert not rig.rounds(4)
 
 
 def test_between_detach_and_attach_it_is_not_free() -> None:
-    rig = Rig(NOBODY)
+    rig = Rig(UNATTACHED)
     assert rig.rounds(3)
-    rig.sees = RUNS
+    rig.sees = PEER_RUNNING
     assert rig.rounds(30)
 
 
-@pytest.mark.parametrize("state", [OFF, IMPAIRED])
+@pytest.mark.parametrize("state", [PEER_STOPPED, PEER_IMPAIRED])
 def test_a_host_that_died_during_the_cut_is_replaced(state: str) -> None:
     rig = Rig()
     assert rig.rounds(60)
@@ -129,7 +138,7 @@ def test_a_host_that_died_during_the_cut_is_replaced(state: str) -> None:
 
 
 def test_hosts_that_both_fail_aws_checks_do_not_fight() -> None:
-    rig = Rig(IMPAIRED)
+    rig = Rig(PEER_IMPAIRED)
     assert not rig.rounds(1)
     rig.rounds(1, here=True)
     rig.lost_at = rig.at
@@ -141,7 +150,7 @@ def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
     assert not Rig(age=8.0).rounds(1), "the other host may have died since"
 
 
-@pytest.mark.parametrize("sees", [OSError("no way"), ValueError("garbage"), OURS])
+@pytest.mark.parametrize("sees", [OSError("no way"), ValueError("garbage"), ATTACHED_HERE])
 def test_what_says_nothing_ends_nothing(sees: Any) -> None:
     assert Rig(sees).rounds(60)
     assert Rig(sees, age=8.0).rounds(5)
@@ -149,7 +158,7 @@ def test_what_says_nothing_ends_nothing(sees: Any) -> None:
 
 def test_an_attachment_of_unknown_age_ends_nothing() -> None:
     rig = Rig()
-    rig.unheard._ask_ec2 = lambda: Observation(RUNS)
+    rig.unheard._ask_ec2 = lambda: Observation(PEER_RUNNING)
     assert rig.rounds(5)
 
 
@@ -189,13 +198,13 @@ STATUS = """<DescribeInstanceStatusResponse xmlns="http://ec2.amazonaws.com/doc/
 @pytest.mark.parametrize(
     ("state", "system", "instance", "meaning"),
     [
-        ("running", "ok", "ok", RUNS),
-        ("running", "initializing", "initializing", RUNS),
-        ("running", "ok", "impaired", IMPAIRED),
-        ("running", "impaired", "insufficient-data", IMPAIRED),
-        ("stopping", "not-applicable", "not-applicable", RUNS),
-        ("stopped", "not-applicable", "not-applicable", OFF),
-        ("terminated", "not-applicable", "not-applicable", OFF),
+        ("running", "ok", "ok", PEER_RUNNING),
+        ("running", "initializing", "initializing", PEER_RUNNING),
+        ("running", "ok", "impaired", PEER_IMPAIRED),
+        ("running", "impaired", "insufficient-data", PEER_IMPAIRED),
+        ("stopping", "not-applicable", "not-applicable", PEER_RUNNING),
+        ("stopped", "not-applicable", "not-applicable", PEER_STOPPED),
+        ("terminated", "not-applicable", "not-applicable", PEER_STOPPED),
     ],
 )
 def test_what_an_instances_status_means(state: str, system: str, instance: str, meaning: str) -> None:
@@ -225,11 +234,11 @@ class FakeEc2:
 @pytest.mark.parametrize(
     ("holder", "status", "who"),
     [
-        ("", "running", NOBODY),
-        (OURS_ID, "running", OURS),
-        (OTHERS_ID, "running", RUNS),
-        (OTHERS_ID, "stopped", OFF),
-        (OTHERS_ID, ApiError(DENIED, "not authorized"), RUNS),
+        ("", "running", UNATTACHED),
+        (OURS_ID, "running", ATTACHED_HERE),
+        (OTHERS_ID, "running", PEER_RUNNING),
+        (OTHERS_ID, "stopped", PEER_STOPPED),
+        (OTHERS_ID, ApiError(UNAUTHORIZED_CODE, "not authorized"), PEER_RUNNING),
     ],
 )
 def test_who_has_the_interface(holder: str, status: Any, who: str) -> None:
@@ -237,7 +246,7 @@ def test_who_has_the_interface(holder: str, status: Any, who: str) -> None:
     assert eni_witness.observe(client, "eni-1", OURS_ID).who == who
 
 
-@pytest.mark.parametrize(("sees", "warnings"), [(RUNS, [0, 1, 2]), (OURS, [0, 0, 0])])
+@pytest.mark.parametrize(("sees", "warnings"), [(PEER_RUNNING, [0, 1, 2]), (ATTACHED_HERE, [0, 0, 0])])
 def test_each_cut_is_told_once_corosync_knows_of_it(sees: str, warnings: list[int]) -> None:
     rig, told = Rig(sees), []
     for seconds, here in ((2, False), (60, False), (1, True), (60, False)):
@@ -281,15 +290,15 @@ def test_it_is_left_for_an_hour_at_most_and_hosts_that_heard_each_other_begin_an
 def test_a_cut_that_is_over_keeps_nobody_from_replacing_a_host_that_fails_aws_checks() -> None:
     rig = Rig()
     rig.rounds(2, answers=True)
-    rig.sees = IMPAIRED
+    rig.sees = PEER_IMPAIRED
     cut_again(rig)
     assert not rig.rounds(1)
 
 
 def test_moments_in_which_nobody_has_it_do_not_add_up() -> None:
     rig = Rig()
-    for rig.sees in (NOBODY, RUNS, NOBODY):
+    for rig.sees in (UNATTACHED, PEER_RUNNING, UNATTACHED):
         assert rig.rounds(3)
     cut_again(rig)
-    assert rig.rounds(FREE_SECONDS - 1)
+    assert rig.rounds(DETACHED_SECONDS - 1)
     assert not rig.rounds(3)

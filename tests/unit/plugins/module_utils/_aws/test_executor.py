@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
-    ANY,
+    ANY_ERROR,
     Denied,
     Plan,
     Refused,
@@ -125,7 +125,10 @@ def test_a_missing_right_is_named_at_once() -> None:
     with pytest.raises(Denied, match=r"iam:PassRole on resource: y\. The call was needed to start a") as caught:
         taken(boto, one(start("a", tolerates=["UnauthorizedOperation"])))
     assert caught.value.permission == "iam:PassRole"
-    assert taken(boto, one(start("a", tolerates=[ANY])))[1] == {"code": "UnauthorizedOperation", "refused": told_by_aws}
+    assert taken(boto, one(start("a", tolerates=[ANY_ERROR])))[1] == {
+        "code": "UnauthorizedOperation",
+        "refused": told_by_aws,
+    }
 
 
 def test_the_last_answer_counts_if_nobody_is_told_what_is_waited_for() -> None:

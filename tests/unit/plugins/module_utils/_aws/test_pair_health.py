@@ -187,7 +187,7 @@ def test_in_two_zones_a_route_to_a_lost_hosts_interface_cuts_its_clients_off(sta
     seen["tables"][0]["Routes"][0]["State"] = state
     assert [each["kind"] for each in pair_health.find(pair, seen, EXPECTED)] == kinds
     checked = pair_health.find({**pair, "source_dest_check": True}, SEEN, {"elastic_ips": ["eipalloc-1"]})
-    assert checked == [{"kind": "cut-off", "text": drift.CHECK_IS_ON}]
+    assert checked == [{"kind": "cut-off", "text": drift.SOURCE_DEST_CHECK_MESSAGE}]
 
 
 def test_in_two_zones_each_subnet_needs_its_way_out() -> None:
@@ -205,13 +205,13 @@ def test_the_groups_are_read_only_if_something_is_expected_of_them() -> None:
 
 
 def test_a_host_that_finds_no_elastic_ip_knows_that_its_clients_are_cut_off() -> None:
-    shown = drift.Seen(False, "eni-attach-1", "i-a", False, "", (), {})
+    shown = drift.Observed(False, "eni-attach-1", "i-a", False, "", (), {})
     (finding,) = drift.compare(drift.Expected(ENI, "10.0.1.100", "eipalloc-1"), shown, "i-a")
     assert finding.cuts_off
 
 
 def test_an_attachment_that_is_not_the_hosts_own_hides_no_other_finding() -> None:
-    shown = drift.Seen(True, "", "i-b", False, "", (), {})
+    shown = drift.Observed(True, "", "i-b", False, "", (), {})
     found = drift.compare(drift.Expected(ENI, "10.0.1.100", ""), shown, "i-a")
     assert [each.kind for each in found] == [drift.ATTACHMENT, drift.SOURCE_DEST_CHECK]
 
@@ -220,7 +220,7 @@ def instance(name: str, state: str = "running", pair: str = "nat") -> dict[str, 
     return {
         "InstanceId": name,
         "State": {"Name": state},
-        "Tags": pair_info.tag_list({pair_info.TAG: pair, "Name": name}),
+        "Tags": pair_info.tag_list({pair_info.PAIR_TAG: pair, "Name": name}),
     }
 
 
@@ -232,7 +232,7 @@ def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool =
         "Attachment": {"InstanceId": holder},
         "SourceDestCheck": is_checked,
         "PrivateIpAddresses": [{"PrivateIpAddress": "10.0.1.100", "Association": association}],
-        "TagSet": pair_info.tag_list({pair_info.TAG: "nat"}),
+        "TagSet": pair_info.tag_list({pair_info.PAIR_TAG: "nat"}),
     }
 
 

@@ -7,7 +7,11 @@ from __future__ import annotations
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, CallTime, ask_again
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import (
+    AdaptiveTimeout,
+    ApiError,
+    retry_api_call,
+)
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 KINDS = {
@@ -27,11 +31,11 @@ def test_an_error_is_of_one_kind_at_most(kind: str, code: str) -> None:
 def test_only_a_call_that_is_lost_or_throttled_is_made_again() -> None:
     call = Mock(side_effect=[ApiError("Timeout"), ApiError("RequestLimitExceeded"), ApiError("IncorrectState"), "done"])
     with pytest.raises(ApiError, match="IncorrectState"):
-        ask_again(call, VirtualClock(), float("inf"), lambda times: 1.0)
+        retry_api_call(call, VirtualClock(), float("inf"), lambda times: 1.0)
 
 
 def test_only_a_timeout_gives_calls_more_time_and_only_a_quick_answer_takes_it_back() -> None:
-    allowed = CallTime(3.0)
+    allowed = AdaptiveTimeout(3.0)
     for code in ("RequestLimitExceeded", "Timeout"):
         allowed.failed(ApiError(code))
     allowed.answered(2.9)

@@ -14,7 +14,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
     ATTACH,
     DESCRIBE,
     DETACH,
-    MAX_READ_AGE,
+    MAX_READ_AGE_SECONDS,
     MoveError,
     Outcome,
     move,
@@ -592,8 +592,8 @@ def test_a_read_does_not_hold_for_ever() -> None:
     reads = [call.sent for call in model.calls if call.action == DESCRIBE]
     last = max(number for number, call in enumerate(model.calls) if call.action == DETACH)
     assert read_before(model.calls, last)
-    assert reads[1] - reads[0] >= MAX_READ_AGE
-    assert reads[2] - reads[1] >= MAX_READ_AGE
+    assert reads[1] - reads[0] >= MAX_READ_AGE_SECONDS
+    assert reads[2] - reads[1] >= MAX_READ_AGE_SECONDS
 
 
 def test_a_move_that_does_not_wait_ends_with_the_attach() -> None:

@@ -20,8 +20,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan
     Attachment,
     Detach,
     Done,
-    Facts,
     Interface,
+    MoveHistory,
     Refuse,
     Step,
     Wait,
@@ -112,7 +112,7 @@ EXACT: list[tuple[str, Interface, Wanted, dict[str, Any], Step]] = [
     ("interface", "wanted", "facts", "step"), [case[1:] for case in EXACT], ids=[c[0] for c in EXACT]
 )
 def test_step(interface: Interface, wanted: Wanted, facts: dict[str, Any], step: Step) -> None:
-    assert plan(interface, wanted, Facts(**facts)) == step
+    assert plan(interface, wanted, MoveHistory(**facts)) == step
 
 
 WAITS: list[tuple[str, Interface, Wanted, dict[str, Any], Optional[float]]] = [
@@ -142,7 +142,7 @@ WAITS: list[tuple[str, Interface, Wanted, dict[str, Any], Optional[float]]] = [
     ("interface", "wanted", "facts", "until"), [case[1:] for case in WAITS], ids=[c[0] for c in WAITS]
 )
 def test_wait(interface: Interface, wanted: Wanted, facts: dict[str, Any], until: Optional[float]) -> None:
-    step = plan(interface, wanted, Facts(**facts))
+    step = plan(interface, wanted, MoveHistory(**facts))
     assert isinstance(step, Wait)
     assert step.until == until
 
@@ -164,7 +164,7 @@ REFUSALS: list[tuple[str, Interface, Wanted, dict[str, Any], str, str]] = [
     ("interface", "wanted", "facts", "code", "text"), [case[1:] for case in REFUSALS], ids=[c[0] for c in REFUSALS]
 )
 def test_refusal(interface: Interface, wanted: Wanted, facts: dict[str, Any], code: str, text: str) -> None:
-    step = plan(interface, wanted, Facts(**facts))
+    step = plan(interface, wanted, MoveHistory(**facts))
     assert isinstance(step, Refuse)
     assert step.code == code
     assert text in step.reason

@@ -36,16 +36,18 @@ def default(route: dict[str, Any]) -> dict[str, Any]:
 )
 def test_a_static_route_wins_over_a_propagated_one(routes: list[dict[str, Any]], led: str) -> None:
     for order in itertools.permutations(routes):
-        assert core_routes.led_to(order).startswith(led)
-        assert bool(core_routes.led_to(order)) == bool(led)
-        assert core_routes.led_to([camel_dict_to_snake_dict(each) for each in order]) == core_routes.led_to(order)
+        assert core_routes.default_route_target(order).startswith(led)
+        assert bool(core_routes.default_route_target(order)) == bool(led)
+        assert core_routes.default_route_target(
+            [camel_dict_to_snake_dict(each) for each in order]
+        ) == core_routes.default_route_target(order)
 
 
 def test_a_target_that_is_gone_leads_nowhere() -> None:
     gone = copy.deepcopy(default(OURS))
-    assert not core_routes.leads_nowhere(core_routes.led_to([gone]))
+    assert not core_routes.leads_nowhere(core_routes.default_route_target([gone]))
     gone["State"] = "blackhole"
-    assert core_routes.leads_nowhere(core_routes.led_to([gone]))
+    assert core_routes.leads_nowhere(core_routes.default_route_target([gone]))
     assert core_routes.leads_nowhere("")
 
 

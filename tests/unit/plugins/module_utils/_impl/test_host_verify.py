@@ -9,7 +9,7 @@ import subprocess
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import TIMEOUT, run_checks
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import EGRESS_TIMEOUT_SECONDS, run_checks
 
 STATUS = {
     "host": "nat-a",
@@ -34,6 +34,6 @@ def test_the_url_is_asked_as_it_is_written_and_silence_is_an_answer(error: Excep
     with mock.patch("subprocess.run", return_value=SERVES), mock.patch("http.client.HTTPConnection") as connect:
         connect.return_value.getresponse.side_effect = error
         answers = run_checks({**STATUS, "egress": {"url": url, "source": "127.0.0.2"}})
-    connect.assert_called_once_with("127.0.0.1", 9, timeout=TIMEOUT, source_address=("127.0.0.2", 0))
+    connect.assert_called_once_with("127.0.0.1", 9, timeout=EGRESS_TIMEOUT_SECONDS, source_address=("127.0.0.2", 0))
     connect.return_value.request.assert_called_once_with("GET", "/ip?as=text")
     assert answers["egress"] == {"rc": 1, "stdout": "", "stderr": f"no answer from {url} to 127.0.0.2: no"}

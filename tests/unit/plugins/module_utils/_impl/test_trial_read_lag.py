@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any, Callable
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import CHANGES, measure
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import MAX_CHANGES, measure
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 
@@ -30,7 +30,7 @@ def measured(is_old: Callable[[int, float], bool], seconds: float = 600.0) -> di
 
 def test_the_longest_time_until_a_change_is_shown() -> None:
     found = measured(lambda number, age: age < (2.0 if number == 3 else 0.5))
-    assert (found["what"], found["n"], found["not_shown"]) == ("a tag", CHANGES, 0)
+    assert (found["what"], found["n"], found["not_shown"]) == ("a tag", MAX_CHANGES, 0)
     assert found["longest_until_shown_s"] == pytest.approx(2.0, abs=0.11)
     assert found["longest_old_after_new_s"] == 0.0
 

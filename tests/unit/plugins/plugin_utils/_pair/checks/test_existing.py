@@ -85,7 +85,7 @@ def test_a_standby_has_no_clients() -> None:
 
 def shouted(told: dict[str, Any]) -> None:
     """As some tools write ids and MAC addresses."""
-    for key in existing.FORMATS.keys() & told.keys():
+    for key in existing.VALUE_FORMATS.keys() & told.keys():
         value = told[key]
         told[key] = [each.upper() for each in value] if isinstance(value, list) else value.upper().replace(":", "-")
 

@@ -256,13 +256,13 @@ def test_subnets_without_ipv4_do_no_harm(shown: dict[str, str]) -> None:
 
 def test_a_policy_that_is_no_longer_named_is_detached_and_those_of_others_stay() -> None:
     first = managed_policies.plan([SSM, OWN], {"role": {}})
-    assert (first.attached, first.ends) == ([SSM, OWN], False)
+    assert (first.attached, first.needs_detach) == ([SSM, OWN], False)
     role = {"role": {"Tags": tags("x") + [{"Key": key, "Value": value} for key, value in first.tags.items()]}}
     again = managed_policies.plan([SSM, OWN], {**role, "managed": [SSM, OWN, "arn:others"]})
-    assert (again.attached, again.ends, again.tags) == ([SSM, OWN, "arn:others"], False, first.tags)
+    assert (again.attached, again.needs_detach, again.tags) == ([SSM, OWN, "arn:others"], False, first.tags)
     less = managed_policies.plan([SSM], {**role, "managed": [SSM, OWN, "arn:others"]})
-    assert (less.attached, less.ends) == ([SSM, "arn:others"], True)
-    assert managed_policies.plan([], {**role, "managed": [SSM]}) == ([], True, {managed_policies.TAG: ""})
+    assert (less.attached, less.needs_detach) == ([SSM, "arn:others"], True)
+    assert managed_policies.plan([], {**role, "managed": [SSM]}) == ([], True, {managed_policies.POLICY_HASHES_TAG: ""})
 
 
 def test_a_role_of_an_earlier_release_without_further_policies_gets_no_tag() -> None:

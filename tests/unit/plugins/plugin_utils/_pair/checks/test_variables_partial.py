@@ -9,7 +9,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import preflight, variables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import discovery_filters
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
 from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.checks.test_variables_problems import (
     CASES,
     own_network,
@@ -40,7 +40,7 @@ def test_a_mistake_is_told_once_and_the_rest_is_judged(case: str) -> None:
     problems = variables.problems(wanted)
     known = variables.without_invalid(wanted, _typos.invalid_variables(problems))
     assert discovery_filters(known)["InstanceTypes"] == [{"instance-type": "t3.smal"}]
-    refused, _warned = preflight.problems(Account(build_pair(known, {**PLACE, "types": []}), Controller("192.0.2.50")))
+    refused, _warned = preflight.problems(Account(build_pair(known, {**PLACE, "types": []}), ControlNode("192.0.2.50")))
     more = [each for each in _typos.additional_problems(problems, refused) if not each.startswith(ABSENT)]
     assert problems
     assert more == ["There is no instance type t3.smal (provision_instance_type) in eu-west-1."]

@@ -204,7 +204,7 @@ def test_what_pairs_share_is_named() -> None:
 )
 def test_a_name_that_would_do_is_told(text: str, name: str) -> None:
     assert variables.usable_name(text) == name
-    assert variables.PAIR_NAME.fullmatch(name)
+    assert variables.PAIR_NAME_PATTERN.fullmatch(name)
 
 
 def test_ids_regions_and_addresses_may_be_written_as_people_copy_them() -> None:

@@ -12,7 +12,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import R
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.preflight import problems
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, Controller
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
 from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import (
     ACCOUNT,
     FOUND,
@@ -37,10 +37,10 @@ FIRST_RUN = [
 ]
 
 
-NOBODY = Controller()
+NOBODY = ControlNode()
 
 
-def account(controller: Controller = NOBODY, place: dict[str, Any] | None = None, **wanted: Any) -> Account:
+def account(controller: ControlNode = NOBODY, place: dict[str, Any] | None = None, **wanted: Any) -> Account:
     return Account(build_pair({**WANTED, **wanted}, {**copy.deepcopy(PLACE), **(place or {})}), controller)
 
 
@@ -124,17 +124,17 @@ def test_all_problems_are_told_together() -> None:
 @pytest.mark.parametrize(
     ("controller", "cidrs", "problem"),
     [
-        (Controller("192.0.2.50"), [], ""),
+        (ControlNode("192.0.2.50"), [], ""),
         (
-            Controller("", "https://example.com"),
+            ControlNode("", "https://example.com"),
             [],
             "https://example.com (verify_egress_url) did not return the control node's public IP",
         ),
-        (Controller("192.0.2.50", has_bastion=True), [], "your SSH settings may reach the hosts through a proxy"),
-        (Controller("192.0.2.51"), ["192.0.2.50/32"], "Add 192.0.2.51/32 to it."),
+        (ControlNode("192.0.2.50", has_bastion=True), [], "your SSH settings may reach the hosts through a proxy"),
+        (ControlNode("192.0.2.51"), ["192.0.2.50/32"], "Add 192.0.2.51/32 to it."),
     ],
 )
-def test_somebody_must_be_able_to_log_in(controller: Controller, cidrs: list[str], problem: str) -> None:
+def test_somebody_must_be_able_to_log_in(controller: ControlNode, cidrs: list[str], problem: str) -> None:
     refused, _warned = problems(account(controller, admin_cidrs=cidrs))
     assert [each for each in refused if problem in each] == refused
     assert bool(refused) is bool(problem)

@@ -13,13 +13,13 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, Unfinished, preview
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
     Host,
-    Wanted,
+    ReplacementSettings,
     disable_replacement,
     enable_replacement,
     larger_types,
 )
 
-WANTED = Wanted("nat", "t3.small", ["t3.medium"], {"CostCenter": "4711"})
+WANTED = ReplacementSettings("nat", "t3.small", ["t3.medium"], {"CostCenter": "4711"})
 FIRST = {
     "NetworkInterfaceId": "eni-a",
     "Attachment": {"AttachmentId": "eni-attach-a", "DeviceIndex": 0, "DeleteOnTermination": True},
