@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Load the settings of a cluster that Terraform or the playbook configure has built. The playbooks verify and trial run this first. It changes nothing.
-# It gives each node its role variables and adds it to the group evernat_preexisting. If that group exists, the plays of the role provision are skipped.
+# Load the settings of a cluster that Terraform or the `configure` playbook has built. The `verify` and `trial` playbooks run this first. It changes nothing.
+# It gives each node its role variables and adds it to the group evernat_preexisting. If that group exists, the plays of the `provision` role are skipped.
 - name: Load the settings of a Terraform or configure cluster
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
@@ -14,7 +14,8 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    # Whether the playbook site manages the cluster. Its inventory may list the nodes too, for their connection variables.
+    # True if the `site` playbook, which also creates the AWS resources, manages the cluster. Such a cluster has no settings to load,
+    # but the user may still list its nodes in the inventory to set connection variables.
     # __provision_groups_before is defined on nodes that the provision role has added to the inventory.
     __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_groups_before is defined }}"
   tasks:

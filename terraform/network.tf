@@ -36,7 +36,7 @@ resource "aws_network_interface" "nat" {
   for_each          = local.interfaces
   description       = "Clients of ${each.key}"
   subnet_id         = each.value.subnet_id
-  private_ips_count = local.has_floating_eni ? null : 1 # a second address, for the egress IP of a failed neighbor
+  private_ips_count = local.has_floating_eni ? null : 1 # a second address, to take over a failed instance's Elastic IP
   security_groups   = [aws_security_group.nat.id]
   source_dest_check = false
   tags              = merge(local.tags, { Name = each.key })

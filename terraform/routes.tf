@@ -13,8 +13,8 @@ locals {
     }
   ]...)
 
-  # In multi-AZ, a failover moves a route with its Elastic IP. Targeting the ENI that has the address keeps the plan empty
-  # afterwards. Unlike ignore_changes, it also lets a moved block take a route over from a NAT gateway.
+  # In multi-AZ, each route targets the ENI that currently has its Elastic IP. A failover moves both, so the next plan shows
+  # no change. Unlike ignore_changes, this also lets a `moved` block take a route over from a NAT gateway.
   associated_enis = merge(
     { for name, eip in aws_eip.nat : name => eip.network_interface },
     { for name, eip in data.aws_eip.external : name => eip.network_interface_id },
@@ -24,13 +24,13 @@ locals {
     name => contains(values(aws_network_interface.nat)[*].id, coalesce(id, "none")) ? id : aws_network_interface.nat[name].id
   }
 
-  # Part of an error message. The routes of var.route_table_ids are identified by position, so a shift would delete routes
-  # that are in use.
+  # Part of an error message. The routes of var.route_table_ids are identified by position, so shifting the list's
+  # entries would delete routes that are in use.
   position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation. To exchange only this table, apply with -replace and this route's address."
 }
 
-# Terraform updates this after it has deleted routes, and before it creates any. Otherwise, a key that is renamed without a
-# moved block would create the new route before the old one is gone, fail, and leave the table without a default route.
+# Makes Terraform delete old routes before it creates new ones. Otherwise, renaming a key in var.zones without a `moved`
+# block would create the new route before the old one is gone, fail, and leave the table without a default route.
 resource "terraform_data" "route_keys" {
   input = keys(local.keyed_routes)
 }
@@ -44,7 +44,7 @@ resource "aws_route" "this" {
   depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_keys]
 }
 
-# The routes of var.route_table_ids with one subnet.
+# The routes of var.route_table_ids in a single-AZ cluster, whose instances share one floating ENI.
 resource "aws_route" "clients" {
   count                  = local.has_floating_eni ? length(local.listed_tables) : 0
   route_table_id         = local.listed_tables[count.index]

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Interprets var.settings, a map of Ansible role variables, with the roles' own argument specs. This file adds the defaults
-# and finds secret, reserved and misspelled names. checks.tf reports the errors.
+# var.settings is a map of Ansible role variables. This file reads the roles' argument_specs.yml to add the defaults, and to
+# find secret, reserved and misspelled names. checks.tf reports the errors.
 
 locals {
   role_options = merge([
@@ -14,7 +14,7 @@ locals {
   setting_names = try(nonsensitive(keys(var.settings)), keys(var.settings))
   secret_names  = [for name in local.setting_names : name if try(local.options[name].no_log, false)]
 
-  # Each setting but the secrets, with its default if it is not set.
+  # The value of each setting: the user's, or else the default. The user's secrets are left out.
   setting = merge(
     { for name, option in local.options : name => try(option.default, null) },
     {
@@ -23,7 +23,7 @@ locals {
     },
   )
 
-  # These describe the cluster's resources, so the module sets them.
+  # Settings that the user must not set, because the module derives them from the resources that it creates.
   reserved_settings = [
     for name in local.setting_names : name
     if can(regex("^(cluster_(nodes|services|region|managed_by|subnet_cidr|route_table_ids|eni_(id|mac|ip))|router_(services|hosts|node_ids|eni_(mac|ip|last_ip)))$", name))

@@ -22,7 +22,7 @@ evernat_hosts:
     cluster_egress_ip: 203.0.113.7        # Elastic IP of the floating ENI
     router_client_cidrs: [10.0.2.0/24]    # CIDRs that may use the NAT
 
-    # The nodes report drift in these resources:
+    # The nodes check these AWS resources periodically, and report unexpected changes (drift):
     cluster_eip_allocation_id: eipalloc-0123456789abcdef0
     cluster_security_group_ids: [sg-0123456789abcdef0]
     cluster_route_table_ids: [rtb-0123456789abcdef0]

@@ -47,7 +47,7 @@ DISCOVERY_RETRY_SECONDS = 2.0
 ARGUMENT_SPEC = {
     "routes": {"choices": ["with", "without", "only"]},  # whether to change the client routes too, or only those
     "is_served": {"type": "bool", "default": True},  # whether a node is ready for client traffic
-    "egress_url": {"default": ""},
+    "egress_url": {"default": ""},  # a URL that returns the caller's public IP
     "has_own_way": {"type": "bool", "default": False},  # whether SSH uses a bastion or a similar indirect route
     "public_key": {"default": ""},
     "key_files": {"type": "list", "elements": "str", "default": []},

@@ -16,7 +16,7 @@ version_added: 0.4.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Reads the package C(evernat), and the package C(_evernat_core) that it shares with the modules.
+  - Reads the package C(evernat), and the package C(_evernat_core) that it shares with the Ansible modules.
   - PRIVATE to the collection. It may change in any release.
 options:
   _input:
@@ -33,7 +33,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: The content of each source file by its path in the library directory, followed by the input.
+  description:
+    A mapping from path to file content. The source files come first, with paths relative to their installation
+    directory. The files of the input follow.
   type: dict
 """
 
@@ -45,7 +47,7 @@ SOURCE_GLOBS = (
 
 
 def agent_files(others: Mapping[str, str]) -> dict[str, str]:
-    """Return the files in a fixed order, because their hash names the library's version."""
+    """Return the source files and `others`. The order is fixed, because their hash identifies the installed version."""
     sources = {
         file.relative_to(directory).as_posix(): file.read_text("utf-8")
         for directory, pattern in SOURCE_GLOBS

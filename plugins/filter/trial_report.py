@@ -38,7 +38,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: The table (C(lines)), the C(record), the SVG chart (C(picture)), and client failures (C(harm)).
+  description:
+    C(lines) is the table to display, C(record) the data to save, and C(picture) the SVG chart. C(harm) lists the
+    failures that clients saw in addition to a short outage.
   type: dict
 """
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_settings
 version_added: 0.4.0
-short_description: Get the role variables of a node that the playbook site did not create
+short_description: Get the role variables of a node that was set up by Terraform or the configure playbook
 description:
-  - With the variable C(evernat_owner), the node belongs to a Terraform cluster. The module reads the settings from
+  - If the variable C(evernat_owner) is set, the node belongs to a Terraform cluster. The module reads the settings from
     C(/etc/evernat/inventory.json) on the instance. It accepts only C(verify_egress_url) and the variables of the roles
     C(router), C(cluster) and C(monitoring), and fails if a value contains a template.
   - Without that variable, it uses the inventory of the playbook C(configure) and does not contact the instance.

@@ -12,7 +12,7 @@ short_description: Derive a node's role variables for a cluster on existing AWS 
 description:
   - Validates the variables that describe a cluster whose AWS resources already exist. If any are invalid, the task
     fails and lists all problems.
-  - Returns the role variables derived from them for the current host.
+  - Returns the current host's variables for the roles C(router) and C(cluster), derived from that description.
   - The playbook C(configure) runs it before any change. It contacts neither AWS nor the host.
   - PRIVATE to the collection. It may change in any release.
 author:

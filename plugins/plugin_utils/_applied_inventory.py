@@ -20,7 +20,7 @@ TEMPLATE_MARKERS = ("{{", "{%", "{#", "#jinja2:")  # ansible-core 2.18 renders a
 
 
 class InvalidInventory(ValueError):
-    """The file cannot be used. The message continues a sentence that starts with its path."""
+    """The file cannot be used. The caller puts the file's path in front of the message."""
 
 
 def variables(content: bytes, host: str, accepted: Collection[str], expected: Mapping[str, Any]) -> dict[str, Any]:

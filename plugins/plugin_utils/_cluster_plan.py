@@ -16,27 +16,30 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DE
 
 Settings = Mapping[str, Any]
 
-# Resource agent parameters that are copied from the role variables of the same name.
+# Resource agent parameters that are copied from role variables: `region` from cluster_region, and so on.
+# The data path is a node's firewall rules, policy routing and sysctl settings.
 COMMON_PARAMETERS = ("region", "endpoint")
 DATA_PATH_PARAMETERS = ("data_path", "repair", "replication")
 ENI_PARAMETERS = ("device_index", "detach_grace", "holddown")
 ROUTING_PARAMETERS = ("route_table", "rule_priority")
-# The watcher, the daemon that probes the active node, decides this long before Corosync declares a node lost.
+# The watcher is the daemon that probes the active node. It declares an unresponsive node down this many milliseconds
+# before Corosync does.
 WATCHER_LEAD_MS = 300
 
 
 def plan(settings: Settings, host: str) -> dict[str, Any]:
     """Return the data for the role's templates and checks.
 
-    `kept`: the Pacemaker resources, each with its watcher: one for the floating ENI, or one per service. Keys include:
+    `kept`: the resources that Pacemaker keeps running: one for the floating ENI, or one per service. Each entry also
+        describes the resource's watcher. Its keys include:
         `suffix`     the suffix of the watcher's node attributes
         `home`       the preferred node
         `strangers`  the nodes that cannot run the resource
         `by_host`    the node-specific parameters
-    `rehearsals`: the agent dry runs that verification executes on `host`.
+    `rehearsals`: the dry runs of the resource agents that test whether `host` could take over.
     `node_ids`: the Corosync ID of each node.
-    `second_addresses`: the node addresses for Corosync's second link. Unless the user sets them, clusters of three
-        or more nodes get addresses at which two nodes reach each other through a third.
+    `second_addresses`: the node addresses for Corosync's second link. With three or more nodes, the default is a link
+        that routes the traffic between two nodes through a third.
     """
     resources = [_service(service, settings) for service in settings.get("services", [])] or [_interface(settings)]
     return {

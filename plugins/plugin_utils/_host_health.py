@@ -23,8 +23,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify impo
 
 HOST_LOST_KIND = "host-lost"  # a trouble kind that the affected node may be unable to report itself
 TRACE_SKIPPED_EXIT_CODE = 3  # `evernat trace` could not test, or an earlier release lacks the subcommand
-# Problems of a Terraform cluster's nodes in applying a new configuration. They are only warnings, because the run that
-# fixes them includes a verification.
+# These problems mean that a node of a Terraform cluster could not apply a new configuration. They are only warnings,
+# because the run that fixes them includes these checks and must pass them.
 ROLLOUT_KINDS = ("change-failed", "not-syncing")
 # How to restore a missing file, by the tool that manages the cluster (cluster_managed_by).
 RESTORE_HINTS = {

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Validate addresses, CIDRs, subnets and default routes. Each public function is also a filter of the same name."""
+"""Validate addresses, CIDRs, subnets and default routes. Each public function is also an Ansible filter."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
 
 Network = ipaddress.IPv4Network
 
-PAIR_TAG = "evernat:pair"
+PAIR_TAG = "evernat:pair"  # the tag on a NAT cluster's AWS resources; its value is the cluster name
 # EC2 reserves the first four addresses of a subnet (network, router, DNS, future use) and the last one.
 RESERVED_AT_START = 4
 

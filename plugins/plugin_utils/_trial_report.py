@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Format the results of a failover trial, for the filter trial_report. No I/O. PRIVATE to the collection.
 
-The `trial` role injects faults into a cluster. A run is one test client's measurement of one fault.
+The `trial` role injects faults into a cluster. A run is one test client's measurement of one fault. The role also
+measures read lag: the time until EC2's Describe calls show a change.
 """
 
 from __future__ import annotations
@@ -27,11 +28,14 @@ Run = Mapping[str, Any]
 
 
 def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
-    """Return `lines` to display, a `record` to save, an SVG `picture`, and `harm`: failures beyond a short outage.
+    """Return the report as text (`lines`), as data to save (`record`) and as an SVG chart (`picture`).
+
+    A fourth key, `harm`, lists the failures that clients saw in addition to a short outage.
 
     runs: each has the fault, the old and new active nodes, the failover phases and the client's measurements. In a
     multi-AZ cluster, it also has the client's preferred node and Elastic IP, and whether the fault hit another node.
-    pair: the cluster's name, Elastic IPs and known problems, and EC2's timings, probe results and read lag.
+    pair: the cluster's name, Elastic IPs and known problems (`causes`). It also has the durations of EC2 calls (`ec2`),
+    the observed EC2 behavior (`answers`) and the read lag (`ages`).
     """
     runs_by_fault = {row_label(run): [each for each in runs if row_label(each) == row_label(run)] for run in runs}
     summaries = {fault: summary(group) for fault, group in runs_by_fault.items()}

@@ -42,8 +42,8 @@ class Response:
 def call_with_timeout(seconds: float, what: str, call: Callable[[], Result]) -> Result:
     """Run `call` in a thread and wait at most `seconds` for its result. `what` names the server in the error.
 
-    Raises ApiError "Timeout" after that time; no socket option limits both DNS and a server that trickles data. The
-    thread is abandoned: its socket has a timeout too, and the process exits soon.
+    After that time, raise ApiError "Timeout" and abandon the thread: its socket has a timeout too, and the process
+    exits soon. A thread is needed because no socket option limits both DNS and a server that sends its data slowly.
     """
     results: list[Result] = []
     errors: list[BaseException] = []

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat cloudwatch`: publish a NAT gateway's metrics to CloudWatch once a minute, under the same names.
+"""`evernat cloudwatch`: publish this node's metrics to CloudWatch once a minute, named like an AWS NAT gateway's.
 
 A separate systemd unit runs this command on each node. The NAT does not depend on it. Metrics are reported per service,
 which is an egress IP with its routes.

@@ -27,6 +27,7 @@ TARGET_VARIABLES = "monitoring_webhook or monitoring_topic_arn"  # the role vari
 
 
 def main(arguments: Sequence[str]) -> int:
+    """Show or test each configured target, and return the highest exit code."""
     if list(arguments) not in ([], ["--test"]):
         return usage.main(["events", *arguments])
     if os.geteuid() != 0:
@@ -43,7 +44,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _show(target: str) -> int:
-    """Print a target's queue length. Omit the webhook URL, which is often a secret."""
+    """Print how many events are queued for a target. Omit the webhook URL, which is often a secret."""
     waiting = len(spool.waiting(target))
     print(f"Events are sent to the {TARGET_LABELS[target]}. {f'{waiting} are' if waiting != 1 else '1 is'} waiting.")
     return OK

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat move`: switch the floating ENI, or egress IPs ("services"), over to another node. Runs on any node.
+"""`evernat move`: switch client traffic over to another node. The command can be run on any node.
+
+In a single-AZ cluster, it moves the floating ENI that the nodes share. In multi-AZ, it moves one or more "services".
+A service is an Elastic IP for egress, with the routes of its clients.
 
 The command sets the node attribute `wanted` on the target node. A Pacemaker rule then lets that node take over from the
 active node (the "holder").

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Render cluster snapshots as Prometheus metrics for the node exporter's textfile collector.
 
-`evernat metrics` and `evernat look` call this module.
+A snapshot is the state of one "service": the floating ENI or, in multi-AZ, one egress IP with its routes.
+The callers are `evernat metrics` and the periodic health check, `evernat look`.
 """
 
 from __future__ import annotations

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read the ENA driver's counters of packets that AWS throttled for exceeding the instance's network allowances.
 
-The watcher's throttling check calls this. It uses the same ioctls as `ethtool --statistics`. Links with other drivers
-have no such counters.
+This module uses the same ioctls as `ethtool --statistics`. Network devices ("links") with other drivers have no such
+counters. The caller is watcher/checks/throttling.py.
 """
 
 from __future__ import annotations
@@ -26,7 +26,8 @@ SIOCETHTOOL = 0x8946
 ETHTOOL_GSTRINGS, ETHTOOL_GSTATS, ETHTOOL_GSSET_INFO = 0x1B, 0x1D, 0x37
 ETH_SS_STATS = 1
 NAME_SIZE, VALUE_SIZE = 32, 8  # bytes per counter
-# Room for extra counters. The kernel writes all it has, not the number requested, and queues may have been added.
+# Extra room in the ioctl buffers. The kernel writes all counters regardless of the number requested, and their number
+# grows if the device gets more queues between two calls.
 SPARE_COUNTERS = 4096
 
 

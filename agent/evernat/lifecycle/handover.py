@@ -3,7 +3,7 @@
 """`evernat handover`: switch traffic over to the peer before this node shuts down or reboots.
 
 A switchover does not interrupt the clients. Without it, Pacemaker would first stop NAT on this node and only then start
-it on the peer.
+it on the peer. The command runs when its systemd unit is stopped.
 """
 
 from __future__ import annotations

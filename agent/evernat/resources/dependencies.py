@@ -42,7 +42,7 @@ class Client(eni_move.Client, Protocol):
 
 
 class Dependencies:
-    """The real clients and commands. `answers` probes whether the peer is active."""
+    """The real API clients and commands. `answers` is a function that probes the peer and returns True if active."""
 
     def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
         self.ec2 = session.ec2_client(

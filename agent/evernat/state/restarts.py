@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Track systemd units that still run their old version after a Debian package upgrade.
 
-`lifecycle.policy_rc` records each restart that it defers, and `evernat status` reports the pending ones.
+The policy-rc.d hook (lifecycle/policy_rc.py) keeps an upgrade from restarting the cluster's daemons, and records each
+skipped restart here. `evernat status` reports those that are still pending.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ NOT_RUN, TIMED_OUT = 127, -1  # exit codes for a failed launch and for a timeout
 
 def run(argv: Sequence[str], seconds: float, given: str = "") -> subprocess.CompletedProcess[str]:
     """Run a command with `given` as its stdin. Report a timeout or a failed launch as a nonzero exit code."""
-    import subprocess  # imported late: a monitor action on a healthy node runs no command
+    import subprocess  # imported here to speed up Pacemaker's monitor action, which runs no command on a healthy node
 
     seconds = max(0.1, seconds)
     try:

@@ -4,7 +4,7 @@
 
 When the Corosync link fails, each node considers itself the only survivor. The standby therefore pings the ENI's
 address over its primary interface. A reply proves that the peer is still active, so the standby is barred. A peer that
-does not reply at all may only be paused, so it gets as much time as Corosync gives it.
+does not reply at all may only be paused, so the standby waits as long as Corosync does to declare a node lost.
 """
 
 from __future__ import annotations
@@ -18,11 +18,12 @@ if TYPE_CHECKING:
 
 PEER_FAILOVER_SECONDS = 10.0  # time allowed for the peer to finish taking the ENI; a failover takes about 5 s
 
-FREE, BARRED = 0, 1  # values of the node attribute `barred`
-# Reasons for a verdict; "it" is the ENI or Elastic IP. Do not reword them: they are stored in the heartbeat file, and
-# the next release compares ELSEWHERE, CLAIMED and PARTITIONED with that text during an upgrade.
+FREE, BARRED = 0, 1  # values of the node attribute `barred`; Pacemaker keeps the ENI off a barred node
+# Reasons why this node is barred. In these texts, "it" is the ENI or Elastic IP, and "serves" means "is active".
+# Do not reword them. They are stored in this daemon's status file (heartbeat.py), and during an upgrade the next
+# release compares ELSEWHERE, CLAIMED and PARTITIONED with the stored text.
 ELSEWHERE = "it answers elsewhere"
-CLAIMED = "the other host has told EC2 that it serves"
+CLAIMED = "the other host has told EC2 that it serves"  # the peer holds a lease, stored as a tag in EC2
 UNKNOWN = "EC2 does not say whether the other host serves"
 LOST = "the other host has it by now"
 PARTITIONED = "the other host has taken it, but this host does not hear that one"

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The main loop of the watcher daemon, which daemon.py builds and runs. Start reading here.
+"""The main loop of the watcher, the daemon on each node that probes the peer. daemon.py builds and runs the loop.
 
-In each round (100 ms by default), the loop probes the peer, decides whether this node may become active, and ticks the
+In each round (100 ms by default), the loop probes the peer, decides whether this node may become active, and polls the
 background checks. The decision goes into the node attribute `barred`: while it is 1, Pacemaker keeps the service (the
 egress IP and its routes) off this node.
 
@@ -36,7 +36,8 @@ if TYPE_CHECKING:
     from evernat.watcher.partition.hold_off import HoldOff
 
 
-# How long the higher probe threshold applies after packet loss made an active peer appear to have stopped.
+# Packet loss can make an active peer appear to be down. For this long after such a false alarm, more probes must go
+# unanswered before the peer counts as down.
 LOSSY_SECONDS = 60.0
 
 

@@ -17,9 +17,10 @@ from typing import Any, Optional
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_health
 
 PAIR_TAG = "evernat:pair"  # marks a cluster's resources; the value is the cluster name
-HOST_TAG = "evernat:host"  # marks the nodes' primary ENIs instead, which carry no client traffic
+HOST_TAG = "evernat:host"  # replaces PAIR_TAG on the nodes' primary ENIs, which carry no client traffic
 OWNER_TAG = "evernat:owner"  # only on resources of the Terraform module; its value is unique to a cluster
-# Ends the Name tag of a node's primary ENI and of its own Elastic IP. No node or egress IP can have such a name.
+# The Name tag of a node's primary ENI, and of that ENI's Elastic IP, ends with this suffix. It cannot collide with the
+# name of a node or of an egress IP.
 HOST_NAME_SUFFIX = " host"
 TERMINATED_STATE = "terminated"
 LIVE_STATES = ("pending", "running", "stopping", "stopped")  # instance states before termination
@@ -41,7 +42,11 @@ def describe_with_troubles(
     groups: list[dict[str, Any]],
     expected: dict[str, Any],
 ) -> dict[str, Any]:
-    """Summarize the cluster that owns `interfaces`, with its problems. The other lists may cover more clusters."""
+    """Summarize the cluster that owns `interfaces`, with its problems ("troubles").
+
+    The instances, route tables and security groups may include those of other clusters. `expected` holds the configured
+    values to check the resources against.
+    """
     interface = interfaces[0]
     instances = _instances_of_pair(instances, pair_of(interface))
     pair = describe(interface, instances, tables)

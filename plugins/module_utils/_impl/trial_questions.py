@@ -3,8 +3,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Probe undocumented EC2 API behavior and measure read lag, for the trial_questions module.
 
+Read lag is the time until EC2's Describe calls show a change.
+
 The `trial` playbook, which tests failover in the user's AWS account, reports the results. The probes use two temporary
-ENIs, an Elastic IP and a route table. These get the caller's tags, by which the caller deletes them.
+ENIs, an Elastic IP and a route table. The caller supplies their tags, and later finds and deletes them by tag.
 
 PRIVATE to the collection.
 """

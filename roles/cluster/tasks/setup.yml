@@ -10,7 +10,7 @@
 - name: Install the agents
   ansible.builtin.import_tasks: configure/agents.yml
 
-# Needed if the packages are installed and the cluster, its Corosync key, a node address or a member is new.
+# Runs if the packages were already installed and one of these is new: the cluster, its Corosync key, a node's address, or a node.
 - name: Prepare the existing installation
   ansible.builtin.include_tasks: configure/prepare.yml
   when: __cluster_was_installed and (__cluster_is_new or not __cluster_has_key or __cluster_old_addresses | length > 0 or __cluster_grows)
@@ -21,8 +21,9 @@
 - name: Configure and start the cluster resources
   ansible.builtin.import_tasks: configure/resources.yml
 
-# Change the key after the resources. A Pacemaker that starts while they run treats its probes as failures. Until their next start, it then restarts
-# them for a parameter change that needs only a reload, which would cause a few seconds of downtime.
+# Change the Corosync key only after the resources are configured, because the change restarts Pacemaker. If Pacemaker finds resources running when it
+# starts, it treats those probes as failures. Until such a resource next starts, a parameter change restarts it instead of reloading it, which would
+# cause a few seconds of downtime.
 - name: Change the key of the running cluster
   ansible.builtin.include_tasks: configure/new_key.yml
   when: __cluster_runs_with_old_key and not ansible_check_mode

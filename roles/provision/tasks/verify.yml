@@ -4,7 +4,8 @@
 # Entry point verify: check a NAT cluster's AWS resources without changing them, and add its instances to the inventory. Used by the playbook verify.
 - name: Verify the cluster in AWS
   evernat.aws.nat_pair_verify:
-    # Skip route tables of a shared VPC that the owning account has yet to change. routes.yml registers __provision_routed, if it has run.
+    # Skip the route tables whose change is pending. In a shared VPC, the owning account has been asked to point them to the cluster.
+    # __provision_routed is the result of routes.yml, and is undefined if that file has not run.
     asked_route_table_ids: "{{ (__provision_routed | default({})).asked_route_table_ids | default([]) }}"
   # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_shown

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Wait until the cluster is healthy and each egress IP is on its preferred node. fault.yml and measure.yml include this before each measurement.
-# vars/main.yml parses __trial_status into __trial_said (the status; `served` means that NAT works), __trial_troubles (the relevant problems) and
-# __trial_is_away (an egress IP is on its standby). __trial_hosts lists the nodes, and __trial_wanted holds the validated role variables.
+# __trial_hosts lists the nodes, and __trial_wanted holds the validated role variables. vars/main.yml derives these from the first task's result:
+#   __trial_said       the parsed cluster status; its key `served` is true if NAT works
+#   __trial_troubles   the cluster's problems that matter for a failover test
+#   __trial_is_away    true if an egress IP is not on its preferred node
 - name: Wait until the cluster is healthy
   ansible.builtin.command: /usr/local/bin/evernat status --json
   register: __trial_status
@@ -17,7 +19,7 @@
     __trial_healthy: >-
       {{ __trial_said.served | default(false, true) and __trial_troubles | length == 0 and __trial_said.hosts | rejectattr('ready') | length == 0 }}
 
-# In multi-AZ, each fault starts with all nodes active.
+# In multi-AZ, all nodes must be active before the next fault is injected.
 - name: Fail back to the preferred nodes
   ansible.builtin.include_role:
     name: evernat.aws.cluster

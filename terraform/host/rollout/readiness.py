@@ -14,7 +14,8 @@ from collections.abc import Iterator, Mapping
 from rollout import clients, layout
 from rollout.model import ACTIVE, APPLIED, IN_SERVICE, STANDBY, Json, Report, Target
 
-# Problems of an instance with which a failover to it would fail, or would break connections.
+# If an instance has one of these problems, a failover to it would fail or break connections.
+# "watcher" refers to the daemon that probes the peer, and "replication" to the copying of the conntrack table.
 BLOCKING_PROBLEM_KINDS = {"broken", "no-cluster", "not-forwarding", "replication", "unprepared", "watcher"}
 
 
@@ -37,7 +38,10 @@ def could_take_over(status: Json, host: str) -> bool:
 
 
 def is_in_service(host: str, report: Report, own_status: Json) -> bool:
-    """Return whether both an instance's report and the local status show it as ready. A report outlives a crash."""
+    """Return whether `host` is ready according to both its report and the status on the local instance.
+
+    The report alone is not enough, because it stays in S3 after a crash.
+    """
     return report.lifecycle == IN_SERVICE and report.could_take_over and could_take_over(own_status, host)
 
 

@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Mirror client packets to the peer while both nodes forward, so that both track every connection.
 
-A switchover (migrate.py) and the watcher turn mirroring on by filling the nftables set `moving_MARK`, where MARK is the
-packet mark of one Elastic IP's clients. The fast path (flowtable offload) bypasses the mirroring rule, so it is
-suspended for those clients meanwhile.
+The callers are the switchover (migrate.py) and the watcher, the daemon that probes the peer.
+
+The clients of each Elastic IP have their own firewall mark (fwmark). Their packets are mirrored while the nftables set
+`moving_MARK` has an entry. The fast path (flowtable offload) is suspended for them meanwhile, because it would bypass
+the mirroring rule.
 """
 
 from __future__ import annotations
@@ -40,7 +42,7 @@ def disable(mark: int) -> None:
 
 
 def mirror(mark: int, begins: bool) -> str:
-    """Enable or disable mirroring. Return the error, or "" on success."""
+    """Enable mirroring if `begins` is true, otherwise disable it. Return the error, or "" on success."""
     try:
         (enable if begins else disable)(mark)
     except Failure as failure:

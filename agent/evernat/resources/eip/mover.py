@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Move an Elastic IP, and the default routes of its clients' route tables, to this node.
 
-The `eip` agent uses this for failovers (start) and switchovers (migrate_from). Each node has its own ENI, so the
-Elastic IP can move between Availability Zones. Only the node that holds the association writes routes. association.py
-explains how races are decided, and claim_tags.py how an active peer is detected in a partition.
+The Pacemaker resource agent `eip` uses this for failovers (start) and switchovers (migrate_from). Each node has its own
+ENI, so the Elastic IP can move between Availability Zones. Only the node that has the Elastic IP writes routes.
+association.py explains which node wins if both try to take it.
+
+During a network partition, the active node protects its Elastic IP with a claim: a lease in a tag (claim_tags.py).
 """
 
 from __future__ import annotations
@@ -40,14 +42,15 @@ Result = TypeVar("Result")
 
 CALL_SECONDS = 3.0  # initial timeout of one EC2 call
 INSTANCE_ID_SECONDS = 20.0  # timeout for reading the instance ID
-LINK_SECONDS = 5.0  # short, because the ENI is attached at boot
+LINK_SECONDS = 5.0  # timeout for the network device to appear; short, because the ENI is attached at boot
 REREAD_INTERVAL = 0.2  # seconds before a possibly stale read is repeated
-READ_VALID_SECONDS = 5.0  # a disassociation must follow its read within this time; the peer may claim meanwhile
+# An association may be removed only this soon after it was read, because the peer may write a claim meanwhile.
+READ_VALID_SECONDS = 5.0
 STILL_HELD_SECONDS = 2.0  # after this time, the association is confirmed again before a route is written
 ROUTE_SECONDS = 5.0  # a throttled route write is retried for this long without that confirmation
-FRESH_READ_SECONDS = 15.0  # the longest wait for EC2's reads to catch up
+FRESH_READ_SECONDS = 15.0  # the longest wait for an up-to-date response from EC2, which is eventually consistent
 
-# Transient EC2 errors during this start: none, some, or some that were followed by a consistent read.
+# Whether EC2 had transient errors during this move. NEW_ERRORS becomes SETTLED_ERRORS after an up-to-date read.
 NO_ERRORS, NEW_ERRORS, SETTLED_ERRORS = "", "new", "known"
 
 

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The `validate-all` action of the `eip` agent at OCF check level 10.
+"""Check that this node can forward traffic and that its IAM role may move the Elastic IP and the routes.
 
-It checks that this node can forward traffic and that its IAM role may move the Elastic IP and the routes.
+This is the `validate-all` action of the Pacemaker resource agent `eip`, when it is called with OCF_CHECK_LEVEL=10.
 """
 
 from __future__ import annotations

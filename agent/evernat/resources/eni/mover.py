@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Attach the floating Elastic Network Interface (ENI) to this node, or detach it, for the start and stop actions.
+"""Attach or detach the floating Elastic Network Interface (ENI) when Pacemaker starts or stops NAT on this node.
 
-The private address, MAC, Elastic IP and routes all move with the ENI. Every decision to detach, attach or force is made
-by `_evernat_core.eni_move`; this module connects it to the agent's settings and log.
+The private address, MAC, Elastic IP and routes all move with the ENI. `_evernat_core.eni_move` decides when to detach,
+force-detach and attach. This module connects it to the resource agent's settings and log.
 """
 
 from __future__ import annotations
@@ -36,7 +36,11 @@ LINK_SECONDS = 10.0
 
 
 class EniMover(Mover):
-    """The mover for a floating ENI."""
+    """The steps that bring the floating ENI to this node.
+
+    `phases` names the steps: "link" waits for the network device, and "connections" loads the peer's conntrack entries.
+    `moved` and `undone` are the words that messages use for a move and for its rollback.
+    """
 
     phases = ("describe", "detach", "attach", "link", "connections", "configure")
     moved = "attached"

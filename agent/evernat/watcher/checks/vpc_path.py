@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find route tables, network ACLs and security groups that block client traffic.
 
-This part of the drift check (drift_scan.py) applies the same rules as the `verify` playbook. If an IAM role from an
-earlier release lacks a permission, the permission is reported and the remaining checks still run.
+This is part of the drift check (drift_scan.py), which periodically compares the AWS resources with the settings. It
+applies the same rules as the `verify` playbook. If an IAM role from an earlier release lacks a permission, the
+permission is reported and the remaining checks still run.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ class Reader:
     """Wrapper for EC2 Describe calls that collects denied actions in `denied` and raises ApiError for other errors."""
 
     def __init__(self, client: Ec2, left: Callable[[], float]) -> None:
-        """Wrap `client`. `left` returns the timeout for the next call, in seconds."""
+        """Wrap an EC2 API client. `left` returns the timeout for the next call, in seconds."""
         self._client = client
         self._left = left
         self.denied: list[str] = []

@@ -3,7 +3,7 @@
 """Query EC2 for which node has an Elastic IP during a network partition. Used by claims.py.
 
 A claim is a lease that the active node stores as a tag on the Elastic IP. EC2 reads are eventually consistent and can
-be seconds out of date; the results returned here are valid as of the time of the call.
+be seconds out of date. To get a current result, this module writes a marker tag and reads until that tag appears.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ if TYPE_CHECKING:
 CALL_SECONDS = 3.0  # timeout for an EC2 call
 CLAIM_SECONDS = 0.5  # initial timeout per attempt to write a claim; EC2 may store it even if the response is late
 FRESH_READ_SECONDS = 12.0  # how long to keep trying for an up-to-date read
-UNMARKED_SECONDS = 6.0  # fixed wait instead, if the IAM role may not write the marker tag that proves a read fresh
+UNMARKED_SECONDS = 6.0  # how long to wait for EC2 to catch up if the IAM role may not write the marker tag
 
 
 class Witness:
-    """EC2 calls for the configured Elastic IP. Each method opens a new connection and may raise ApiError."""
+    """EC2 as the tiebreaker between the nodes. Each method opens a new connection and may raise ApiError."""
 
     def __init__(self, settings: Settings) -> None:
         self._region, self._endpoint = settings.region, settings.endpoint

@@ -4,7 +4,10 @@
 """Check that a cluster can be created or updated in an AWS account, and report all problems at once.
 
 The nat_pair action runs these checks on the discovered resources before its first change. Checks that concern a single
-resource type are in that type's module in resources/. No I/O. PRIVATE to the collection.
+resource type are in that type's module in resources/.
+
+`account.pair` is the cluster, with its settings (`wanted`) and its existing AWS resources (`found`).
+No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations

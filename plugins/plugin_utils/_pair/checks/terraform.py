@@ -24,7 +24,11 @@ UPGRADE_HINT = f"Run `terraform apply` with the current module, which adds the t
 
 
 def conflicts(pair: Pair) -> list[str]:
-    """Return the reasons why the `site` playbook must not run. Other checks would give misleading advice."""
+    """Return an error for each conflict between the cluster to provision (`pair`) and a Terraform cluster.
+
+    If there is one, the caller skips its other checks, whose advice would be misleading. `pair.found` holds the
+    resources that exist in AWS. LEGACY_OWNER identifies a cluster from the Terraform module's first version.
+    """
     terraform = pair.found.get("terraform", {})
     owners = ownership.cluster_owners(terraform, pair.name)
     intro = ownership.describe_clusters(pair.name, owners)

@@ -4,8 +4,9 @@
 """Model the per-zone topology, in which each NAT instance has its own forwarding ENI and client route tables.
 
 A "service" is an egress Elastic IP with its client routes, and its "home" is the instance on which it normally runs. On
-failover it moves to the next instance in a ring (host_vars.Ring). factory.py selects this model. PRIVATE to the
-collection.
+failover it moves to the next instance in a ring (host_vars.Ring). factory.py selects this model.
+
+A "pair" is a cluster of any size, and `self.wanted` holds its settings. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 class PerZonePair(Pair):
     """A cluster whose Elastic IPs and routes fail over between instances, usually one per Availability Zone."""
 
-    # Parts of the preflight error for variables that describe another topology than the existing cluster has:
+    # If the settings ask for a different topology than the existing cluster has, these two strings complete the error:
     # "The cluster NAME exists, and {description} (...). {advice} provision_hosts, or run the teardown first."
     description = "has a host per zone"
     advice = "Give its hosts their route_table_ids in"
@@ -30,7 +31,7 @@ class PerZonePair(Pair):
 
     @cached_property
     def homes(self) -> list[JsonObject]:
-        """The hosts that have client route tables, including absent hosts. Any other host is only a standby."""
+        """The hosts that have client route tables, even with `state: absent`. Any other host is only a standby."""
         return [host for host in self.wanted["hosts"] if host.get("route_table_ids")]
 
     @property

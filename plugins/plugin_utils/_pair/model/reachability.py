@@ -43,7 +43,10 @@ def problems(
 ) -> dict[str, list[str]]:
     """Return error messages under "refused" and warnings under "warned".
 
-    subnet_ids: the subnets of the forwarding ENIs. served_cidrs: the clients that the cluster already serves.
+    subnet_ids: the subnets of the ENIs that forward client traffic.
+    interface_ids: the IDs of those ENIs, if they exist.
+    served_cidrs: the client CIDRs that already use the cluster.
+    host_subnet_ids: the subnets of the NAT instances' primary ENIs.
     """
     errors, warnings = [], []
     cluster_subnets = list(dict.fromkeys([*subnet_ids, *host_subnet_ids]))

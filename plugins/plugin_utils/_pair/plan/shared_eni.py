@@ -4,7 +4,8 @@
 """Plan the provisioning steps specific to the floating ENI topology; base.py has the common steps.
 
 The steps create the floating ENI, which the two NAT instances share, and point the Elastic IPs and client routes to it.
-Each method yields AWS calls and receives their responses. No I/O. PRIVATE to the collection.
+Each method is a generator (`Plan`) that yields AWS calls (`Step`) and receives their responses. `self.pair` is the
+cluster: its settings and its existing resources. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations

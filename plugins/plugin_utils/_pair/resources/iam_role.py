@@ -3,8 +3,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the creation, update and deletion of the NAT instances' IAM role and instance profile.
 
-The provisioning plans and teardown call this module. iam_policy.py builds the policy documents. No I/O. PRIVATE to the
-collection.
+The provisioning plans and teardown call this module. iam_policy.py builds the policy documents.
+A `Plan` is a generator that yields AWS calls (`Step`). `account.pair` is the cluster, with its settings (`wanted`) and
+its existing AWS resources (`found`). No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations

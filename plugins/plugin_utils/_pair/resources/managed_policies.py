@@ -28,7 +28,7 @@ class PolicyPlan(NamedTuple):
 
 
 def plan(configured_arns: Sequence[str], role_info: Mapping[str, Any]) -> PolicyPlan:
-    """Return the desired policies and tag. `role_info` is the result of Iam.role()."""
+    """Return the desired policies and tag. `role_info` has the existing `role` and its `managed` policy ARNs."""
     recorded_hashes = tags_of(role_info["role"]).get(POLICY_HASHES_TAG)
     current_arns = role_info.get("managed", [])
     detached = [
