@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 # Inputs of the NAT module. checks.tf has the validation that involves several inputs.
+# A "floating ENI" is a network interface that moves between two NAT instances in one Availability Zone (AZ) at a failover.
 
 # --- Placement: either zones, or subnet_ids with route_table_ids ---
 

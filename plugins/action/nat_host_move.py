@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Action plugin of `evernat.aws.nat_host_move`: run a switchover with `evernat move`.
+"""Action plugin of `evernat.aws.nat_host_move`: move client traffic to the standby node by running `evernat move`.
 
 The `cluster` role uses it. The command's report is displayed even without -v.
 """

@@ -34,13 +34,15 @@ SOURCE_HINT = (
 
 
 class ActionModule(PairParts):
+    """Inherits `derive_variables`, which validates the inventory and computes the role variables from it."""
+
     _requires_connection = True
 
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         self.validate_argument_spec({})
         variables = task_vars or {}
-        is_terraform = "evernat_owner" in variables
+        is_terraform = "evernat_owner" in variables  # set in the inventory that the Terraform module outputs
         try:
             node_vars = self._applied(variables) if is_terraform else {}
         except InvalidInventory as error:

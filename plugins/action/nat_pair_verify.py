@@ -4,6 +4,7 @@
 """Action plugin of `evernat.aws.nat_pair_verify`: compare a cluster's AWS resources with its variables.
 
 The `provision` role uses it. It calls AWS from the control node and changes nothing.
+In the code, a "pair" is a NAT cluster, and its "troubles" are the problems that the comparison finds.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import va
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 
 ARGUMENT_SPEC = {
-    # Route tables to skip: in a shared VPC, the owning account was asked to change them and has not yet.
+    # Route tables to skip because another account, the owner of a shared VPC, has yet to make the requested change.
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
     "must_be_sound": {"type": "bool", "default": True},  # whether a problem fails the task
 }

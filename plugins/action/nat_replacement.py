@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_replacement`: set up Auto Scaling to replace failed NAT instances.
 
-The variables of the `provision` role describe the cluster. The plan is in plugin_utils/_pair/plan/replacement.py.
+It reads the settings of the cluster ("pair") from the variables of the `provision` role.
+plugin_utils/_pair/plan/replacement.py decides which AWS calls to make.
 """
 
 from __future__ import annotations
@@ -20,7 +21,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import Aws
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
 
 TIMEOUT_SECONDS = 1800.0
-IMAGE_STEP_PREFIX = "make an image"  # must match the step's text in _pair/resources/autoscaling.py
+# Identifies the slow step that creates an AMI. It must match that step's text in _pair/resources/autoscaling.py.
+IMAGE_STEP_PREFIX = "make an image"
 WAIT_MESSAGE = "EC2 is copying the instances' disks, which takes a few minutes. Clients are not affected."
 
 

@@ -16,8 +16,9 @@ version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - Returns an error message if the default route points to a target other than the cluster's floating ENI. Otherwise,
-    or if that target no longer exists, it returns an empty string.
+  - Returns an error message if the default route points to a target other than the NAT cluster's floating ENI, the
+    network interface that moves to the active instance.
+  - Returns an empty string otherwise, and also if the route's target no longer exists.
 options:
   _input:
     description: The route table, as M(amazon.aws.ec2_vpc_route_table_info) returns it.
@@ -29,7 +30,7 @@ options:
     default: ''
   pairs_interfaces:
     description:
-      - The ENIs of all clusters, as M(amazon.aws.ec2_eni_info) returns them.
+      - The ENIs of all NAT clusters ("pairs"), as M(amazon.aws.ec2_eni_info) returns them.
       - If the route points to another cluster, the message names that cluster.
     type: list
     elements: dict

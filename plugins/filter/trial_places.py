@@ -32,7 +32,9 @@ options:
     elements: dict
     required: true
   clients:
-    description: The client route table IDs by preferred node. In a single-AZ cluster, the only key is an empty string.
+    description:
+      - Maps each node's name to the IDs of the route tables whose traffic that node normally carries.
+      - In a single-AZ cluster, the only key is an empty string.
     type: dict
     required: true
   subnet_id:

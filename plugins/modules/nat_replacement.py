@@ -12,7 +12,7 @@ short_description: Configure automatic replacement of failed NAT instances
 description:
   - Maintains an AMI, a launch template and an Auto Scaling group of size one for each node, so that AWS can replace a
     failed instance.
-  - The variables of the role C(evernat.aws.provision) describe the cluster.
+  - The module reads the cluster's settings from the variables of the role C(evernat.aws.provision).
   - If a node's disk content has changed, the module creates a new AMI, which takes a few minutes, and then deletes the
     old one.
   - A missing IAM permission is only a warning, because the cluster works without automatic replacement.

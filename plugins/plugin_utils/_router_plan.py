@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Derive a node's routing configuration from the settings of the `router` role. No I/O. PRIVATE to the collection.
 
-This implements the filter router_plan. A service is an egress IP with the clients that use it.
+This implements the filter router_plan. A "service" is the unit of failover: an egress IP with the clients that use it.
+A multi-AZ cluster can have several. A single-AZ cluster has one "floating" ENI that moves between its two nodes.
 """
 
 from __future__ import annotations
@@ -14,8 +15,8 @@ from typing import Any
 Settings = Mapping[str, Any]
 
 NODE_IDS = range(1, 33)  # the valid values of node_id in cluster_nodes
-# A tunnel carries client packets to the node that is active for them. It is VXLAN between the primary addresses,
-# because Availability Zones share no subnet. A node's ID is the last byte of its IP and MAC address in the tunnel.
+# Client packets that reach a standby node go to the active node through a VXLAN tunnel between the nodes' primary
+# addresses, because Availability Zones share no subnet. A node's ID is the last byte of its tunnel IP and MAC address.
 TUNNEL_IP_PREFIX = "169.254.69."
 TUNNEL_MAC_FORMAT = "02:45:00:00:00:%02x"
 # Two nodes may lose contact while both still reach the others. Corosync's second link therefore takes a detour through
@@ -28,11 +29,11 @@ def plan(settings: Settings) -> dict[str, Any]:
 
     firewall, services   the firewall backend, and the services that need rules
     addresses            this node's source NAT addresses
-    macs                 the MAC addresses of the links that other network tools must not manage
+    macs                 the MAC addresses of the interfaces that other network tools must not manage
     hosts                the primary addresses of all nodes
     node_ids, node_id    the ID of each node by its primary address, and this node's ID
     neighbours           the nodes that share services with this one
-    sync_ports           the UDP port for replication, or the range of all nodes' ports
+    sync_ports           the UDP port for conntrack replication, or the range of all nodes' ports
     mark                 the firewall mark and mask of the packets that are forwarded through the ENI
     tunnel               the tunnel's addresses; empty with a floating ENI
     detours              the routes to other nodes through a third one: table, destination and gateway

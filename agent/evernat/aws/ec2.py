@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A small client for EC2 and the other AWS Query APIs. `aws.session` creates the clients.
 
-Credentials are kept only in process memory. The client does not retry writes, because the caller must read the current
-state first. It resends a request only if AWS rejected it unprocessed (expired credentials or clock skew).
+Credentials are kept only in process memory. A failed write is not retried: it may have taken effect, so the caller must
+read the state first. A request is resent only if AWS rejected it unprocessed (expired credentials or clock skew).
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _ROUTE_EXISTS_CODE, _NO_ROUTE_MESSAGE = (
 
 
 class Ec2:
-    """A Query API client, with the calls that `_evernat_core.eni_move` needs.
+    """A Query API client, with the calls needed to move an ENI between instances.
 
     Each call takes a timeout in seconds and raises ApiError on failure.
     """

@@ -41,5 +41,8 @@ def address_of(url: str) -> tuple[str, int]:
 
 
 def is_vpc_address(address: str) -> bool:
-    """Return True for a private IPv4 address, as a VPC endpoint has. Reaching one proves no internet access."""
+    """Return whether `address` is a private IPv4 address, such as that of a VPC endpoint.
+
+    A connection to such an address does not prove that the node has internet access.
+    """
     return ":" not in address and any(first <= socket.inet_aton(address) <= last for first, last in PRIVATE_RANGES)

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`evernat status` and `evernat metrics`: print the cluster's state as text, JSON or Prometheus metrics.
 
-The exit code of `status` follows Nagios: 0 healthy, 1 warning, 2 critical, 3 unknown. There is one snapshot per service
-(an egress IP with its routes). A "trouble" is a detected problem, and the "holder" is the active node.
+The exit code of `status` follows Nagios: 0 healthy, 1 warning, 2 critical, 3 unknown.
+
+A "service" is an egress IP with its routes, a "snapshot" is the current state of one service, and the "holder" is the
+node on which it is active. A "trouble" is a detected problem.
 """
 
 from __future__ import annotations

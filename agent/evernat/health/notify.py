@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Queue a notification when a problem ("trouble") persists, and another when it clears. Called by `evernat look`.
+"""Queue a notification when a problem ("trouble") persists, and another when it clears.
 
-Pacemaker's alerts report transitions, but not lasting states such as an outage or a forgotten maintenance mode. Only
-one node reports each problem.
+Pacemaker's alerts report transitions, but not lasting states such as an outage or a forgotten maintenance mode. A timer
+therefore runs this check, through the command `evernat look`. Only one node reports each problem.
 """
 
 from __future__ import annotations
@@ -23,20 +23,22 @@ if TYPE_CHECKING:
     from evernat.health.catalog import Trouble
     from evernat.health.snapshot import Snapshot
 
-    State = dict[str, dict[str, Any]]  # per problem: since, seen (monotonic seconds), told (notified), event
+    # Maps each problem's name to a record with these keys:
+    #   since, seen: when the problem was first and last detected, in monotonic seconds
+    #   told: whether its notification has been queued
+    #   event: the content of that notification
+    State = dict[str, dict[str, Any]]
 
 
 STATE_FILE = "/run/evernat-troubles"  # the State, as JSON
-MIN_DURATION_SECONDS = {
-    catalog.CRITICAL: 30.0,
-    catalog.WARNING: 120.0,
-}  # seconds, as for the alerts in evernat.rules.yml
+# A problem must last this long to be reported. The Prometheus alerts in evernat.rules.yml use the same delays.
+MIN_DURATION_SECONDS = {catalog.CRITICAL: 30.0, catalog.WARNING: 120.0}
 RESOLVE_AFTER_SECONDS = 60.0  # seconds that a problem must be absent to count as resolved
 PROBLEM_EVENT, RESOLVED_EVENT = "trouble", "trouble-over"  # event types
 
 
 def queue_events(snapshots: Sequence[Snapshot]) -> None:
-    """Write events for new and resolved problems to the journal and the spool. Raises OSError."""
+    """Write events for new and resolved problems to the journal and the delivery queue. Raises OSError."""
     problems = (
         each for each in troubles.find_all(snapshots) if each.level != catalog.INFO and _is_ours(each, snapshots)
     )

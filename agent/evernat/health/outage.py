@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Explain why no node is active: add the cause and its fix to the critical problem `unserved`. No I/O.
+"""Explain why no node of the NAT cluster is active. No I/O.
 
-The cause is another of the problems that troubles.py found. Its fix is repeated here, so that the person on call does
-not have to search for it.
+troubles.py reports such an outage as a problem (`Trouble`) of the kind `unserved`. This module finds its cause among
+the other problems and copies that problem's message and fix, so that the person on call does not have to search.
 """
 
 from __future__ import annotations
@@ -19,13 +19,20 @@ if TYPE_CHECKING:
 ENABLE_FIX = "run crm_resource --resource {resource} --meta --delete-parameter target-role"
 WAIT_FIX = "wait: a failover takes a few seconds; after a minute, crm_mon -1rf shows what Pacemaker waits for"
 RETRY_FIX = "fix this reason; Pacemaker retries within a minute"
-# Problem kinds that block all nodes, and those that block one node. Kinds that a single command fixes come first.
+# Kinds of problems that keep all nodes, or one node, from becoming active. Those that one command fixes come first.
 CLUSTER_CAUSES = ("maintenance", "fencing")
+# by-hand: a manual location constraint. ec2: EC2 refuses calls or is unreachable. failed: a resource action failed.
+# watcher: the daemon that probes the peer is not working. unready: any other cause.
 NODE_CAUSES = ("host-standby", "by-hand", "ec2", "failed", "watcher", "unready", "host-lost")
 
 
 def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collection[Trouble]) -> None:
-    """Set the message and fix of `trouble`. ready: the nodes that could take over. known: all other problems."""
+    """Set the message and fix of `trouble`, the problem that reports the outage.
+
+    pair: the cluster's state. Its `service` is the ENI or Elastic IP that has no active node.
+    ready: the nodes that could take over.
+    known: all other problems.
+    """
     summary = f"no node serves {pair.service.what}"
     starting = pair.step.host if pair.step and pair.step.task == "start" else ""
     cause = _first(CLUSTER_CAUSES, known, pair)
@@ -42,7 +49,7 @@ def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collec
         cause = cause or _first(NODE_CAUSES, known, pair)
         trouble.message = f"{summary}, because {_as_clause(cause)}" if cause else f"{summary}: no node may take it"
         trouble.remedy = cause.remedy if cause else ""
-    trouble.passes = trouble.remedy in (WAIT_FIX, "")
+    trouble.passes = trouble.remedy in (WAIT_FIX, "")  # whether the outage may end by itself
 
 
 def _as_clause(reason: Trouble) -> str:

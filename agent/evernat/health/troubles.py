@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Derive the cluster's problems ("troubles") and their fixes from snapshots. No I/O.
+"""Derive the cluster's problems ("troubles") and their fixes from snapshots of its state. No I/O.
 
 `evernat status`, the metrics and the notifications all use this module. catalog.py lists the kinds of problems, under
 the same names as the alerts and docs/troubleshooting.md.

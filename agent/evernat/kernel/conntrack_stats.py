@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read the conntrack table's usage and drop counters from /proc, for the monitor action and the metrics."""
+"""Read the conntrack table's usage and drop counters from /proc, for health checks and metrics."""
 
 from __future__ import annotations
 
 from evernat.kernel import procfs
 
 SYSCTL_PATH_PREFIX = "/proc/sys/net/netfilter/nf_conntrack_"
-NEARLY_FULL_RATIO = 0.9  # share of nf_conntrack_max; from 95 % the kernel drops half-open connections
+NEARLY_FULL_RATIO = 0.9  # warn at this fraction of the maximum; at 95 % the kernel drops half-open connections
 STATISTICS_FILE = "/proc/net/stat/nf_conntrack"  # one line of hexadecimal counters per CPU
 DROP_COUNTER_NAMES = ("insert_failed", "drop", "early_drop")
 

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check and restore the data path: the firewall rules, routing rules and sysctl settings that NAT needs.
 
-The resource agents and the watcher delegate this to the router command (OCF parameter data_path). Its check takes 0.1 s
-and a dozen child processes, while a fingerprint of the kernel state takes 1 ms. The command therefore runs only if the
-fingerprint has changed since the last successful check. The router command is the script `evernat-router`.
+The work is done by the "router command": the script `evernat-router`, which the OCF parameter data_path names. Its
+check takes 0.1 s and a dozen child processes. This module therefore first computes a fingerprint of the kernel state,
+which takes 1 ms, and runs the command only if the fingerprint has changed since the last successful check.
 """
 
 from __future__ import annotations
@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
 
-STATE_FILE = "/run/evernat-{}.path"  # a CheckState; {} is the ID of the floating ENI or Elastic IP
-FAST_PATH_RULES_FILE = "/etc/evernat/fast-path.rules"  # exists if established connections should bypass the rules
+STATE_FILE = "/run/evernat-{}.path"  # stores a CheckState; {} is the ID of the floating ENI or Elastic IP
+FAST_PATH_RULES_FILE = "/etc/evernat/fast-path.rules"  # exists if established connections are to skip the firewall
 CHECK_SECONDS, APPLY_SECONDS = 5.0, 8.0  # timeouts for the router command's `check` and `apply`
 REPEATED_REPAIR_COUNT = 3  # this many repairs within the window mean that something keeps undoing them
 REPAIR_WINDOW_SECONDS = 900.0
@@ -39,7 +39,7 @@ class PathError(Exception):
 
 
 class CheckState:
-    """The state kept in /run between monitor actions. Losing it, as on a reboot, is harmless.
+    """The state kept in /run between Pacemaker's monitor actions. Losing it, as on a reboot, is harmless.
 
     good: the fingerprint at the last successful check.
     repairs: the times of recent repairs, in whole monotonic seconds.

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ping an address through the primary link. The watcher and the resource agents detect an active peer with it."""
+"""Ping an address from the instance's primary network interface, to detect whether the peer node is active."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SOL_RAW, ICMP_FILTER = 255, 1  # socket option level and name
 
 
 class Echo:
-    """A raw ICMP socket that pings one target from one link and source address. Raises OSError."""
+    """A raw ICMP socket that pings one target from one interface and source address. Raises OSError."""
 
     def __init__(self, source: PrimaryLink, target: str) -> None:
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_RAW | socket.SOCK_CLOEXEC, socket.IPPROTO_ICMP)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inspect, configure and tear down the link, address, routes and routing rules of the ENI that does NAT.
 
-The resource agents call this for start, stop and monitor. `read_view()` reads the kernel state and `faults()` evaluates
-it without I/O. Neither needs the EC2 API, the metadata service, the disk or a child process.
+The resource agents call this for start, stop and monitor. `read_view()` reads the kernel state and `faults()` lists its
+defects. Neither needs the EC2 API, the metadata service, the disk or a child process.
 
 udev can rename a link at any moment, for example from `eth0` to `ens6`, so a link is identified by its MAC address and
 then by its index. Only routing rules need the name; code that reads or writes them verifies the name afterwards.
@@ -28,11 +28,11 @@ if TYPE_CHECKING:
 BLACKHOLE_METRIC = 9999  # high, so that the blackhole route applies only without the ENI's default route
 INTERNET_MTU = 1500  # the MTU of an internet gateway; inside the VPC it is 9001
 IPV4_SYSCTL_DIR = "/proc/sys/net/ipv4"
-PLACEHOLDER_ADDRESS = (
-    "169.254.69.69"  # placeholder on a permanent link: the kernel deletes routes with the last address
-)
-UDEV_SECONDS = 1.0  # renaming takes a few ms, and a link also works without its final name
-RENAME_ATTEMPTS = 5  # how often to read or configure a link that is renamed meanwhile
+# A dummy address for an ENI that stays attached while its node is the standby. It preserves the link's routes, which
+# the kernel would delete when the last address is removed.
+PLACEHOLDER_ADDRESS = "169.254.69.69"
+UDEV_SECONDS = 1.0  # maximum wait for udev to rename a link; that takes a few ms, and the old name also works
+RENAME_ATTEMPTS = 5  # maximum attempts to read or configure a link if udev renames it meanwhile
 REQUIRED_SYSCTLS = {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}  # the required per-link sysctl values
 STRICT_RP_FILTER = "1"  # strict rp_filter drops packets that arrive on a different link than the return route uses
 
@@ -40,7 +40,7 @@ STRICT_RP_FILTER = "1"  # strict rp_filter drops packets that arrive on a differ
 class LinkConfig:
     """The network configuration of the floating ENI, whose link exists only while the ENI is attached.
 
-    mac, ip: None if a stop action received invalid parameters.
+    mac, ip: the ENI's MAC address and private IP. They are None if a stop action received invalid parameters.
     gateway: the subnet's router, by default its first address.
     table, priority: the ENI's routing table and the priority of its routing rules.
     nat_ip: the source address of client packets after SNAT.

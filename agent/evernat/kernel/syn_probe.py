@@ -2,10 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Test forwarding for `evernat trace` by injecting a TCP SYN as if a client had sent it.
 
-Locally generated packets bypass the forwarding rules, so a TUN device redirects the SYN to the ingress of the NAT link.
-A packet socket on that link captures what leaves and what returns. The device disappears with its file descriptor, even
-if the process is killed. A TAP device would not work: udev may change its MAC address at any moment, and the kernel
-then drops frames sent to the old one.
+Locally generated packets bypass the forwarding rules. The SYN is therefore written to a temporary TUN device and
+redirected, so that it appears to arrive on the interface that does NAT. A packet socket on that interface captures
+what leaves and what returns.
 """
 
 from __future__ import annotations
@@ -41,8 +40,11 @@ SEND_OFFSET_SECONDS = 0.0, 1.0, 2.0  # seconds after the start at which the SYN 
 TIMEOUT_SECONDS = 3.5  # timeout of the whole probe
 TC_SECONDS = 5.0  # timeout for the `tc` command
 SOURCE_PORT_RANGE = 32768, 60999  # range of source ports
+# A TUN device disappears with its file descriptor, even if the process is killed. A TAP device would not work: udev may
+# change its MAC address at any moment, and the kernel then drops frames sent to the old one.
 TUN_DEVICE = "/dev/net/tun"
-# Must not start with "e": on Debian, systemd-networkd configures such links and then removes foreign routing rules.
+# The name must not start with "e". On Debian, systemd-networkd configures such interfaces, and then removes all
+# routing rules that it did not create.
 TUN_NAME_TEMPLATE = b"nat-try%d"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
 SO_ATTACH_FILTER, ETH_P_ALL = 26, 3

@@ -3,7 +3,7 @@
 """Switch traffic over to the peer when this Spot Instance receives an interruption notice.
 
 AWS reclaims the instance two minutes after the notice. If the notice comes late or not at all, the peer takes over as
-after any node failure. `evernat group` (autoscaling.py) runs `follow` in a thread.
+after any node failure. The command `evernat group` (autoscaling.py) starts at boot and runs `follow()` in a thread.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detect Pacemaker daemons that are not running on this node, for `health.snapshot`.
+"""Detect Pacemaker daemons that are not running on this node, for the cluster's health report.
 
-pacemakerd respawns a daemon that exits, unless it exited while Corosync was briefly unresponsive or has exited 100
-times. Without pacemaker-fenced, pacemaker-controld only retries connecting to it and is killed for that every 47 s
-(Pacemaker 3.0.0).
+pacemakerd normally restarts a daemon that exits. It does not if Corosync was unresponsive at that moment, or if the
+daemon has exited 100 times. One missing daemon can disable others: without pacemaker-fenced, pacemaker-controld does
+nothing but try to connect to it, and is killed every 47 s as a result (Pacemaker 3.0.0).
 """
 
 from __future__ import annotations

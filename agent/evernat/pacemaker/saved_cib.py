@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read this node's resource parameters from Pacemaker's configuration (the CIB) as saved on disk.
 
-The commands in `lifecycle` use this at boot and at other times when Pacemaker is not running.
+The package `evernat.lifecycle` uses this at boot and at other times when Pacemaker is not running.
 """
 
 from __future__ import annotations
@@ -30,6 +30,7 @@ def parameters(cib: str, hosts_json: str, addresses: Collection[str]) -> list[di
     addresses: the local IP addresses, which identify this node in `hosts_json`.
     """
     node_name = next((host["name"] for host in json.loads(hosts_json) if host["address"] in addresses), "")
+    # A "service" is one ENI or Elastic IP that fails over between nodes.
     resources = (
         cluster.parse(EMPTY_CRM_MON_XML, cib, service, node_name).parameters for service in cluster.services(cib)
     )

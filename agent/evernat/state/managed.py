@@ -25,5 +25,8 @@ def read_tool() -> str:
 
 
 def may_create_routes() -> bool:
-    """Return False if Terraform decides which routes exist: a failover during `destroy` would recreate them."""
+    """Return whether a failover may create a missing route.
+
+    It may not if Terraform manages the routes: a failover during `terraform destroy` would recreate deleted ones.
+    """
     return read_tool() != TERRAFORM

@@ -3,7 +3,7 @@
 """Read the rollout status of a cluster that Terraform built, so that `evernat status` can report a failed change.
 
 Terraform publishes each revision of the configuration to an S3 bucket. On each instance, the program evernat-apply
-fetches it and writes the status file after each contact with the bucket. This file is not Terraform's own state.
+polls the bucket, applies new revisions and then writes STATUS_FILE. That file is unrelated to terraform.tfstate.
 """
 
 from __future__ import annotations
@@ -15,7 +15,8 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-STATUS_FILE = "/var/lib/evernat/terraform.json"  # not below /etc, where each rewrite would change the image revision
+# Kept outside /etc, because a change there marks the AMI for replacing this node as out of date.
+STATUS_FILE = "/var/lib/evernat/terraform.json"
 # Limits for the file's size and for the values in it.
 MAX_BYTES = 1 << 20
 MAX_REASON_CHARS, MAX_NAME_CHARS = 300, 255
@@ -27,7 +28,8 @@ class State:
 
     groups: the name of each node's Auto Scaling group.
     checked: time of the last contact with the bucket, in seconds since the epoch.
-    failed: whether the newest revision failed, with the fields failed_revision, failed_host and failed_reason.
+    failed: whether the newest revision could not be applied.
+    failed_revision, failed_host, failed_reason: which revision failed, on which node, and why.
     """
 
     def __init__(self, data: Any = None) -> None:

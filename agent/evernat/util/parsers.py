@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parse and validate OCF parameters and command-line arguments.
 
-A parser raises ValueError with a phrase such as "not a MAC address", which the caller appends to "VALUE is".
+A parser raises ValueError with a phrase such as "not a MAC address". The caller builds the full message from it:
+"VALUE is not a MAC address".
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-DIGITS_MAX = 18  # no valid value is longer, and Python's int() has a length limit of its own
+DIGITS_MAX = 18  # no valid number has more digits, and int() raises an error on very long input
 
 
 def number(text: str) -> int | None:

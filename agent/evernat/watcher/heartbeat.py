@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read and write the watcher daemon's heartbeat file in /run.
+"""Read and write the heartbeat file of the watcher, the daemon that decides whether this node may become active.
 
-The daemon locks the file and rewrites it in every round. The lock shows that the daemon is alive and gives its PID; the
-timestamp shows that it is not hung. The OCF agent `watch` and `evernat status` check both.
+The daemon locks the file and rewrites it in every iteration of its loop. The lock shows that the daemon is alive and
+gives its PID; the timestamp shows that it is not hung. The OCF agent `watch` and `evernat status` check both.
 """
 
 from __future__ import annotations
@@ -17,18 +17,21 @@ import time
 from evernat.pacemaker.ocf import Failure
 from evernat.util.deadline import Deadline
 
-HEARTBEAT_FILE = "/run/evernat-{}.watch"  # {} is the name of the watcher's node attribute
+HEARTBEAT_FILE = "/run/evernat-{}.watch"  # {} is the name of the Pacemaker node attribute that the daemon sets
 MAX_AGE_SECONDS = 3.0  # seconds without a heartbeat after which the daemon counts as hung
 POLL_SECONDS = 0.05  # seconds between reads while waiting for the daemon
-MAX_REASON_CHARS = 80  # characters reserved for the reason
+MAX_REASON_CHARS = 80  # characters reserved in the file for `Heartbeat.why`
 _FLOCK = "hhqqi4x"  # struct flock: type, whence, start, length, pid
 
 
 class Heartbeat:
-    """One heartbeat: its time (monotonic seconds) and the node attributes, each None until it has been written.
+    """A timestamp and the values of three Pacemaker node attributes. Each is None until the daemon has set it.
 
-    value, why: the attribute `barred` (1 if this node must not become active) and the reason for it.
-    replica, path: the attributes for conntrack replication and internet access.
+    at: the time of the heartbeat, in monotonic seconds.
+    value: 1 if this node must not become active (the attribute `barred`).
+    why: the reason for `value`.
+    replica: 1 if this node has a copy of its peer's conntrack table.
+    path: 1 if this node can reach the internet.
     """
 
     def __init__(self, at: float, value: int | None, replica: int | None, path: int | None, why: str = "") -> None:

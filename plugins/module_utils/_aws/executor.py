@@ -35,7 +35,7 @@ CLIENT_TOKEN_OPERATIONS = ("create_network_interface", "run_instances")
 class Step(NamedTuple):
     """One API call. Steps with the same text are reported as one change; a step without text is not reported."""
 
-    text: str  # describes the change and follows "to", such as "create an image of nat-a"
+    text: str  # the change as a verb phrase for messages, such as "create an image of nat-a"
     service: str
     operation: str
     parameters: Mapping[str, Any]
@@ -43,7 +43,8 @@ class Step(NamedTuple):
     tolerates: Sequence[str] = ()  # errors returned as a response: {"code": code, "refused": message}
     awaits: Sequence[str] = ()  # transient errors, which are retried
     until: Optional[Callable[[AwsResponse], bool]] = None  # repeat the call until its response passes this test
-    waits_for: str = ""  # completes "waiting for ..." in a timeout error; if empty, the last response is returned
+    # Describes `until` for the error "Timed out waiting for ...". If empty, a timeout returns the last response.
+    waits_for: str = ""
     seconds: float = 60.0  # time limit, including retries
     unless: Any = None  # a Step that runs before each retry, to check whether the call has already taken effect
 

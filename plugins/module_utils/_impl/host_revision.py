@@ -17,9 +17,9 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from xml.etree import ElementTree
 
-PATH_MARKER = "evernat"  # identifies the roles' files in the directories below
+PATH_MARKER = "evernat"  # a file in SEARCHED_DIRECTORIES is hashed if its path contains this word
 SEARCHED_DIRECTORIES = ("/etc", "/usr/local", "/usr/lib/ocf/resource.d")
-# Files that the roles write under other names, and the systemd links that enable services at boot.
+# Files that the Ansible roles write under other names, and the systemd links that enable services at boot.
 EXTRA_PATHS = (
     "/etc/corosync",
     "/etc/conntrackd",
@@ -45,7 +45,7 @@ def revision(packages: Iterable[str], paths: Iterable[str], cib: str) -> str:
     """Return a short hash of everything that matters in an image of this node.
 
     packages: one line per package.
-    paths: the result of `files()`.
+    paths: the configuration files to hash, as `files()` lists them.
     cib: the output of `cibadmin --query`.
     """
     state = [sorted(packages), {path: _digest(path) for path in paths}, settings(cib)]

@@ -10,11 +10,11 @@ import struct
 
 ECHO_PORT, DOWNLOAD_PORT, BULK_PORT, HTTP_PORT = 7, 19, 20, 80
 CLOSED_PORT = 9  # no server listens here, so the host returns an ICMP error
-BLOCK_BYTES = 1024  # each bulk download block repeats its own number
+BLOCK_BYTES = 1024  # a download block is filled with its own index
 
 
 def content(offset: int, length: int) -> bytes:
-    """Return `length` bytes of the bulk download from `offset`. They depend on the offset, to detect lost data."""
+    """Return `length` bytes of the bulk download from `offset`. Each block differs, which reveals lost data."""
     first, end = offset // BLOCK_BYTES, -(-(offset + length) // BLOCK_BYTES)
     blocks = b"".join(struct.pack("!Q", number) * (BLOCK_BYTES // 8) for number in range(first, end))
     return blocks[offset - first * BLOCK_BYTES :][:length]

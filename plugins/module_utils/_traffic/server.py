@@ -3,11 +3,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Test servers for client.py, which measures NAT downtime.
 
-UDP 7    echo, plus the peer's address and port
+UDP 7    echo, plus the client's address and port
 TCP 7    echo
 TCP 19   pushes a few bytes 10 times a second
 TCP 20   an endless bulk download at a set rate
-TCP 80   HTTP: returns the peer's address and port, and closes
+TCP 80   HTTP: returns the client's address and port, and closes
 
 Prints `ready`, and runs until standard input is closed. PRIVATE to the collection.
 """
@@ -24,9 +24,9 @@ from .protocol import BULK_PORT, DOWNLOAD_PORT, ECHO_PORT, HTTP_PORT, content, w
 
 PUSH_INTERVAL_SECONDS = 0.1
 BULK_INTERVAL_SECONDS = 0.02
-BULK_RATE = 20.0  # Mbit/s; leaves CPU time for the nodes on a small machine
+BULK_RATE = 20.0  # Mbit/s; low, as the NAT nodes may share this CPU
 MAX_RUN_SECONDS = 4 * 3600.0
-MAX_BUFFER_BYTES = 65536  # for an unresponsive peer
+MAX_BUFFER_BYTES = 65536  # unsent data per client
 
 
 class UdpEcho(asyncio.DatagramProtocol):

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Draw an SVG timeline of a failover: the client's answered and lost packets, and the failover's phases.
 
-Used by the report of the `trial` playbook and by the lab's demo. No I/O.
+Used by the report of the failover test (playbook `trial`) and by the demo in lab/. No I/O.
 
 PRIVATE to the collection.
 """

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Entry point check_settings: validate the cluster_* variables and register their typed values as __cluster_wanted.
-# This needs no connection to a node, so the playbook site runs the same validation before it changes anything.
+# Validate the role's cluster_* variables and convert them to their declared types. Later tasks read the result from __cluster_wanted.
+# The playbook `site` also runs this validation before it changes anything, because it needs no connection to a node.
 - name: Check the cluster's settings
   evernat.aws.role_settings:
     role: cluster

@@ -7,6 +7,6 @@
 - name: Run the switchover
   evernat.aws.nat_host_move:
     command: "{{ __cluster_move_command }}"
-    # If this message is not empty, the task fails with it.
+    # If this message is not empty, the task fails with it. __cluster_absent_line is a sentence that names the failed nodes.
     refusal: "{{ 'Nothing was changed: ' ~ __cluster_absent_line if __cluster_absent else '' }}"
   when: inventory_hostname == __cluster_new_host

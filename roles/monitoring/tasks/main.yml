@@ -5,7 +5,7 @@
 - name: Check the settings
   evernat.aws.role_settings:
     role: monitoring
-  register: __monitoring_wanted
+  register: __monitoring_wanted  # the validated role variables, which setup.yml reads
 
 - name: Set up metrics and events
   ansible.builtin.import_tasks: setup.yml

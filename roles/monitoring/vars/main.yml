@@ -10,12 +10,12 @@ __monitoring_textfiles: /var/lib/prometheus/node-exporter
 __monitoring_spool: /var/lib/evernat/events  # queue of undelivered events
 __monitoring_settings_file: /etc/evernat/events.json
 __monitoring_cloudwatch_file: /etc/evernat/cloudwatch.json
-# In both files, `pair` is the cluster's name.
+# The contents of cloudwatch.json and events.json follow. `pair` is the cluster's name, and __monitoring_wanted holds the validated role variables.
 __monitoring_cloudwatch:
   pair: "{{ monitoring_pair }}"
   region: "{{ monitoring_region }}"
   namespace: "{{ monitoring_cloudwatch_namespace }}"
-  gateways: "{{ __monitoring_wanted.cloudwatch_gateways }}"
+  gateways: "{{ __monitoring_wanted.cloudwatch_gateways }}"  # values for the metric dimension NatGatewayId
 __monitoring_settings:
   pair: "{{ monitoring_pair }}"
   host: "{{ inventory_hostname }}"

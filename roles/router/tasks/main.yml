@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Default entry point of the router role: validate the variables, then set up NAT forwarding and connection replication on a node.
+# Default entry point of the router role: validate the variables, then set up NAT forwarding (the "data path") and conntrack replication on a node.
 - name: Check the settings
   ansible.builtin.import_tasks: preflight.yml
 

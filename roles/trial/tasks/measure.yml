@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Measure EC2's share of the failover time. Included by run.yml.
+# Measure how long the EC2 API calls of a failover take. Included by run.yml.
 # The active node detaches and reattaches its floating ENI or Elastic IP, while Pacemaker is kept from reacting.
 # __trial_wanted holds the validated role variables.
 - name: Wait until the cluster is healthy
@@ -14,5 +14,6 @@
   register: __trial_measured
   changed_when: true
   failed_when: false
-  # An active node: in multi-AZ the first that has clients (__trial_homes), otherwise the one in the cluster status (__trial_said).
+  # Run on an active node. In a multi-AZ cluster, use the first of __trial_homes, the nodes that have clients.
+  # In a single-AZ cluster, use the node that the cluster status (__trial_said) reports as active (`holder`).
   delegate_to: "{{ __trial_homes | first | default(__trial_said.holder) }}"

@@ -36,11 +36,11 @@ class Packages:
 
     def __init__(self, bucket: Bucket, state_dir: Path, image_id: str) -> None:
         self._bucket = bucket
-        self._mirror_key = f"hosts/mirror-{image_id}.tar.gz"  # the packages fit the image that they were added to
+        # There is one mirror per AMI, because the packages to add depend on what the AMI already contains.
+        self._mirror_key = f"hosts/mirror-{image_id}.tar.gz"
         self._image_packages_file = state_dir / "image.json"  # lists the packages that came with the AMI
-        self._saved_digest_file = (
-            state_dir / "mirror-saved"
-        )  # holds the configuration digest of the last upload attempt
+        # Holds the hash of the configuration for which this instance last tried to upload the mirror.
+        self._saved_digest_file = state_dir / "mirror-saved"
 
     def install_ansible(self) -> None:
         """Choose the package source, and install Ansible from it. Raises CommandError."""

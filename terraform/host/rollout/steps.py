@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run the steps of a Terraform rollout on a NAT instance, such as joining the cluster or applying a change.
 
-decisions.py defines the steps and chooses the next one. A step raises CommandError, ApiError, OSError or ValueError.
+decisions.py defines the steps and chooses the next one. Each step receives a `Target`, the configuration to apply.
+A step that fails raises CommandError, ApiError, OSError or ValueError.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from rollout.node import Node
 from rollout.packages import Packages
 from rollout.store import Store
 
-RECOVERY_TIMEOUT_SECONDS = 180.0  # within which an instance must be able to take over again after a change
+RECOVERY_TIMEOUT_SECONDS = 180.0  # time limit after a change for the instance to be ready for a failover again
 SETTLE_SECONDS = 3.0  # pause after a change or a switchover, and between status checks
 
 
@@ -35,13 +36,13 @@ class Steps:
         {
             Step.JOIN: self._join,
             Step.PREPARE_TO_JOIN: self._prepare_to_join,
-            Step.ADOPT: self._record,
-            Step.APPLY_IN_TURN: self._apply_in_turn,
+            Step.ADOPT: self._record,  # the new configuration changes nothing on this instance
+            Step.APPLY_IN_TURN: self._apply_in_turn,  # one instance at a time
             Step.APPLY: self._apply,
             Step.FAIL_BACK: lambda _target: self._node.fail_back(),
             Step.CHECK: self._check,
-            Step.PREPARE: self._prepare,
-            Step.STOP: self._stop,
+            Step.PREPARE: self._prepare,  # change this instance's routing
+            Step.STOP: self._stop,  # stop the cluster to renumber its nodes
             Step.REPLACE: self._replace,
             Step.DISCARD: lambda _target: self._cloud.terminate(),
         }[step](target)

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`evernat measure`: measure how long EC2 takes to move the floating ENI or an Elastic IP. AWS does not publish this.
 
-With Pacemaker in maintenance mode, the command removes the ENI (eni.py) or Elastic IP (eip.py) from this node and
-restores it. Clients have no NAT meanwhile, although their connections survive, so this requires --interrupt. Without
-that option, the command only checks the IAM permissions with DryRun calls.
+By default, the command only checks the IAM permissions with DryRun calls. With --interrupt, it puts Pacemaker into
+maintenance mode, removes the ENI (eni.py) or Elastic IP (eip.py) from this node, and restores it. Clients have no NAT
+meanwhile, but their connections survive.
 """
 
 from __future__ import annotations

@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Remove the source node's `migrate_to` operation from Pacemaker's history after a switchover.
 
-While that entry is in the CIB, a resource cleanup on the target node makes Pacemaker treat the migration as unfinished.
-Pacemaker would restart the resource, causing a second of downtime. `migrate_from` records the switchover, and a later
-monitor removes the entry.
+Pacemaker runs a switchover as a live migration: `migrate_to` on the source node, then `migrate_from` on the target.
+While `migrate_to` is in the history, a resource cleanup on the target makes Pacemaker treat the migration as unfinished
+and restart the resource, causing a second of downtime.
+
+The `migrate_from` action therefore calls `record_switchover()`, and a later monitor action calls `clear()`.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check that EC2 would allow this node to take over an Elastic IP, by sending each write with DryRun.
 
-The `validate-all` action and the watcher's drift check use this to find missing IAM permissions before a failover.
+This finds missing IAM permissions before a failover. The OCF action `validate-all` and a periodic check both use it.
 """
 
 from __future__ import annotations
@@ -21,7 +21,8 @@ if TYPE_CHECKING:
     from evernat.aws.ec2 import Ec2
     from evernat.resources.eip.association import Association
 
-# A failover works without this action, so the watcher reports its denial separately, with the text below.
+# The nodes use tags to communicate during a network partition. A failover works without tags, so a denial of this
+# action is reported separately, with the warning below.
 TAG_ACTION = "CreateTags"
 TAGS_DENIED_WARNING = "in a network partition, a node may detect late or never that its peer is active"
 
@@ -29,7 +30,8 @@ TAGS_DENIED_WARNING = "in a network partition, a node may detect late or never t
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:
     """Return the writes that a failover or a network partition may need.
 
-    DescribeAddresses is not included: the caller has made that call for real, and passes the result as `seen`.
+    `seen` is the Elastic IP's current association, and `tables` holds the IDs of the client route tables.
+    DescribeAddresses needs no dry run, because the caller has already called it to get `seen`.
     """
     disassociate = {"Action": "DisassociateAddress", "AssociationId": seen.association_id}
     actions = ("ReplaceRoute", "CreateRoute") if managed.may_create_routes() else ("ReplaceRoute",)
@@ -37,13 +39,16 @@ def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequenc
         *([disassociate] if seen.association_id else []),
         associate(seen.allocation_id, interface_id, private_ip),
         *(default_route(action, table, interface_id) for table in tables for action in actions),
-        claim_tags.write(seen.allocation_id, "", 0),
-        claim_tags.mark(seen.allocation_id, "", 0),
+        claim_tags.write(seen.allocation_id, "", 0),  # the tag by which a node announces that it is active
+        claim_tags.mark(seen.allocation_id, "", 0),  # a timestamp tag that reveals out-of-date EC2 responses
     ]
 
 
 def refused(ec2: Ec2, wanted: Sequence[Mapping[str, str]], timeout: float) -> dict[str, ApiError]:
-    """Return the errors of the calls that EC2 would reject, by name. Raise ApiError if EC2 is unreachable or busy."""
+    """Send each call in `wanted` as a dry run, and return the errors by the name of the rejected call.
+
+    Raise ApiError if EC2 is unreachable or busy.
+    """
     end = time.monotonic() + timeout
     errors: dict[str, ApiError] = {}
     for parameters in wanted:

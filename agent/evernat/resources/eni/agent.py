@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The OCF agent ocf:evernat:eni, which keeps a floating Elastic Network Interface (ENI) on one node of a cluster.
 
-The resource counts as running if the local kernel forwards packets and has a link with the ENI's MAC that is up, with
-its address, routes, routing rules and SNAT. The monitor action never calls EC2; start and stop do. Pacemaker runs each
-action in a new process, so actions import only what they need.
+The resource counts as running if IP forwarding is on and the interface with the ENI's MAC address is up and configured
+(address, routes, routing rules and SNAT). The monitor action never calls EC2; start and stop do.
+
+Each action imports only what it needs, because Pacemaker starts a new process for it.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ def start(call: Call) -> int:
     from evernat.resources import guard
     from evernat.util.prefetch import Prefetch
 
+    # guard.answers() returns whether the peer is active; sees_others() whether another node is a cluster member.
     peer_answers, peer_is_member = Prefetch(lambda: guard.answers(call.settings)), Prefetch(sees_others)
     from evernat.resources.dependencies import Dependencies
 
@@ -39,7 +41,7 @@ def stop(call: Call) -> int:
 
 
 def validate_all(call: Call) -> int:
-    """Check this node and its IAM permissions at level 10. Level 0, the parameter syntax, precedes every action."""
+    """Check this node and its IAM permissions if OCF_CHECK_LEVEL is 10 or more. All actions check parameter syntax."""
     if call.check_level >= 10:
         from evernat.resources.eni import validate
 

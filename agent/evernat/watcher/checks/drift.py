@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Schedule the drift check, which compares the cluster's AWS resources with their expected configuration.
 
-The watcher's loop ticks `DriftCheck`, which runs the scans of drift_scan.py in a thread and stores the findings for the
-monitor and `evernat status`. A failed EC2 call does not count as drift.
+The watcher, the monitoring daemon on each node, calls `DriftCheck.tick()` from its main loop. When a scan
+(drift_scan.py) is due, it runs in a thread. The differences that it detects ("findings") are stored for Pacemaker's
+monitor action and `evernat status`. A failed EC2 call does not count as drift.
 """
 
 from __future__ import annotations
@@ -24,14 +25,14 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-# Delays between scans, as fractions of `check_interval`. Each delay is drawn at random from its range, so that clusters
-# that were started together do not keep calling EC2 at the same time.
-ACTIVE_DELAY = 0.2, 0.24  # on the active node: drift that cuts off the clients raises an alert within two minutes
+# Delays between scans, as multiples of the setting `check_interval`. Two numbers are a range from which the delay is
+# drawn at random, so that clusters that were started together do not keep calling EC2 at the same time.
+ACTIVE_DELAY = 0.2, 0.24  # on the active node; short enough to report an outage from drift within two minutes
 FIRST_STANDBY_DELAY = 0.3, 0.5  # after this node became the standby
 STANDBY_DELAY = 1.0, 1.2  # on the standby, and on either node while EC2 does not respond
 RECHECK_DELAY = 0.2  # after a scan found a change
 EXPIRY_INTERVALS = 3  # findings are marked as stale after this many intervals without a response from EC2
-PERMISSIONS_KIND = "rights"  # the kind of finding for IAM permissions that a role from an earlier release lacks
+PERMISSIONS_KIND = "rights"  # category of findings about permissions that an earlier release's IAM role lacks
 MIN_DELAY_SECONDS = 10.0  # minimum time between scans, unless `check_interval` is shorter
 ON_DEMAND_SECONDS = 30.0  # minimum time from the previous scan to one that run_now() requests
 
@@ -45,7 +46,7 @@ class LatestFindings:
         self._at = 0.0
 
     def take(self, found: Iterable[drift.Finding], now: float) -> tuple[list[str], list[str]]:
-        """Store a scan's findings. Return the reasons that are new and those that are resolved."""
+        """Store a scan's findings. Return two lists of messages: the new findings and the resolved ones."""
         before, self._reasons, self._at = self._reasons, drift.reasons(found), now
         return [r for r in self._reasons if r not in before], [r for r in before if r not in self._reasons]
 

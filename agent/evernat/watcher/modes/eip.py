@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Watcher functions for the topology with an Elastic IP per Availability Zone; select.py picks this module or eni.py.
+"""Multi-AZ functions of the watcher, the daemon on each node that probes the peer and checks the AWS resources.
 
-Each node keeps its own ENI, and a failover moves the Elastic IP and the routes.
+In a multi-AZ cluster each node keeps its own ENI, and a failover moves an Elastic IP and its client routes (together a
+"service"). eni.py is the single-AZ counterpart, and select.py chooses between the two.
 """
 
 from __future__ import annotations
@@ -23,11 +24,11 @@ if TYPE_CHECKING:
     from evernat.watcher.partition.dual_active import DualActive
     from evernat.watcher.settings import Settings
 
-PERMISSIONS_KIND = "rights"  # the kind of finding for missing IAM permissions
+PERMISSIONS_KIND = "rights"  # the category of a `Finding` (a detected problem) about missing IAM permissions
 
 
 def is_here(settings: Settings, kernel: Netlink) -> bool:
-    """Return whether this node is active: only then is the service's private address configured."""
+    """Return whether this node is active. Only an active node has the Elastic IP's private address configured."""
     return any(address.ip == settings.private_ip for address in kernel.addresses())
 
 

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Select the watcher's mode: one floating ENI, or an Elastic IP per Availability Zone."""
+"""Select the topology-specific code for the watcher, the daemon on each node that probes the peer.
+
+In a single-AZ cluster, a failover moves an ENI (eni.py). In a multi-AZ cluster, it moves an Elastic IP (eip.py).
+"""
 
 from __future__ import annotations
 
@@ -12,8 +15,13 @@ if TYPE_CHECKING:
 
 
 def mode_of(settings: Settings) -> ModuleType:
-    """Return the module `eip` or `eni`. Both define `is_here`, `dry_run_takeover` and `build_components`."""
-    if settings.peer_ip:
+    """Return the module `eip` or `eni`. Both define these functions:
+
+    is_here: return whether this node is active.
+    dry_run_takeover: check that EC2 would allow a failover to this node.
+    build_components: create the parts of the daemon that depend on the topology.
+    """
+    if settings.peer_ip:  # set only in a multi-AZ cluster
         from evernat.watcher.modes import eip
 
         return eip

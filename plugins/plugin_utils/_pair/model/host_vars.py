@@ -1,18 +1,22 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Derive each NAT instance's role variables from the cluster document. No I/O. PRIVATE to the collection.
+"""Derive each NAT instance's role variables from a description of the whole cluster.
 
-The document (`pair`) describes a cluster with the variables of the cluster role, without the `cluster_` prefix. The
-`configure` playbook gets it from the user or the Terraform module (checks/existing.py). The provision role builds it
-from the resources found in AWS (pair.py). Its keys:
+That description is the "document", passed as `pair`. Its keys are the cluster role's variables without `cluster_`:
 
-nodes                the instances; see roles/cluster/meta/argument_specs.yml. In the per-zone topology, each has
-                     its own ENI and clients. Other nodes serve the clients of a node with `state: absent`
-eni_id, eni_ip, ...  the floating ENI and its Elastic IP, in the floating ENI topology
+nodes                the instances; see roles/cluster/meta/argument_specs.yml. With one node per Availability Zone
+                     (the per-zone topology), each has its own ENI and clients. If a node has `state: absent`,
+                     other nodes serve its clients
+eni_id, eni_ip, ...  the ENI and its Elastic IP, if two nodes share one floating ENI instead
 name, region, ...    values passed to every instance unchanged
 
+The `configure` playbook gets the document from the user or the Terraform module (checks/existing.py). The provision
+role builds it from the resources found in AWS (pair.py).
+
 A "service" is an egress IP with its client routes. Its "home" is the node on which it normally runs.
+
+No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations

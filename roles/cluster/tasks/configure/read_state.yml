@@ -2,9 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Read the state of Corosync and Pacemaker on a node in one SSH round trip. Imported by setup.yml; vars/main.yml parses the output.
-# The script prints one line per finding. It also prints a hash of the current Corosync key and a random key for a new cluster, hence no_log.
-# __cluster_marker is the cluster_name line of corosync.conf, and __cluster_conf_read a file whose mtime records the last reload.
-# "older than its key" and "older than its settings" mean that the running Corosync has not loaded the current file.
+# The script prints one line per fact, and stops at the first component that is not installed or not running. The less obvious lines are:
+#   new KEY                       a random Corosync key, in case the cluster has none yet (hence no_log)
+#   key HASH                      the hash of the current Corosync key
+#   older than its key/settings   the running Corosync has not loaded the current authkey or corosync.conf
+#   members NAMES, known NAMES    the nodes that are in the cluster now, and all nodes that Pacemaker lists
+#   started                       both services are running and enabled at boot
+# __cluster_marker is the cluster_name line expected in corosync.conf. __cluster_conf_read is a file that is touched when Corosync reloads.
 - name: Read the node's cluster state
   ansible.builtin.shell: |
     conf=/etc/corosync/corosync.conf key=/etc/corosync/authkey
