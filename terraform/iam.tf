@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # The IAM role of the NAT instances, with the permissions to fail over, replace themselves and use the cluster's bucket.
-# tests/terraform/test_parity.py compares its policy with the one that the playbook `site` creates.
+# tests/terraform/test_parity.py compares its policy with the one that the Ansible playbook `site` creates.
 
 locals {
   # Adds the leading and trailing slash. "////" is a regular expression that matches two slashes.
@@ -13,8 +13,9 @@ locals {
   address_arns   = [for eip in values(local.elastic_ips) : "${local.ec2_arn}:elastic-ip/${eip.id}"]
   is_owned       = { StringEquals = { "aws:ResourceTag/evernat:owner" = local.owner } } # IAM condition: resources of this cluster
 
-  # A multi-AZ failover moves Elastic IPs and routes. With a floating ENI (single-AZ), the instances need these
-  # permissions only for the kinds of drift that the setting cluster_repair_drift lets them repair.
+  # A multi-AZ failover moves Elastic IPs and routes. A single-AZ failover only moves one ENI (the "floating" ENI).
+  # There, the instances may change Elastic IPs and routes only if the setting cluster_repair_drift lets them undo
+  # outside changes to these. `repairs` is that setting as a string.
   repairs            = try(tostring(local.setting.cluster_repair_drift), join(",", local.setting.cluster_repair_drift), "")
   repairs_attributes = can(regex("source_dest_check|delete_on_termination", local.repairs))
   moves_addresses    = !local.has_floating_eni || can(regex("elastic_ip", local.repairs))
@@ -46,7 +47,7 @@ locals {
       Sid      = "FailOverBetweenOwnInstances"
       Action   = local.interface_actions
       Resource = ["${local.ec2_arn}:instance/*"]
-      # Not by the owner tag, which instances launched by an earlier version of this module lack.
+      # Match by instance profile, because instances launched by an earlier version of this module lack the owner tag.
       Condition = { ArnEquals = { "ec2:InstanceProfile" = aws_iam_instance_profile.hosts.arn } }
     },
     {

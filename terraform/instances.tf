@@ -2,15 +2,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # The launch templates and Auto Scaling groups of the NAT instances. local.hosts (main.tf) lists the instances by name.
-# Each instance has an Auto Scaling group of its own. A replacement gets the same primary ENI, so a group must not use
-# create_before_destroy: the ENI would still be in use.
+# Each instance has an Auto Scaling group of its own. The groups must not use create_before_destroy, because a
+# replacement needs the primary ENI that the old instance would still hold.
 
 locals {
-  # The provider's default_tags reach neither Auto Scaling groups nor what a launch template creates. They are taken from
-  # a resource, because the data source aws_default_tags is unknown at plan time if the module has depends_on.
+  # The provider does not apply default_tags to Auto Scaling groups or to what a launch template creates, so copy them from
+  # the instance profile. The data source aws_default_tags would be unknown at plan time if the module has depends_on.
   instance_tags = merge(aws_iam_instance_profile.hosts.tags_all, local.tags)
 
-  # EC2 may reclaim all Spot Instances at once, so only every second instance is one. Its neighbor is On-Demand.
+  # With var.spot, the instances alternate between On-Demand and Spot, because EC2 may reclaim all Spot Instances at once.
   is_spot = { for name in keys(local.hosts) : name => var.spot && terraform_data.position[name].input % 2 == 1 }
 
   # Inputs that a running instance cannot change. An instance that was launched with other values replaces itself.

@@ -30,7 +30,7 @@ def _without_arguments(module: ModuleType) -> int:
     return int(module.main())
 
 
-# Command name: its module in this package, and how to call that module.
+# Maps each command to its module in this package, and to the function that calls that module.
 COMMANDS: dict[str, tuple[str, Callable[[ModuleType], int]]] = {
     # Run by Pacemaker.
     "eni": ("resources.eni.agent", _agent),

@@ -16,7 +16,7 @@ evernat_hosts:
         address: 10.0.1.11                     # private IP of the primary ENI
         interface_id: eni-0123456789abcdef0    # the second ENI, for client traffic
         mac_address: "06:00:00:00:00:01"
-        private_ips: [10.0.1.100, 10.0.1.101]
+        private_ips: [10.0.1.100, 10.0.1.101]  # on the second ENI: one for this node's clients, one for the previous node's after a failover
         subnet_cidr: 10.0.1.0/24
         public_ip: 203.0.113.6                 # Elastic IP for this node's clients
         allocation_id: eipalloc-0123456789abcdef0

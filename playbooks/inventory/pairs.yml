@@ -17,4 +17,4 @@ evernat_pairs:
 # Node variables (router_..., cluster_...) for all clusters. To set them for one cluster, use its group, such as evernat_nat_1a.
 evernat_hosts:
   vars:
-    cluster_token: 2000
+    cluster_token: 2000  # Corosync's token timeout, in milliseconds

@@ -3,8 +3,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Action plugin of `evernat.aws.nat_host_verify`: run health checks on a node and evaluate the results.
 
-The `cluster` role defines the checks (`questions`). The module runs them on the node and returns their output
-(`answers`), which _host_health.py evaluates on the control node.
+The task argument `questions` names a variable of the `cluster` role that defines the checks. The Ansible module runs
+them on the node and returns their raw output under the key `answers`. _host_health.py evaluates that output on the
+control node.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ class ActionModule(RoleSettings):
         settings = self.settings(variables, "cluster", (), is_inside=True)
         if settings.get("failed"):
             return {**result, **settings}
-        # The templates of the checks read the role's validated settings from __cluster_wanted.
+        # The checks contain Jinja expressions that expect the validated role variables under the name __cluster_wanted.
         all_vars = {**variables, "__cluster_wanted": settings}
         templar = self._templar.copy_with_new_env(available_variables=all_vars)
         questions = templar.template(all_vars[self._task.args["questions"]])

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_agents
 version_added: 0.2.0
-short_description: Install the resource agents on a NAT instance
+short_description: Install evernat's Pacemaker resource agents on a NAT instance
 description:
   - Compares the installed agents with those of this collection, and uploads them only if this version is missing.
   - The role C(evernat.aws.cluster) runs it.
@@ -18,11 +18,11 @@ author:
 extends_documentation_fragment: evernat.aws._attributes.host
 options:
   library:
-    description: The installation directory for this version. Its name ends with a prefix of the hash of O(packed).
+    description: The installation directory for this version. Its name ends with a short hash of O(packed).
     type: path
     required: true
   packed:
-    description: A JSON object that maps each file's path to its content.
+    description: The files to install, as a JSON object that maps each path to its content.
     type: str
     required: true
   program:

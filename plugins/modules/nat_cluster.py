@@ -11,8 +11,8 @@ version_added: 0.2.0
 short_description: Configure Pacemaker and wait until the cluster provides NAT
 description:
   - The role C(evernat.aws.cluster) runs this module on all nodes after starting Corosync and Pacemaker.
-  - Several nodes may run it at the same time. A step that conflicts with another node's is retried.
-  - A step runs only if its option is set. The task fails if a step does not finish within O(timeout).
+  - Each option except O(timeout) enables one step. The task fails if a step does not finish within O(timeout).
+  - Several nodes may run the module at the same time. A step that conflicts with another node's is retried.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -23,7 +23,7 @@ attributes:
 options:
   reread:
     description:
-      - Set this to make Corosync reread its configuration on all nodes. The value is the path of a marker file.
+      - The path of a marker file. If set, Corosync rereads its configuration on all nodes.
       - The module then touches the file, so that the next run can detect the reload.
     type: path
   members:

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A minimal S3 client. As a program, it downloads the collection and runs apply.py from there.
+"""A minimal S3 client. As a program, it downloads the Ansible collection and runs its apply.py.
 
 bucket.py URL REGION HOST     URL: https://s3.REGION.amazonaws.com/BUCKET
 
-The user data installs this file, and an instance keeps its copy for life. So apply.py keeps its path and arguments.
+User data installs this file and it is never updated, so the path and arguments of apply.py must not change.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class Answer(NamedTuple):
 
 
 class Bucket:
-    """Raises OSError if S3 can't be reached, or refuses."""
+    """An S3 bucket. Failed requests raise OSError."""
 
     def __init__(self, url: str, region: str) -> None:
         self._url, self._region = url, region

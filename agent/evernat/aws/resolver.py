@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Open a TCP connection by host name, falling back to the last known good address if DNS fails.
 
-DNS servers that reach the internet through this NAT cluster fail exactly when a node must call EC2 to fail over. The
-cached address is not trusted: `aws.http_client` still verifies the certificate against the host name.
+A node must call EC2 to fail over, but DNS may be down just then if the DNS servers depend on this NAT. A stale cached
+address is no security risk, because `aws.http_client` still verifies the TLS certificate against the host name.
 """
 
 from __future__ import annotations

@@ -30,11 +30,11 @@ if TYPE_CHECKING:
 
 
 PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as in `evernat status`
-FALLBACK_URL = "https://checkip.amazonaws.com"  # used if the EC2 endpoint is inside the VPC
+FALLBACK_URL = "https://checkip.amazonaws.com"  # default target if the EC2 endpoint is inside the VPC
 NETFILTER_HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
-MAX_ADDRESSES = 2  # server addresses to try; one must respond
-EXTRA_PROBES = 7  # sent from other source ports after one probe has passed
-LOSS_THRESHOLD = 2  # this many lost probes are a fault
+MAX_ADDRESSES = 2  # how many of the target's IP addresses to try until one responds
+EXTRA_PROBES = 7  # after one SYN has passed, this many more are sent from other source ports to detect partial loss
+LOSS_THRESHOLD = 2  # the test fails if at least this many of the extra SYNs get no reply
 
 FIX_ON_NODE = "run evernat-router apply: it also removes what other tools have added to evernat's rules"
 FIX_IN_AWS = "check the network ACL of this node's subnet, its route to the internet gateway and the Elastic IP"

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The catalog of problems ("troubles"): each kind with its severity and default fix.
+"""The kinds of problems ("troubles") that `evernat status` reports, each with its severity and suggested fix.
 
-Alerts and docs/troubleshooting.md use the same names for the kinds.
+Alerts and docs/troubleshooting.md use the same names for the kinds. The fixes assume a cluster built by the Ansible
+playbook `site`; fixes.py has the variants for other clusters.
 """
 
 from __future__ import annotations
@@ -15,17 +16,17 @@ if TYPE_CHECKING:
 
 
 WARNING, CRITICAL = "warning", "critical"
-INFO = "info"  # pages nobody: AWS is replacing an instance
-UNSERVED = "unserved"  # no node is active
-ELSEWHERE = "elsewhere"  # summary of a problem that another node reports about itself
+INFO = "info"  # the severity while AWS replaces an instance; it triggers no alert
+UNSERVED = "unserved"  # the kind for a cluster without an active node
+ELSEWHERE = "elsewhere"  # the kind that summarizes a problem that another node reports about itself
 # The traffic that security groups, network ACLs and local firewalls must allow between the nodes.
 ALLOW_PEER_TRAFFIC_FIX = (
     "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
 )
-# Kind: (severity, fix). Placeholders are attributes of `Service`, the node name and the ports. A cluster that works but
-# cannot fail over is a warning, as clients are unaffected. No command here may break connections or NAT in any state
-# (tests/unit/agent/health/test_catalog_fixes.py). fixes.py has the fixes for clusters that were not built by the
-# playbook `site`.
+# Maps each kind to (severity, fix). A cluster that works but cannot fail over is a warning, as clients are unaffected.
+# In a fix, {host} is the node's name, {ports} the replication ports, and {port} the word "port" or "ports". The other
+# placeholders are attributes of `Service`, such as the Pacemaker resource ID. A suggested command must never break
+# connections or NAT, whatever the cluster's state (see tests/unit/agent/health/test_catalog_fixes.py).
 KINDS = {
     UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
     "broken": (

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Wait until udev has given a hot-plugged link its final name, such as `ens6` instead of `eth0`.
+"""Wait until udev has given a hot-plugged network device ("link") its final name, such as `ens6` instead of `eth0`.
 
-`kernel.netconfig` waits before it brings a link up. Before Linux 6.2, a link that is up cannot be renamed and would
-stay `eth0`.
+`kernel.netconfig` calls this before it brings a link up, because kernels older than 6.2 cannot rename a link that is
+up. It would stay `eth0`.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def _is_named(link: Link) -> bool:
 
 
 def _manages_this_namespace() -> bool:
-    """Return True if udev runs for this network namespace. It receives link events only for that of PID 1."""
+    """Return True if udev runs for this network namespace. udev sees only the links in PID 1's namespace."""
     try:
         own, first = os.stat("/proc/self/ns/net"), os.stat(f"{INIT_PROC_DIR}/ns/net")
         return os.path.exists(f"{UDEV_RUN_DIR}/control") and os.path.samestat(own, first)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`evernat policy`: defer the daemon restarts of a Debian package upgrade while this node is active.
 
-The packages' maintainer scripts restart the cluster daemons, after consulting /usr/sbin/policy-rc.d, which calls this
-module. A restart on the active node would cause a failover, and a company-wide patch run upgrades both nodes at once.
+Before a package script restarts a cluster daemon, it asks /usr/sbin/policy-rc.d, which calls this module. A restart on
+the active node would cause a failover, just when a company-wide patch run may be upgrading the standby too.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ COMMAND_SECONDS = 10.0  # timeout for dpkg-query and systemctl
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Allow or forbid `UNIT ACTION`, the arguments of policy-rc.d. With `waiting`, list the deferred restarts."""
+    """Allow or forbid the request `UNIT ACTION`. If the only argument is "waiting", list the deferred restarts."""
     if list(arguments) == ["waiting"]:
         sys.stdout.write("".join(f"{unit}\n" for unit in restarts.waiting()))
         return 0

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parse the cluster state from the XML of `crm_mon`, the CIB and `crm_simulate`. This module does no I/O.
 
-`health.snapshot` uses it to build one Cluster per service. A service is the floating ENI, or one Elastic IP with its
-routes. Its holder is the node that is active for it.
+`health.snapshot` uses it to build one Cluster per service. A service is what moves between nodes in a failover: the
+shared ("floating") ENI, or one Elastic IP with its routes. The node that runs a service is its "holder".
 """
 
 from __future__ import annotations
@@ -21,13 +21,12 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
 
-RELAYED_LINK_MARKER = "(169.254.70."  # marks a link through a third node (role router) in corosync-cfgtool's output
+# In corosync-cfgtool's output, this address prefix identifies a link that the `router` role relays via a third node.
+RELAYED_LINK_MARKER = "(169.254.70."
 BAN_ID_PREFIX, PREFER_ID_PREFIX = "cli-ban-", "cli-prefer-"  # ID prefixes of the constraints that crm_resource creates
 HOME_ID_SUFFIX = "at-home"  # ID suffix of the constraint that names a service's preferred (home) node
-EVERNAT_CONSTRAINT_NAMES = (
-    "not-where-",
-    "planned-move",
-)  # evernat's own constraint IDs have these after the resource ID
+# The IDs of evernat's own constraints start with the resource ID, followed by one of these strings.
+EVERNAT_CONSTRAINT_NAMES = ("not-where-", "planned-move")
 ACTIVE_ROLES = ("Started", "Migrating")  # resource roles that forward traffic; in a switchover both nodes do
 ACTIVATING_OPERATIONS = ("start", "migrate_from")  # operations that make a node active
 PENDING_STATUS = "-1"  # `op-status` of an unfinished operation in the CIB
@@ -38,11 +37,13 @@ NODE_RULE_XPATH = "rule/expression[@attribute='#uname']"  # XPath of the rule th
 class Host:
     """The state of one node in Pacemaker. Times are seconds since the epoch.
 
-    attributes: the watcher's node attributes (barred, replica, path; see `names`), as strings.
-    online, joins, leaves: the node is a cluster member, is not a member yet, or is shutting down.
+    attributes: the node attributes set by the watcher, each node's monitoring daemon. names.py explains them.
+    online: whether the node is a cluster member.
+    joins: whether the node is still joining the cluster.
+    leaves: whether the node is shutting down.
     joined: when the node became a member, or None if unknown.
-    watches: the service's watcher runs on the node.
-    monitor_message: the warning from the last monitor of the service or its watcher, or empty.
+    watches: whether the service's watcher runs on the node.
+    monitor_message: the warning from the last monitor action on the service or its watcher, or empty.
     failed: a failed operation that has not been cleared, with its reason.
     failed_starts: the reasons of the service's failed starts, keyed by (call ID, time).
     is_given_up: the fail count has reached its limit, so Pacemaker does not start the service on the node.

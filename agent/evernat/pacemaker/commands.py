@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run Pacemaker's command-line tools with timeouts, for the agents, the watcher and the `evernat` command."""
+"""Run Pacemaker's command-line tools with timeouts."""
 
 from __future__ import annotations
 

@@ -1,26 +1,35 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The names of evernat's Pacemaker resources and node attributes, shared by the watcher and the `evernat` command."""
+"""The names of evernat's Pacemaker resources and node attributes.
+
+The `evernat` command and the watcher (the monitoring daemon on each node) both use them.
+"""
 
 from __future__ import annotations
 
-# Node attributes. A "service" is the unit of failover; see the class below.
+# Node attributes, and what their values mean. A "service" is what moves between nodes in a failover.
 BARRED = "barred"  # 1: a location constraint keeps the service off this node
 REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
 PATH = "path"  # 1: the node can reach the internet
 WANTED = "wanted"  # 1: a switchover to this node has been requested
 TAKEN_BACK = "taken-back"  # when AWS will reclaim this Spot Instance (seconds since the epoch)
-HOLDER = "holder"  # a resource default, not a node attribute: the node that last became active
+
+# Stored in the cluster's resource defaults, not per node.
+HOLDER = "holder"  # the node that most recently became active
 
 
 class Service:
-    """The unit of failover, active on one node at a time: the floating ENI, or an Elastic IP with its client routes.
+    """The unit of failover: one shared ("floating") ENI in single-AZ, or an Elastic IP with its routes in multi-AZ.
 
-    name: the node in the clients' Availability Zone; empty for the floating ENI.
-    what, whom: phrases for messages, naming what moves and what the active node serves.
-    overlaps: both nodes forward traffic during a switchover.
+    A service is active on one node at a time.
+
+    name: the name of the node in the clients' Availability Zone; empty for the floating ENI.
+    what: how messages refer to the resource that moves, such as "the Elastic IP of nat-a".
+    whom: how messages refer to what the active node serves, such as "the clients of nat-a".
+    overlaps: whether both nodes forward traffic during a planned switchover.
     agent: the name of the OCF agent.
-    resource, watcher: the resource IDs in the CIB.
+    resource: the ID of the Pacemaker resource that moves the ENI or Elastic IP.
+    watcher: the ID of the Pacemaker resource that runs this service's watcher.
     suffix: appended to the names of the service's node attributes.
     forget: the crm_resource option that clears a failure without restarting the resource.
     """

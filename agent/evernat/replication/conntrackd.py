@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run conntrackd commands and parse their output, for the resource agents, the watcher and the health check.
+"""Run conntrackd commands and parse their output.
 
-conntrackd is the daemon that replicates the kernel's connection tracking table between the NAT nodes.
+conntrackd is the daemon that replicates the kernel's connection tracking table between the NAT nodes. It holds the
+peer's connections in its "external cache" (called the replica here) until a failover commits them to the kernel.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 
 
 COMMAND = "conntrackd"
-DEFAULT_DAEMON = 1  # number of the default daemon; a node with two peers runs a second one for the second peer
+DEFAULT_DAEMON = 1  # a node runs one conntrackd per peer, numbered 1 and 2
 CONFIG_FILE = "/etc/conntrackd/conntrackd-{}.conf"  # configuration file of an additional daemon, by number
 REQUEST_SECONDS = 5.0  # timeout of a flush or resync command
 STATISTICS_SECONDS = 2.0  # timeout of `conntrackd -s`
@@ -46,7 +47,12 @@ class Statistics:
 
 
 class Sample:
-    """The external cache size (`flows`) and the packets received from the peer, at monotonic time `at`."""
+    """A reading of conntrackd's counters.
+
+    at: the monotonic time of the reading.
+    flows: the number of connections in the external cache.
+    received: the number of packets received from the peer.
+    """
 
     def __init__(self, at: float, flows: int, received: int) -> None:
         self.at = at

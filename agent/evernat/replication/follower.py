@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep the standby's replica of the active node's connections complete ("whole").
+"""Keep the standby's copy (the "replica") of the active node's conntrack table complete.
 
-The watcher daemon runs a Follower in a thread. It requests a full resync from the peer's conntrackd, detects when the
-resync has finished, and deletes the stale conntrack entries that remain from when this node was active.
+The watcher, each node's monitoring daemon, runs a Follower in a thread. The Follower requests a full resync from the
+peer's conntrackd and detects when it has finished. It also deletes the stale conntrack entries that remain from when
+this node was active.
 """
 
 from __future__ import annotations
@@ -24,16 +25,17 @@ if TYPE_CHECKING:
     CommandRunner = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
 
 
-RESYNC_MIN_SECONDS = 2.5  # conntrackd sends a message every second and requests missed ones again
-# A replica that grows by less than this per second (in entries, or as a share of its size) shows normal traffic rather
-# than a resync in progress.
+# The minimum wait for a resync. It allows for conntrackd sending a message every second and requesting lost ones again.
+RESYNC_MIN_SECONDS = 2.5
+# A resync counts as finished once the replica grows by less than 100 entries, or 1% of its size, per second. Such slow
+# growth is normal traffic.
 SETTLED_FLOWS, SETTLED_FRACTION = 100, 0.01
 RESYNC_MAX_SECONDS = 60.0  # a resync has finished by then; further rapid growth is real traffic
 RETRY_SECONDS = 10.0  # an unanswered resync request is repeated after this time
 SILENT_SECONDS = 10.0  # without packets from the peer for this long, the replica is out of date
-BOOT_SECONDS = 2.0  # a peer that was silent for less has not rebooted and still has its connections
+BOOT_SECONDS = 2.0  # a peer that was silent for this long may have rebooted and lost its connections
 PEER_ACTIVE_SECONDS = 2.0  # once the peer has been active for this long, local conntrack entries are stale
-START_SECONDS = 600.0  # upper bound for the duration of a resource start
+START_SECONDS = 600.0  # the longest time that Pacemaker's start action can take
 
 
 def is_resync_complete(requested: Sample, before: Sample, now: Sample) -> bool:

@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The start action of the `eni` and `eip` agents, which Pacemaker calls to make this node active in a failover.
 
-The steps are: prepare routing so that no client packet leaks, move the floating ENI or Elastic IP in AWS, wait for the
-link, configure it and verify it. Meanwhile the replica of the peer's connections is committed to the kernel, so that it
-is there before the first packet. A failing step is retried for a few seconds. Then the start fails, and Pacemaker tries
-again on this node or the peer.
+1. Prepare routing, so that no client packet leaks.
+2. Move the ENI or Elastic IP to this node in AWS.
+3. Wait for the ENI's network device (the "link"), configure it and verify it.
+
+Meanwhile, the connections replicated from the peer are loaded into the kernel, in time for the first packet. A failing
+step is retried for a few seconds. Then the start fails, and Pacemaker tries again on this node or the peer.
 """
 
 from __future__ import annotations
@@ -32,13 +34,17 @@ if TYPE_CHECKING:
     from evernat.resources.mover import Mover, Outcome
     from evernat.resources.settings import Settings
 
-ROLLBACK_FRACTION, ROLLBACK_MAX_SECONDS = 0.2, 10.0  # the part of the timeout reserved for undoing the attach
-CONFIGURE_SECONDS = 5.0  # grows after failed starts; see failed_starts.step_timeout
+# Reserve 20% of the action's timeout, but at most 10 s, for undoing the attach if the start fails.
+ROLLBACK_FRACTION, ROLLBACK_MAX_SECONDS = 0.2, 10.0
+CONFIGURE_SECONDS = 5.0  # timeout for configuring the link; failed_starts.step_timeout extends it after failures
 VERIFY_INTERVAL = 0.05  # seconds between checks of the configured link
 
 
 def start(call: Call, deps: Dependencies, mover: Callable[[Call, Any], Mover]) -> int:
-    """Start the resource. Return 0 or raise Failure with code 1. `mover` builds the agent's Mover."""
+    """Start the resource. Return 0 or raise Failure with code 1.
+
+    `mover` creates the object that moves the ENI or Elastic IP in AWS.
+    """
     until = call.deadline.part(call.deadline.left() / 2)
     with Lock(call.settings.service_id, until, "start") as locked:
         if not locked:

@@ -1,14 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Store the problems found by the watcher's checks, in one file per kind with one message per line.
+"""Store the problems that the watcher, each node's monitoring daemon, has found.
 
-The watcher writes the files. `evernat status` shows all kinds; the OCF monitor action shows DRIFT and NOT_FORWARDING.
+Each kind of problem has its own file, with one message per line. `evernat status` shows all kinds. The resource agents'
+monitor action reports only DRIFT and NOT_FORWARDING to Pacemaker.
 
 DRIFT: AWS resources differ from their expected configuration.
-EC2_ERROR: EC2 could not be queried, or would deny this node a failover. This is not a fault of the monitored resource.
+EC2_ERROR: EC2 could not be queried, or would deny this node's failover calls. The NAT resource itself has not failed.
 CLOCK_SKEW: this node's clock differs from EC2's.
 PERMISSIONS: IAM permissions for a check are missing, so some drift would go unnoticed.
-NOT_FORWARDING: clients get no replies. Line 1 is the cause, prefixed with the kind for the monitor; line 2 is the fix.
+NOT_FORWARDING: clients get no replies. The file has two lines: the cause and the fix. The cause starts with the name of
+    this kind, for use by the monitor action.
 """
 
 from __future__ import annotations
@@ -21,7 +23,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 
-FINDINGS_FILE = "/run/evernat-{}.{}"  # service ID (of the floating ENI or Elastic IP), kind
+FINDINGS_FILE = "/run/evernat-{}.{}"  # filled with `service_id` (the ID of the ENI or Elastic IP) and the kind
 DRIFT, EC2_ERROR, CLOCK_SKEW, PERMISSIONS = "drift", "ec2", "clock", "rights"
 NOT_FORWARDING = "not-forwarding"
 

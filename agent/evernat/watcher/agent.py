@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The OCF agent ocf:evernat:watch, which starts, stops and monitors the watcher daemon.
 
-Pacemaker runs this agent as a clone, on every node. The daemon (daemon.py, loop.py) maintains the node attribute
-`barred`: while it is 1, Pacemaker does not make this node active.
+Pacemaker runs this agent as a clone, on every node. The daemon (daemon.py, loop.py) probes the peer and decides whether
+this node may take over. If not, it sets the node attribute `barred` to 1, and Pacemaker does not make this node active.
+The daemon shows that it is alive by updating a heartbeat file.
 """
 
 from __future__ import annotations
@@ -27,13 +28,11 @@ if TYPE_CHECKING:
     from evernat.kernel.data_path import DataPath
 
 
-HEARTBEAT_WAIT_SECONDS = (
-    1.5  # after the instance resumes from a pause, the monitor may run just before the next heartbeat
-)
+# How long to wait for a new heartbeat. When a paused instance resumes, the monitor may run just before the next one.
+HEARTBEAT_WAIT_SECONDS = 1.5
 TERM_SECONDS = 2.0  # grace period between SIGTERM and SIGKILL
-KILL_WAIT_SECONDS = (
-    15.0  # a process that has survived SIGKILL this long is blocked in the kernel; waiting longer is useless
-)
+# How long to wait after SIGKILL. A process that survives this long is blocked in the kernel, so more time is useless.
+KILL_WAIT_SECONDS = 15.0
 CIB_WRITE_SECONDS = 1.0  # time for a new attribute value to reach the CIB
 REPLACE_SECONDS = 10.0  # timeout for replacing the daemon; it starts in 1 or 2 s
 
@@ -41,9 +40,10 @@ REPLACE_SECONDS = 10.0  # timeout for replacing the daemon; it starts in 1 or 2 
 def monitor(call: Call) -> int:
     """Check the daemon. Return OCF_SUCCESS (0), or OCF_NOT_RUNNING (7) if it was not started.
 
-    If the daemon hangs, a probe raises Failure, but a recurring monitor replaces the daemon itself. Pacemaker's
-    recovery would begin with a stop, which deletes `barred`. With the Corosync link down, this node would then try to
-    take the ENI from the active node and fail, and that failed start would block a later, necessary failover.
+    If the daemon hangs, Pacemaker's one-time check (a "probe") raises Failure. A recurring monitor restarts the daemon
+    instead, because Pacemaker's own recovery begins with a stop, which deletes `barred`. If the Corosync link were
+    down, this node would then try to take the ENI from the active node. That start would fail and block a later,
+    necessary failover.
     """
     if call.is_probe:
         return _probe(call)

@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """boto3 wrappers that retry AWS calls until a deadline, for the modules and action plugins.
 
-The helpers of amazon.aws retry for minutes and have no deadline, so these classes call the boto3 client directly and do
-their own retries. Failed calls raise ApiError. Other module utils use amazon.aws only through this one.
+These classes call boto3 directly, because the retry helpers of the amazon.aws collection take minutes and have no
+deadline. Failed calls raise ApiError. The other files in module_utils use amazon.aws only through this file.
 
 PRIVATE to the collection.
 """
@@ -41,9 +41,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Interface
 
 CALL_TIMEOUT_SECONDS = 10.0
-SLOW_CALL_TIMEOUTS = {"describe_images": 45.0}  # seconds; EC2 searches all public images
-# A boto3 client's timeouts are fixed at creation, so one client is created on demand for each of these values
-# (seconds).
+SLOW_CALL_TIMEOUTS = {"describe_images": 45.0}  # seconds; this call searches all public images
+# The timeouts that a call can have, in seconds. Each gets its own boto3 client on first use, because the timeout of an
+# existing client cannot be changed.
 CLIENT_TIMEOUTS_SECONDS = (*SLOW_CALL_TIMEOUTS.values(), CALL_TIMEOUT_SECONDS, 5.0, 2.0, 1.0, 0.5)
 
 

@@ -1,11 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Separate the resources of Terraform clusters from those of the `provision` role. No I/O. PRIVATE to the collection.
+"""Distinguish the AWS resources created by the Terraform module from those created by the Ansible role `provision`.
 
-Both tools tag their resources with the cluster's name, so a lookup by that tag returns both. Each such lookup passes
-its result through `split`. The Terraform module also sets the tag evernat:owner, but its first version did not: those
-resources are recognized by their descriptions and generated names.
+Both tools tag their resources with the cluster's name, so every lookup by that tag must separate its results with
+`split`. Terraform's resources are recognized by the tag evernat:owner. The module's first version did not set that tag,
+so its resources are recognized by their descriptions and generated names.
+
+No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -26,12 +28,12 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 AwsObject = Mapping[str, Any]
 Resources = dict[str, list[Any]]
 
-LEGACY_OWNER = "terraform"  # the owner of a cluster that the module's first version created
+LEGACY_OWNER = "terraform"  # used in place of the owner tag for resources from the module's first version
 NAME_SUFFIX_PATTERN = "[0-9a-f]{26}"  # the suffix that Terraform appends to a name_prefix
 
 
 def owner_of(resource: AwsObject) -> str:
-    """Return the Terraform owner that the resource itself shows, or an empty string."""
+    """Return the resource's owner tag, LEGACY_OWNER if only its name or description indicates Terraform, or ''."""
     tags = tags_of(resource)
     if OWNER_TAG in tags:
         return tags[OWNER_TAG] or LEGACY_OWNER

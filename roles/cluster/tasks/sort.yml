@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Entry point sort: add the active node to the inventory group evernat_holders and the standby to evernat_standbys.
+# The role's entry point `sort`: add the active node to the inventory group evernat_holders and the standby to evernat_standbys.
 # Later plays can then target each group separately.
 # From vars/main.yml: __cluster_command is the evernat CLI, __cluster_from the active node, and __cluster_absent the nodes that failed earlier in this run.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
-  register: __cluster_wanted
+  register: __cluster_wanted  # the validated role variables
 
 - name: Read the cluster status
   ansible.builtin.command: "{{ __cluster_command }} status --json"

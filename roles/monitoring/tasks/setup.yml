@@ -3,7 +3,7 @@
 ---
 # Install the exporters and systemd units that publish a node's metrics and events. Used by main.yml and the playbook site.
 # Requires __monitoring_wanted, the validated role variables. Disabled features are removed, but exporter packages stay installed.
-# The conditions are defined at the end of this file, and the paths in vars/main.yml. __monitoring_spool is the queue of undelivered events.
+# Flags such as __monitoring_collects (metrics or events are enabled) are defined at the end of this file, and the paths in vars/main.yml.
 - name: Set up metrics and events
   evernat.aws.host_state:
     packages: "{{ __monitoring_wanted.exporters | map('extract', __monitoring_packages) | list }}"
@@ -17,7 +17,7 @@
       - path: "{{ __monitoring_textfiles }}/evernat.prom"
         state: absent
         when: "{{ not __monitoring_has_metrics }}"
-      # Pacemaker runs its alert agents as the user hacluster.
+      # The spool directories queue undelivered events. They belong to hacluster, because Pacemaker runs its alert agents as that user.
       - {path: "{{ __monitoring_spool }}", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
       - {path: "{{ __monitoring_spool }}/webhook", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
       - {path: "{{ __monitoring_spool }}/topic", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}

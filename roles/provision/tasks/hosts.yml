@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Entry point hosts: find a cluster's instances, healthy or not, and add them to the inventory for later plays. Used by the playbook trial.
+# The role's entry point `hosts`: find a cluster's instances, healthy or not, and add them to the inventory for later plays.
+# The failover test (the playbook `trial`) uses it.
 - name: Find the instances
   evernat.aws.nat_pair_verify:
     must_be_sound: false  # do not fail if the cluster has problems

@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Add the NAT instances in __provision_shown (the caller's result) to the in-memory inventory. Imported by create.yml, hosts.yml and verify.yml.
+# Add the NAT instances to the in-memory inventory. The importing file (create.yml, hosts.yml or verify.yml) lists them in __provision_shown.hosts.
 # Each instance gets its role variables from plugins/plugin_utils/_pair/model/host_vars.py; values passed with -e override them.
-# Each host of this play represents a cluster. Ansible runs add_host once per play, so the tasks loop over the instances of all clusters.
-# item.pair is the play host that represents the instance's cluster.
+# The hosts of this play are not machines: each represents a whole cluster, and item.pair names the one that an instance belongs to.
+# The tasks loop over the instances of all clusters, because Ansible runs add_host only once per play.
 - name: Add the instances to the inventory
   ansible.builtin.add_host: "{{ item.variables | combine(__provision_entry) }}"
   # select('defined') skips the first added instance, which already counts as a host of this play but has no result.
@@ -21,8 +21,8 @@
       evernat_owners_part: "{{ (hostvars[item.pair].__provision_routed | default({})).owners_part | default('') }}"
       __provision_groups_before: "{{ __provision_own_groups }}"  # the inventory's groups before this task added any
 
-# The instances are in their groups at this point, so keep the groups' connection variables (user, Python interpreter, bastion).
-# Ignore a user or interpreter that the inventory sets for all hosts, including the control node: it is not meant for new instances.
+# Keep the connection variables (user, Python interpreter, bastion) that the instances inherit from the groups they have just joined.
+# The exception is a user or interpreter that is set for all hosts, including the control node: it is not meant for new instances.
 - name: Set the connection variables that the inventory lacks
   ansible.builtin.add_host:
     name: "{{ item.name }}"

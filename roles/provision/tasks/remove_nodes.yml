@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Drain and terminate the instances that have `state: absent` in provision_hosts. Included by main.yml.
-# Draining comes first, because a node that shuts down releases its egress IPs before another node may take them.
-# create.yml registers __provision_shown: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
+# Draining moves a node's Elastic IPs to other nodes. It comes first, because a node that shuts down gives them up before another may take over.
+# __provision_shown is the result of create.yml: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
 - name: Drain the nodes to be removed
   evernat.aws.nat_host_move:
     command: [/usr/local/bin/evernat, move, --json, "--from={{ item }}"]
@@ -17,6 +17,6 @@
     ansible_connection: ssh
     ansible_become: true
 
-# This second pass terminates the drained instances.
+# Despite its name, this second run of create.yml terminates the drained instances.
 - name: Create the AWS resources
   ansible.builtin.import_tasks: create.yml

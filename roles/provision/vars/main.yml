@@ -10,15 +10,15 @@ __provision_systems:
   ubuntu-24.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-*-server-*, user: ubuntu}
   ubuntu-22.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd/ubuntu-jammy-22.04-*-server-*, user: ubuntu}
 # Whether the user has configured a custom SSH path to the instances, such as a bastion, in the inventory, variables, ansible.cfg or ssh_config.
-# `ssh -G` below only prints the configuration for a reserved documentation address.
 __provision_has_own_way: >-
   {{ __provision_own_groups | select('in', ['evernat_hosts', 'evernat_' ~ provision_name | replace('-', '_')]) | list | length > 0
      or ansible_ssh_common_args | default('') ~ ansible_ssh_extra_args | default('') ~ ansible_ssh_args | default('') != ''
      or __provision_ssh is search('(?i)proxy|-J') }}
-# The groups in the user's inventory. tasks/inventory.yml adds more, so it stores the original list on each host that it adds.
+# The groups that the user's inventory defines. Once tasks/inventory.yml has added groups, they are read from its copy in __provision_groups_before.
 __provision_own_groups: >-
   {{ groups.evernat_hosts | default([]) | map('extract', hostvars, '__provision_groups_before') | select('defined') | first | default(groups | list) }}
 # Ansible's SSH arguments and the proxy settings of ssh_config, as one string.
+# `ssh -G` does not connect: it only prints the configuration, here for an address that is reserved for documentation.
 __provision_ssh: >-
   {{ lookup('ansible.builtin.config', 'ssh_args', 'ssh_common_args', 'ssh_extra_args', plugin_type='connection', plugin_name='ssh', wantlist=true)
      | join(' ') }}

@@ -3,16 +3,17 @@
 ---
 # Defaults of the router role, which sets up NAT and connection replication on a node. meta/argument_specs.yml documents each variable.
 router_firewall: iptables
-# The fast path is an nftables flowtable. 1 means automatic: on unless other firewall rules exist. evernat-router.sh.j2 distinguishes 1 from true.
+# The fast path is an nftables flowtable for established connections. true turns it on and false turns it off.
+# The default, 1, is not the same as true: evernat-router.sh.j2 then turns it on only if the node has no other firewall rules.
 router_fast_path: 1
 router_eni_last_ip: "{{ router_eni_ip }}"  # end of the range of source NAT addresses
 router_services: []  # multi-AZ: the egress IPs that this node may hold
 router_hosts: []  # primary private IPs of all nodes
-router_node_ids: []
+router_node_ids: []  # the node ID for each address in router_hosts
 router_table: 100  # number of the kernel routing table for client traffic
-router_rule_priority: 100
+router_rule_priority: 100  # priority of the first `ip rule` for client traffic
 router_mark: 0x45  # packet mark of client traffic
-router_conntrack: {}
+router_conntrack: {}  # net.netfilter sysctl settings, such as nf_conntrack_max
 # conntrackd replicates connections between this node (router_sync_address) and its peer.
 router_replication: true
 router_sync_address: ""

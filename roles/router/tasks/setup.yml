@@ -14,7 +14,7 @@
       - name: evernat-router.service
         restart_for: "{{ __router_data_path | map(attribute='path') | list }}"
         check: "{{ __router_command }} check"
-      # Without replication, stop conntrackd only if this role set it up.
+      # Without replication, stop conntrackd only if this role set it up. `if_exists` skips an item unless the given path exists.
       - name: conntrackd.service
         started: "{{ __router_replicates }}"
         restart_for: ["{{ __router_conntrackd_unit }}", "{{ __router_conntrackd_conf }}"]
@@ -32,10 +32,10 @@
     __router_replicates: "{{ __router_wanted.replication | bool }}"
     __router_second: "{{ (__router_plan.neighbours[1] | default({})) if __router_replicates else {} }}"
     __router_second_unit: /etc/systemd/system/conntrackd-2.service
-    # Keep other network tools from configuring the NAT ENI, which the cluster manages.
+    # Keep other network tools from configuring the ENI for client traffic, which the cluster manages. `then` runs after a file has changed.
     __router_other_tools:
-      # cloud-init's hotplug hook costs a second of CPU time in the middle of a failover. Remove it, and wait for any running hook, which would
-      # bring a previously attached interface up again.
+      # Remove cloud-init's hotplug hook, which costs a second of CPU time in the middle of a failover. Then wait for a hook that is still running,
+      # because it would bring a previously attached interface up again.
       - path: /etc/udev/rules.d/90-cloud-init-hook-hotplug.rules
         state: absent
         then: sh -c 'udevadm control --reload; {{ __router_wait_for_hotplug }}'

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Choose the AMI for the client and server of the failover test. Included by find.yml.
-# Prefer the NAT instances' AMI. Fall back to the AMI for new nodes if it is deregistered or hidden by the account's settings, or if it is the image
-# of a configured node (after automatic replacement), because an instance started from that would join the cluster.
-# find.yml registers the NAT instances as __trial_instances. From vars/main.yml: __trial_type is the test instances' type, __trial_plain_images
-# holds the NAT instances' AMI if it is usable, and __trial_fallback_image identifies the AMI for new nodes.
+# Use the NAT instances' current AMI if possible. Otherwise, use the AMI from which a new NAT node would be built. The current AMI is unusable if:
+#   - it is deregistered, or hidden by the account's settings;
+#   - it is an image of a configured node, as after an automatic replacement. A test instance started from it would join the cluster.
+# __trial_instances (from find.yml) describes the NAT instances, and __trial_type (vars/main.yml) is the instance type of the client and server.
 - name: Describe the instance type
   amazon.aws.ec2_instance_type_info:
     filters:
@@ -21,6 +21,7 @@
   register: __trial_images
   failed_when: false
 
+# From vars/main.yml: __trial_plain_images is empty if the current AMI is unusable, and __trial_fallback_image identifies the AMI for new nodes.
 - name: Fall back to the AMI for new nodes
   when: __trial_plain_images | length == 0
   block:

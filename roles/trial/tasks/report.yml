@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Print the results of the failover test and save them as JSON and SVG on the control node. Included by run.yml.
-# __trial_runs_done holds the results from fault.yml, and __trial_wanted the validated role variables. find.yml describes the cluster in
-# __trial_found and __trial_instances. __trial_file (vars/main.yml) is the report's path without an extension.
+# Inputs:
+#   __trial_runs_done: the results of the test runs (from fault.yml).
+#   __trial_wanted: the validated role variables. `pair` is the cluster's name.
+#   __trial_found, __trial_instances: the cluster's AWS resources and its EC2 instances (from find.yml).
+#   __trial_file: the report's path without an extension (from vars/main.yml).
 - name: Build the report
   ansible.builtin.set_fact:
     __trial_report: "{{ __trial_runs_done | evernat.aws.trial_report(__trial_report_context) }}"

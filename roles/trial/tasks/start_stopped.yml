@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Start the NAT instance that the failover test has stopped, and update its address in the inventory. Included by recover.yml.
-# __trial_from is the node's name and __trial_from_id its instance ID. __trial_address_of is public_ip_address or private_ip_address, whichever
-# the control node connects to. __trial_wanted holds the validated role variables.
+# Inputs:
+#   __trial_from, __trial_from_id: the inventory name and the instance ID of the stopped instance.
+#   __trial_address_of: the EC2 field with the address that Ansible connects to, either public_ip_address or private_ip_address.
+#   __trial_wanted: the validated role variables.
 - name: Wait until the instance is stopped
   amazon.aws.ec2_instance_info:
     instance_ids: ["{{ __trial_from_id }}"]

@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Example: a NAT cluster under company rules. It has login by Session Manager without an open port, root volumes
-# encrypted with your KMS key, a permissions boundary and path for the IAM role, and default tags.
+# Example: a NAT cluster that meets typical corporate security policies. You log in through Session Manager, without an
+# open port. Your KMS key encrypts the root volumes, the IAM role has a permissions boundary and a path, and the
+# provider's default tags apply.
 
 terraform {
   required_version = ">= 1.4"

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Example: a new VPC in one AZ with two NAT instances. A failover moves a floating ENI from one to the other.
+# Example: a new VPC in one AZ with two NAT instances. The private subnet is routed to one ENI, which a failover moves
+# from one instance to the other.
 
 terraform {
   required_version = ">= 1.4"

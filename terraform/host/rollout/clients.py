@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derive from the VPC which client networks and route tables the NAT cluster serves. No I/O.
 
-Terraform cannot do this: the subnets of a route table are unknown at plan time, and may be added later.
-`variables` are the Ansible role variables that Terraform has written. In multi-AZ, a "home" is a node that has an
-egress IP and clients of its own.
+This runs on the NAT instances, because Terraform does not know a route table's subnets at plan time, and more may be
+added later.
+
+The argument `variables` holds the Ansible role variables that Terraform has written. In a multi-AZ cluster, a node is
+called a "home" if it has its own Elastic IP and client networks.
 """
 
 from __future__ import annotations
@@ -30,14 +32,14 @@ class Vpc(NamedTuple):
         return _outermost([cidr for cidr in local if cidr])
 
     def subnets_of(self, table_ids: Collection[str]) -> list[str]:
-        """Return the CIDR blocks of the subnets that use these route tables, also implicitly."""
-        found = [
+        """Return the CIDR blocks of the subnets that are explicitly or implicitly associated with these tables."""
+        cidrs = [
             subnet["CidrBlock"]
             for subnet in self.subnets
             if subnet.get("CidrBlock")
             and routes.table_of(subnet["SubnetId"], self.tables).get("RouteTableId") in table_ids
         ]
-        return sorted(found, key=IPv4Network)
+        return sorted(cidrs, key=IPv4Network)
 
     def default_targets(self) -> dict[str, str]:
         """Return the target of each table's default route, even if it is a blackhole."""

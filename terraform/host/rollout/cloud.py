@@ -44,7 +44,7 @@ class Cloud:
         return self._describe("DescribeAddresses", "addressesSet", "network-interface-id", interface_id)
 
     def associate(self, allocation_id: str, interface_id: str, private_ip: str) -> None:
-        """Associate an Elastic IP with a private address, in place of the one that is there."""
+        """Associate an Elastic IP with a private address, replacing any Elastic IP that the address has."""
         self._ec2.ask(
             association.associate(allocation_id, interface_id, private_ip, from_other=True), API_TIMEOUT_SECONDS
         )

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat measure` in single-AZ: detach the floating ENI from this node, attach it again, and time each step."""
+"""`evernat measure` for a single-AZ cluster: time the EC2 steps of a failover.
+
+It detaches the floating ENI (the interface that a failover moves) from this node, and attaches it again.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ STEP_DESCRIPTIONS = {
 
 
 class Measurement:
-    """The measurement of the floating ENI on this node, in EC2 and in the kernel. Methods raise ApiError."""
+    """A timed detach and attach of the floating ENI, observed in EC2 and in the kernel. Methods raise ApiError."""
 
     what = "detach and attach the floating ENI"  # describes the measurement in messages
     steps = STEP_DESCRIPTIONS
@@ -43,8 +46,8 @@ class Measurement:
         self.client = session.ec2_client(settings.region, settings.endpoint, metadata, private_ip=address)
         self.instance_id = settings.instance_id or find_instance_id(metadata, CALL_SECONDS)
         self.instance_type = metadata.item("instance-type", CALL_SECONDS)
-        self.index = 0  # the ENI's device index, which `dry_run` reads
-        self._pending_status = ""  # requested from EC2, but not yet reported by it
+        self.index = 0  # the ENI's device index, set by `dry_run`
+        self._pending_status = ""  # the ENI status that was requested, but that EC2 does not report yet
 
     def dry_run(self) -> None:
         """Check that EC2 would allow this node to detach and attach the ENI. Raises ApiError or Refused."""

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Model an Elastic IP's association and choose the next step of a failover, for mover.py. No I/O.
 
-The association in EC2 decides which node is active. DisassociateAddress takes a specific association ID, and
-AssociateAddress fails while the address is in use. Removing only the association that was read and then associating
-only a free address is therefore a compare-and-swap: if two nodes race, exactly one wins.
+The association in EC2 decides which node is active. To take over, a node removes the association that it has read, and
+then creates its own. If two nodes race, exactly one wins, as in a compare-and-swap: DisassociateAddress removes only
+the given association ID, and AssociateAddress fails while the address is in use.
 """
 
 from __future__ import annotations
@@ -25,7 +25,8 @@ class Association:
     """The state of the Elastic IP in one DescribeAddresses response.
 
     association_id: empty if the address is not associated.
-    claim, mark: the values of the tags through which nodes coordinate in a network partition; see claim_tags.py.
+    claim: the tag value that holds the active node's lease, which blocks a takeover during a network partition.
+    mark: the tag value that holds a timestamp, which shows how fresh this response is. See claim_tags.py for both.
     """
 
     def __init__(

@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build and parse the Elastic IP tags through which nodes coordinate in a network partition. No I/O.
 
-In a partition between two Availability Zones, each node considers the other lost, but both still reach EC2. The active
-node's watcher writes a claim: a tag with its instance ID and an expiry time. A claim is a lease that keeps the peer
-from taking over; a failed node stops renewing it.
+In a partition between two Availability Zones, each node considers the other lost, but both still reach EC2. They
+communicate through two tags:
 
-EC2 reads can be seconds out of date. A reader therefore first writes a mark, a timestamp tag, and trusts only a
-response that contains it. That response also contains every claim written before the mark.
+The "claim" is a lease that keeps the peer from taking over. It holds the active node's instance ID and an expiry time.
+That node's monitoring daemon keeps renewing it, so it expires if the node fails.
+
+The "mark" is a timestamp that proves a read to be fresh, since EC2 reads can be seconds out of date. A node writes a
+mark and trusts only a response that contains it. Such a response also reflects every claim written before the mark.
 """
 
 from __future__ import annotations
@@ -22,7 +24,7 @@ if TYPE_CHECKING:
 CLAIM_TAG_KEY = "evernat:serves"  # key of the claim tag
 MARK_TAG_KEY = "evernat:asked"  # a separate key, so that marks and claims do not overwrite each other
 MAX_CLAIM_SECONDS = 120  # an expiry further ahead comes from a wrong clock and is ignored
-MARK_VALID_SECONDS = 15.0  # the start action trusts a response that has this node's mark up to this age
+MARK_VALID_SECONDS = 15.0  # a node that is taking over trusts a response if its own mark in it is at most this old
 
 
 def write(allocation_id: str, instance_id: str, until: float) -> Mapping[str, str]:

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The EC2 calls that move an Elastic IP and its clients' routes, for the `eip` agent and the watcher.
+"""The EC2 calls that move an Elastic IP, and the routes of the subnets that use it, to another NAT node.
 
-The client also writes two tags (see claim_tags.py): the claim, a lease held by the active node in a network partition,
-and the mark, a timestamp that proves a later read to be fresh. Failed calls raise ApiError.
+This module also writes two tags on the Elastic IP (see claim_tags.py). The "claim" is a lease that keeps the peer from
+taking over during a network partition. The "mark" is a timestamp: a response that contains it cannot be older than it.
+Failed calls raise ApiError.
 """
 
 from __future__ import annotations
@@ -29,13 +30,14 @@ Result = TypeVar("Result")
 
 NO_ROUTE_MESSAGE = "no route defined"  # part of EC2's error message for replacing a missing route
 PREFETCH_SECONDS = CALL_SECONDS = 3.0  # request timeouts
-MAX_SKEW_SECONDS = 2.0  # tolerated clock error in a claim's expiry; EC2's time is known after its first response
+# The clock error that is tolerated in a claim's expiry time. EC2's own time is unknown until its first response.
+MAX_SKEW_SECONDS = 2.0
 MILLISECOND = 0.001
-# Pause between polls for a mark: the minimum in seconds, and the share of the time waited so far.
+# While waiting for a mark to appear, pause between reads for 20% of the elapsed time, but for at least 0.2 s.
 MIN_PAUSE_SECONDS, PAUSE_FRACTION = 0.2, 0.2
 ATTEMPT_SECONDS = 1.5  # initial timeout for one attempt at an idempotent call
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 0.7  # backoff range in seconds; short, because NAT may be down
-EAGER_TRIES = 8  # retries of a claim with the minimum backoff, since the peer may be about to read it
+EAGER_TRIES = 8  # retry writing a claim this often before the backoff grows, as the peer may be about to read it
 
 
 def retry_delay(times: int, rng: random.Random) -> float:

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The `validate-all` action of the `eni` agent at OCF check level 10.
+"""The thorough form (OCF check level 10) of the `eni` resource agent's `validate-all` action.
 
-It checks that this node can forward traffic, that the floating ENI matches the parameters, and that the node's IAM role
-may attach and detach it.
+The agent moves an ENI to the active node. This action checks that this node can forward traffic, that the ENI matches
+the resource's parameters, and that the node's IAM role may attach and detach it.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Bundle the inputs of the preflight checks and provisioning plans: cluster, AWS account and control node.
+"""The data about the AWS account and the Ansible control node that is needed to check and provision a cluster.
 
-The nat_pair action builds these objects after discovery. No I/O. PRIVATE to the collection.
+The action plugin nat_pair builds these objects after it has queried AWS. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -34,7 +34,10 @@ class ControlNode(NamedTuple):
 
 
 class Account:
-    """A cluster with the account resources that its instances need: AMI, instance type, key and security groups."""
+    """The resources in the AWS account that a cluster's instances need: AMI, instance type, key and security groups.
+
+    `pair` is the cluster. `pair.wanted` holds the user's role variables, and `pair.found` the responses from AWS.
+    """
 
     def __init__(self, pair: Pair, controller: ControlNode) -> None:
         self.pair = pair

@@ -1,11 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Build the policies of the NAT instances' IAM role, for the provisioning plans. No I/O. PRIVATE to the collection.
+"""Build the IAM policies that the `provision` role gives the NAT instances. No I/O. PRIVATE to the collection.
 
 Each policy names the cluster's own resources, so one cluster cannot change another. Instances are matched by the
-cluster's tag, because a replacement has a new ID and must be able to take over at once. A Terraform cluster may have
-the same name, or take over an Elastic IP, so resources with its owner tag are excluded.
+cluster's tag, because a replacement has a new ID and must be able to take over at once.
+
+Resources that have the Terraform module's owner tag are excluded, because a cluster built with Terraform may have the
+same name, or may have taken over one of the Elastic IPs.
 """
 
 from __future__ import annotations
@@ -21,7 +23,7 @@ Settings = Mapping[str, Any]
 PolicyDocument = dict[str, Any]
 
 
-# Suffixes of the ec2:Describe* actions with which the instances' drift check inspects the path through the VPC.
+# Each entry becomes an ec2:Describe* action. The instances use these to detect VPC changes that block client traffic.
 DRIFT_CHECK_RESOURCE_TYPES = (
     "RouteTables",
     "NetworkAcls",

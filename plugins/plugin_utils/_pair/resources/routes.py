@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the changes to the default routes of the client route tables.
 
-The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+A Plan is a generator that yields AWS calls (Steps) and receives their responses, so this module does no I/O itself.
+Provisioning, its preflight checks and teardown use it. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -19,8 +20,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import default_route_problem
 
 AwsObject = Mapping[str, Any]
-# Route target keys common to DescribeRouteTables and ReplaceRoute. InstanceId is not needed, because EC2 also returns
-# the ENI of an instance target.
+# The keys that can hold a route's target, in both DescribeRouteTables and ReplaceRoute. InstanceId is not needed,
+# because EC2 also returns the ENI of an instance target.
 TARGET_KEYS = (
     "NetworkInterfaceId", "NatGatewayId", "TransitGatewayId", "GatewayId", "VpcPeeringConnectionId", "LocalGatewayId",
     "CarrierGatewayId", "CoreNetworkArn",
@@ -37,7 +38,8 @@ def set_default_route(label: str, table_id: str, **target: str) -> Plan:
 
 def problems(account: Account) -> Iterator[str]:
     """Yield an error for each existing default route that must not be replaced without the user's consent."""
-    pair = account.pair
+    pair = account.pair  # the cluster: `wanted` holds its role variables, and `found` the responses from AWS
+    # `owner` is set if the VPC belongs to another account.
     if pair.wanted["replace_default_routes"] or pair.owner:
         return
     others = [{"id": each["NetworkInterfaceId"], "tags": tags_of(each)} for each in pair.found["all_interfaces"]]

@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the creation and deletion of a dedicated VPC, with its subnets, route tables and internet gateway.
 
-plan/base.py uses this module if provision_network is set, and teardown removes what it created. No I/O. PRIVATE to the
-collection.
+The `provision` role creates this VPC (through plan/base.py) if the user sets provision_network. The `teardown` playbook
+deletes it. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 AwsObject = Mapping[str, Any]
 
 
-# The response keys and API calls with which teardown finds these resources by tag.
+# The resource types that teardown finds by tag. Each entry maps the key in EC2's response to the boto3 call.
 TAGGED = {
     "Subnets": "describe_subnets",
     "RouteTables": "describe_route_tables",
@@ -43,7 +43,7 @@ DEPENDENT_KINDS = (
     ("describe_internet_gateways", "InternetGateways", "InternetGatewayId", "attachment.vpc-id"),
     ("describe_vpn_gateways", "VpnGateways", "VpnGatewayId", "attachment.vpc-id"),
 )
-MAX_LISTED_RESOURCES = 5  # resources in one message
+MAX_LISTED_RESOURCES = 5  # a message names at most this many resources
 
 
 class Placement(NamedTuple):
