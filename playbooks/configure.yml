@@ -5,9 +5,9 @@
 # See inventory/existing.yml and existing-zones.yml for examples. The playbook changes nothing in AWS, so the control node needs no credentials.
 #
 # Every run validates the settings first. Tags select what follows:
-#   --tags check        nothing: the run changes nothing
-#   --tags router       that role only; likewise cluster and monitoring
-#   --skip-tags verify  everything but the final verification
+#   --tags check        stop after the validation, without changes
+#   --tags router       run only the router role; likewise cluster and monitoring
+#   --skip-tags verify  run everything but the final verification
 - name: Configure the nodes
   hosts: evernat_hosts
   strategy: ansible.builtin.linear
@@ -25,7 +25,8 @@
       register: __configure_node
       tags: [always, check]
 
-    # Ansible does this once for all hosts. hostvars has no role defaults, so it shows whether the inventory sets cluster_managed_by.
+    # add_host runs only once per play, so it loops over the hosts.
+    # cluster_managed_by is "configure" unless the inventory sets it. It is read from hostvars, which excludes the role's default.
     - name: Set each node's role variables
       ansible.builtin.add_host: >-
         {{ hostvars[item].__configure_node.variables

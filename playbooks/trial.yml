@@ -1,9 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Run a failover test ("trial"): inject faults and measure the downtime from a temporary client:  ansible-playbook evernat.aws.trial -e @pair.yml
+# Run a failover test ("trial"): inject faults and measure the downtime from a temporary client.
+#   ansible-playbook evernat.aws.trial -e @pair.yml
 # The playbook shows its plan and asks for confirmation. It refuses an unhealthy cluster unless trial_despite_troubles is true.
 # For a Terraform cluster, pass the module's output `inventory` with -i. The trial needs AWS credentials in both cases.
+
+# This first step applies only to a cluster built by Terraform or by the `configure` playbook. It adds the nodes to the group evernat_preexisting.
 - name: Load the settings of a Terraform or configure cluster
   ansible.builtin.import_playbook: load_settings.yml
 
@@ -22,7 +25,7 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    # load_settings.yml has put the nodes into the group evernat_preexisting. Only Terraform sets evernat_owner, the cluster's unique ID.
+    # Only Terraform sets evernat_owner, the cluster's unique ID.
     - name: Select the Terraform cluster
       ansible.builtin.set_fact:
         trial_pair: "{{ hostvars[groups.evernat_preexisting[0]].cluster_name }}"

@@ -47,7 +47,8 @@ data "aws_network_interfaces" "with_external_ip" {
   }
 }
 
-# Keeps the address of an allocation in the state, for the same reason as terraform_data.location.
+# Keeps the address of each external Elastic IP in the state. If the module has depends_on, the data source is unknown
+# at plan time, and everything that used it directly would be planned for replacement.
 resource "terraform_data" "external_ip" {
   for_each         = local.external_ip_ids
   input            = data.aws_eip.external[each.key].public_ip

@@ -39,7 +39,7 @@ resource "aws_s3_bucket_public_access_block" "pair" {
   restrict_public_buckets = true
 }
 
-# The last working configuration is an earlier version of Terraform's own objects, so an instance cannot forge it.
+# Versioning preserves the last working configuration. Only Terraform writes those objects, so an instance cannot forge it.
 resource "aws_s3_bucket_versioning" "pair" {
   bucket = aws_s3_bucket.pair.id
   versioning_configuration {

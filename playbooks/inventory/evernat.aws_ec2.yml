@@ -6,7 +6,7 @@
 plugin: amazon.aws.aws_ec2
 regions: [eu-west-1]
 filters:
-  tag-key: evernat:pair
+  tag-key: evernat:pair  # the value of this tag is the cluster's name
   instance-state-name: running
 hostnames: [tag:Name]
 keyed_groups:

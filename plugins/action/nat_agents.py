@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Action plugin of `evernat.aws.nat_agents`: install the agent package on a node, for the `cluster` role.
+"""Action plugin of `evernat.aws.nat_agents`: install the Python package of the Pacemaker resource agents on a node.
 
-The role's install.py compares the installed files on the node. The package is uploaded only if that version is missing.
+The plugin runs the `cluster` role's script install.py on the node, which checks the installed files. The package is
+uploaded only if the node does not have this version.
 """
 
 from __future__ import annotations

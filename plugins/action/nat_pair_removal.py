@@ -17,7 +17,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown im
 ARGUMENT_SPEC = {
     "name": {"required": True},
     "elastic_ips": {"type": "list", "elements": "str", "default": []},  # Elastic IPs to keep
-    "only_trial": {"type": "bool", "default": False},  # delete only the test resources of the `trial` playbook
+    "only_trial": {"type": "bool", "default": False},  # delete only the resources of a failover test ("trial")
     "wait_timeout": {"type": "float", "default": 600.0},
 }
 

@@ -36,8 +36,9 @@ options:
     elements: dict
     required: true
   fault:
-    description: The name of the C(fault), the old and new active nodes (C(from), C(to)), the affected clients'
-      preferred node (C(home)), and the durations of the failover's C(phases).
+    description: The injected fault. The key C(fault) is its name. C(from) and C(to) are the old and the new active
+      node. C(home) is the node that the affected clients normally use. C(phases) has the duration of each phase of
+      the failover.
     type: dict
     required: true
 """

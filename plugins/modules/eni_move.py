@@ -12,8 +12,8 @@ short_description: Move an Elastic Network Interface from one EC2 instance to an
 description:
   - Attaches an existing Elastic Network Interface (ENI) to an instance, or detaches it.
     The ENI is never created or deleted.
-  - EC2 has no call that moves an ENI. This module detaches only the attachment that it has read, and attaches only an
-    available ENI. If two control nodes move the same ENI, exactly one succeeds.
+  - EC2 has no call that moves an ENI. This module reads the current attachment, detaches exactly that one, and attaches
+    the ENI only once it is available. If two control nodes move the same ENI, exactly one succeeds.
   - After an error, a lost reply or a lost race, the module reads the ENI again. The task succeeds if the ENI is
     attached to the target instance. Otherwise it fails, and names the instance that holds the ENI.
   - Before the first change, the module checks what EC2 would refuse later. The instance must exist, must not be

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Diagnose missing or invalid AWS credentials and a missing region. PRIVATE to the collection.
 
-AwsAction calls this after a failed request, to report the cause instead of the symptom.
+The action plugins call this after a failed AWS request, to report the cause instead of the symptom.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat deliver`: send queued events to a webhook and an SNS topic, oldest first.
+"""`evernat deliver`: send queued cluster events, such as failovers, to a webhook and an SNS topic, oldest first.
 
-systemd runs this as the user hacluster, apart from Pacemaker, so an unreachable target never delays the cluster.
+This is a separate systemd service (user hacluster), so an unreachable webhook or topic never delays Pacemaker.
 """
 
 from __future__ import annotations
@@ -25,13 +25,14 @@ if TYPE_CHECKING:
 
 SEND_SECONDS = 10.0  # timeout of one request
 RETRY_SECONDS = 5.0, 60.0  # initial and maximum backoff after a failure
-REASON_MAX_AGE = 60.0  # seconds; for an older event, Pacemaker's latest reason may belong to another failure
+# Pacemaker's latest failure reason is added to events up to this age. Later, it may belong to another failure.
+REASON_MAX_AGE = 60.0  # seconds
 RETRYABLE_STATUSES = (408, 425, 429)  # every other HTTP 3xx or 4xx status is a permanent rejection
 PERMANENT_SNS_ERRORS = ("InvalidParameter", "InvalidParameterValue", "ParameterValueInvalid")  # never retried
 
 
 def explain(event: Mapping[str, Any], now: Callable[[], float] = time.time) -> Mapping[str, Any]:
-    """Return the event with the placeholder in its text replaced by the reason that Pacemaker recorded."""
+    """Return the event with Pacemaker's failure reason filled in, if its text has a placeholder for one."""
     text = str(event.get("text", ""))
     at = event.get("at")
     if alert.REASON_PLACEHOLDER not in text or not isinstance(at, int) or now() - at > REASON_MAX_AGE:
@@ -43,7 +44,8 @@ def explain(event: Mapping[str, Any], now: Callable[[], float] = time.time) -> M
 def query_failure_reason(name: str, host: str, service: str = "") -> str:
     """Return the reason for a failed or degraded operation on a node, or "" if Pacemaker has none.
 
-    service: the service that the operation belongs to, if the cluster has several.
+    name: the name of the event.
+    service: the egress IP that the operation belongs to, if the cluster has several.
     """
     deadline = Deadline(SEND_SECONDS)
     children = [commands.begin(argv) for argv in (commands.CRM_MON_COMMAND, commands.CIB)]

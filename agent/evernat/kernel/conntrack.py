@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read the conntrack table with its traffic counters, and its destroy events, over netlink.
+"""Read per-connection traffic counters over netlink, from the conntrack table and from its destroy events.
 
 `evernat top` and the CloudWatch metrics use this. The table can have hundreds of thousands of entries, so a dump is
-kept as raw netlink datagrams ("pieces") and parsed afterwards, without creating an object per attribute.
+kept as raw netlink datagrams and parsed afterwards, without creating an object per attribute.
 """
 
 from __future__ import annotations
@@ -42,19 +42,19 @@ COUNTER_VALUES = struct.Struct(">4xQ4xQ")  # packets, bytes
 
 def dump() -> list[bytes]:
     """Return the whole IPv4 table as raw datagrams for `read`. Raises OSError."""
-    pieces = []
+    datagrams = []
     with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
         body = struct.pack("=BBH", socket.AF_INET, 0, 0)
         kernel._send(GET, body, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
         deadline = time.monotonic() + DUMP_SECONDS
         while time.monotonic() < deadline:
-            piece = kernel._socket.recv(RECV_BYTES)
-            _unused, kind, _unused = MESSAGE_HEADER.unpack_from(piece)
+            datagram = kernel._socket.recv(RECV_BYTES)
+            _unused, kind, _unused = MESSAGE_HEADER.unpack_from(datagram)
             if kind == netlink.NLMSG_ERROR:
-                netlink._raise_if_error(piece[16:])
-            pieces.append(piece)
-            if _is_last_datagram(piece):
-                return pieces
+                netlink._raise_if_error(datagram[16:])
+            datagrams.append(datagram)
+            if _is_last_datagram(datagram):
+                return datagrams
     raise TimeoutError(f"the conntrack table dump did not finish within {DUMP_SECONDS:.0f} s")
 
 

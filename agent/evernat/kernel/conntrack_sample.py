@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sample the addresses of active clients from the conntrack table, for the watcher's drift check.
+"""Sample the addresses of active NAT clients from the conntrack table.
 
-The table is unordered, so reading its beginning is enough.
+If all client traffic stops later, the monitoring daemon checks whether these clients' security groups block it.
+Only the beginning of the table is read, which is a fair sample because the table is unordered.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 
-MAX_DATAGRAMS = 8  # each holds a few hundred connections
+MAX_DATAGRAMS = 8  # the most netlink datagrams to read; each holds a few hundred connections
 
 
 def client_addresses(networks: Sequence[str], limit: int) -> list[str]:

@@ -21,10 +21,11 @@ if TYPE_CHECKING:
 PREROUTING, INPUT, FORWARD, OUTPUT, POSTROUTING = range(5)  # netfilter hook numbers
 FAMILIES = {1: "inet", 2: "ip"}  # the nftables families that handle IPv4
 EVERNAT_NAME = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
+# These chains accept evernat's traffic before later rules can drop it.
 ACCEPT_CHAINS = {
     "evernat-input",
     "evernat-forward",
-}  # these chains accept evernat's traffic before later rules can drop it
+}
 
 # From the Linux netfilter headers.
 NFT_MSG_GETCHAIN = NFT_RULES | 4

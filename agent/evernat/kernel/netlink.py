@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A minimal netlink client: read and change links, addresses, routes and rules, and read the nftables ruleset.
 
-`kernel.netconfig` and the other modules here use it because a full read takes about 1 ms, while each call of `ip` or
-`iptables` takes several and needs a process. The protocol constants come from the Linux headers.
+It exists for speed: reading the whole network configuration takes about 1 ms, while each call of `ip` or `iptables`
+starts a process and takes several milliseconds. The protocol constants come from the Linux headers.
 """
 
 from __future__ import annotations

@@ -12,5 +12,5 @@ def read(path: str) -> str:
 
 
 def link_counter(link: str, name: str) -> int:
-    """Return one of a link's statistics, such as rx_bytes. Raises OSError."""
+    """Return one of a network interface's statistics, such as rx_bytes. Raises OSError."""
     return int(read(f"/sys/class/net/{link}/statistics/{name}"))

@@ -33,8 +33,9 @@ INSTANCE_ID_SECONDS = 10.0  # timeout for reading the instance ID
 LINK_SECONDS = 15.0  # timeout for the network device to appear
 APPLY_SECONDS = 20.0  # timeout for applying the NAT rules
 RETRY_SECONDS = 1.0  # between attempts while another instance has the ENI
-MIN_ATTEMPT_SECONDS = 5.0  # with less time left, eni_move may report a timeout instead of the ENI's holder
-IN_USE_CODE = "HolderAlive"  # eni_move's error code for an ENI that it may not detach
+# The time that one attempt needs. With less, it may report a timeout instead of naming the instance that has the ENI.
+MIN_ATTEMPT_SECONDS = 5.0
+IN_USE_CODE = "HolderAlive"  # the error code for an ENI that is still attached to another instance
 
 
 def main() -> int:
@@ -47,9 +48,9 @@ def main() -> int:
 
 
 def missing(services: Iterable[Mapping[str, str]], macs: Collection[str]) -> list[Mapping[str, str]]:
-    """Return the parameters of one service for each ENI whose MAC is not in `macs`. No I/O.
+    """Return the parameters of one Pacemaker resource for each ENI whose MAC is not in `macs`. No I/O.
 
-    A service that runs only on other nodes has no ENI on this one.
+    services: the parameters of each resource. A resource that runs only on other nodes has no ENI on this one.
     """
     by_mac = {each["mac_address"]: each for each in services if "mac_address" in each and "allocation_id" in each}
     return [each for mac, each in by_mac.items() if mac not in macs]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The OCF resource agent API 1.1 for the agents eni, eip and watch: parameters, meta-data, exit codes and deadlines.
+"""Implement the OCF 1.1 API for evernat's Pacemaker resource agents: parameters, meta-data, exit codes and deadlines.
 
 This module avoids slow imports (typing, logging, re, dataclasses), because every monitor action is a new process.
 """
@@ -31,7 +31,7 @@ OCF_NOT_RUNNING = 7
 OCF_DEGRADED = 190
 MARGIN_FRACTION = 0.1  # the share of an action's timeout that is reserved for exiting cleanly
 MAX_MARGIN_SECONDS = 3.0  # seconds; the upper limit of that margin
-CONTENT_TYPES = {"int": "integer", "bool": "boolean"}  # Python annotation: OCF content type; all others are strings
+CONTENT_TYPES = {"int": "integer", "bool": "boolean"}  # OCF parameter types by Python type; the default is string
 MAX_TIMEOUT_SECONDS = 86400.0  # seconds; timeouts are capped at a day because system calls reject very large ones
 
 

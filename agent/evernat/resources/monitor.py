@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The monitor and reload-agent actions, which Pacemaker calls on both the `eni` and the `eip` agent."""
+"""The monitor and reload-agent actions of the Pacemaker agents that move an ENI (`eni`) or Elastic IP (`eip`)."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ def monitor(call: Call) -> int:
     stopped here. A probe, Pacemaker's one-time monitor, never changes the network configuration. A recurring monitor
     hands any problem or change to repair.py.
     """
-    config = call.settings.link_config()
-    view = _read_view(config)
+    config = call.settings.link_config()  # the desired state of the NAT interface
+    view = _read_view(config)  # its actual state in the kernel
     if netconfig.is_stopped(view, config):
         if not call.is_probe:
             where = "here, but down" if view.link else "on no link of this host"
             call.log("notice", action=call.action, rc=ocf.OCF_NOT_RUNNING, **call.settings.named, mac=where)
         return ocf.OCF_NOT_RUNNING
     faults, warnings = netconfig.faults(view, config), netconfig.warnings(view, config)
-    path = DataPath(call.settings.data_path, call.settings.service_id)
+    path = DataPath(call.settings.data_path, call.settings.service_id)  # the NAT firewall and routing rules
     if call.is_probe:
         path.forget_repairs()
     elif faults or warnings or not _is_unchanged(path):
@@ -35,7 +35,7 @@ def monitor(call: Call) -> int:
         return repair.monitor(call, path)
     else:
         warnings = [
-            *findings.worst_first(call.settings.service_id),
+            *findings.worst_first(call.settings.service_id),  # problems that the monitoring daemon has found
             *path.repair_warnings(),
             *conntrack_stats.capacity_warnings(),
         ]

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Track the packets that AWS has throttled since boot because the instance exceeded a network allowance.
+"""Track the packets that AWS has throttled since boot because the instance exceeded a network limit ("allowance").
 
-The watcher samples the ENA driver's counters once a minute; `evernat status` and the metrics read the result. A short
-burst above an allowance is harmless, and this module alone decides when throttling deserves a warning.
+The monitoring daemon reads the ENA driver's counters once a minute; `evernat status` and the metrics show the result.
+A short burst above a limit is harmless, and this module alone decides when throttling deserves a warning.
 """
 
 from __future__ import annotations
@@ -22,20 +22,21 @@ if TYPE_CHECKING:
 
 STATE_FILE = "/run/evernat-throttled"  # a State as JSON; cleared by a reboot
 INTERVAL_SECONDS = 60.0  # seconds between two readings
-# A reading reaches a limit if AWS throttled 0.1 % of all packets, where TCP begins to slow down, and at least one
-# packet per second.
+# A limit counts as reached if, between two readings, AWS throttled at least 0.1 % of all packets and at least one
+# packet per second. At 0.1 %, TCP begins to slow down.
 MIN_FRACTION, MIN_PACKETS = 0.001, 60
 WARN_READINGS, WINDOW_READINGS = 3, 10  # warn if 3 of the last 10 readings reached the same limit
-BULK_LIMITS = ("bw_in", "bw_out", "pps")  # MIN_FRACTION applies only here; other limits hit few, vital packets
+# MIN_FRACTION applies only to the bandwidth and packet rate limits. The others affect few packets, but vital ones.
+BULK_LIMITS = ("bw_in", "bw_out", "pps")
 
 
 class State:
     """The throttling history of this node. All times are monotonic seconds.
 
     at: time of the last reading.
-    links: each link's counters at that reading.
-    totals: throttled packets since boot, by limit.
-    reached: times of the recent readings that reached a limit, by limit.
+    links: the ENA counters at that reading, by network interface index.
+    totals: for each limit, the number of packets throttled since boot.
+    reached: for each limit, the times of the recent readings at which it was reached.
     """
 
     def __init__(

@@ -1,6 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write structured key=value log lines to syslog. The agents use this because `logging` is slow to import."""
+"""Write structured key=value log lines to syslog.
+
+The Pacemaker (OCF) resource agents use this instead of `logging`, which is slow to import.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,8 @@ _FACILITIES = {"user": 1, "daemon": 3, **{f"local{n}": 16 + n for n in range(8)}
 class Log:
     """A logger that writes to syslog, or to stderr on a terminal.
 
-    It honors HA_LOGFACILITY and HA_debug like other OCF agents. It never blocks: a stuck journal must not delay a stop.
+    It honors HA_LOGFACILITY and HA_debug like other OCF agents. It never blocks, because a stuck journal must not
+    delay stopping a resource.
     """
 
     def __init__(self, tag: str, environ: Mapping[str, str], device: str = "/dev/log") -> None:

@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Record the holder of a service: the node that most recently took over its egress IP and routes.
+"""Record which node most recently took over an Elastic IP and its client routes. That node is the "holder".
 
-A node that resumes from a pause still considers itself active. When two active nodes rejoin, Pacemaker keeps the
-service on the holder. Node attributes cannot identify the holder: the paused node's are stale, and Pacemaker deletes
-the other node's on rejoining. The watcher therefore stores the name in the cluster configuration.
+A node that resumes from a pause still considers itself active. When it rejoins the cluster, two nodes are active, and
+Pacemaker uses this record to keep the Elastic IP on the holder.
+
+The record is stored in the cluster configuration. Node attributes would not work: those of the paused node are stale,
+and Pacemaker deletes those of the other node when the two rejoin.
 """
 
 from __future__ import annotations
@@ -27,7 +29,7 @@ PEER_STOPPED_SECONDS = 3.0  # a peer that was also active counts as stopped afte
 
 
 class HolderRecorder:
-    """Watcher component that records this node as the holder, in a background thread.
+    """The part of the monitoring daemon that records this node as the holder, in a background thread.
 
     write: stores the name; its argument is whether to overwrite an existing one. Returns an error message or "".
     """
@@ -37,14 +39,19 @@ class HolderRecorder:
         self._log = log
         self._now = now
         self._background: Background[str] = Background()
-        self._was_here: bool | None = None
+        self._was_here: bool | None = None  # whether this node was active at the previous tick
         self._other_served_at: float | None = None  # when both nodes were last active at once
-        self._due: float | None = None
-        self._replaces = False  # a watcher that starts on an active node has no evidence of which node took over last
+        self._due: float | None = None  # when to write the record next
+        # Whether to overwrite an existing record. A daemon that has just started has no evidence of who took over last.
+        self._replaces = False
         self._warned = False
 
     def tick(self, here: bool, answers: bool) -> None:
-        """Record the holder if needed. `here`: this node is active; `answers`: the peer is. Never blocks."""
+        """Record the holder if needed. Never blocks.
+
+        here: whether this node is active.
+        answers: whether the peer is active, according to its ping replies.
+        """
         now = self._now()
         self._collect_result(now, here)
         if not here:

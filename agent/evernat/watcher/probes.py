@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find out which node is active: check this node's interfaces, and ping the floating ENI and the peer.
+"""Find out which NAT node is active, by checking this node's interfaces and by sending pings.
 
-The watcher's loop does this in every round; `evernat move` uses the same probes.
+The pings go to the other nodes and to the floating ENI, the network interface that moves to the active node.
+The watcher (each node's monitoring daemon) probes continuously; `evernat move` uses the same probes.
 """
 
 from __future__ import annotations
@@ -33,11 +34,11 @@ class Probes:
     """
 
     def __init__(self, settings: Settings | WatchSettings, hosts: Sequence[str] = ()) -> None:
-        self._settings: Any = settings  # is_here() needs the watcher's settings, which determine the mode
+        self._settings: Any = settings  # is_here() needs the watcher's settings, which determine the topology
         self._hosts = hosts
         self._kernel: Netlink | None = None
-        self._echoes: list[icmp.Echo] = []  # the first one probes the ENI
-        self._echoes_until = 0.0
+        self._echoes: list[icmp.Echo] = []  # one ICMP socket per target; the first is for the floating ENI
+        self._echoes_until = 0.0  # when to reopen the sockets
 
     def is_here(self) -> bool | None:
         """Return whether this node is active, or None if the netlink query failed."""

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test whether a server accepts TCP connections. The watcher probes the EC2 endpoint and internet targets with it."""
+"""Test whether a server accepts TCP connections, to monitor a NAT node's access to the EC2 API and the internet."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class TcpProbe:
         self._thread: threading.Thread | None = None
         self._resolved_at: float | None = None
         self._failed = False  # a connection failed since the last lookup, so the address may have changed
-        self._open = False
+        self._open = False  # the cached result: whether the server accepted a connection
         self._cached_until = 0.0
 
     def refresh(self) -> None:

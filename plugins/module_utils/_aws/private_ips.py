@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Assign secondary private IP addresses to an ENI, for the nat_addresses module and for provisioning.
 
-The functions do no I/O. They produce steps (API calls), which executor.py runs.
+The functions do no I/O. A Step describes one API call, and a Plan is a generator of Steps. executor.py makes each call
+and sends the response back into the generator.
 
 PRIVATE to the collection.
 """
@@ -16,7 +17,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import A
 def ensure_count(eni_id: str, count: int, check_mode: bool) -> Plan:
     """Give the ENI at least `count` private IPs. Return the result of the nat_addresses module."""
     describe = _wait_for_count(eni_id, count)
-    before = _addresses_in((yield describe._replace(until=None)))
+    before = _addresses_in((yield describe._replace(until=None)))  # read once, without waiting
     if not before:
         raise Refused(f"there is no network interface {eni_id} in this account and region")
     needs_more = len(before) < count

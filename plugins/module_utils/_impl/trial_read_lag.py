@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Measure EC2's eventual consistency: change a value, then poll to see how long reads return the old one.
 
-Called by trial_questions.py.
+The failover test ("trial") includes this measurement through trial_questions.py.
 
 PRIVATE to the collection.
 """

@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Find the NAT cluster for the failover test in AWS, and choose the subnets and AMI of the test instances. Included by main.yml.
-# __trial_wanted holds the validated role variables; "pair" means cluster. The playbook trial sets __trial_owner, the ID of a Terraform cluster.
-# From vars/main.yml, for multi-AZ: __trial_services lists the egress IPs that have clients, and __trial_homes their preferred nodes.
+# In names, "pair" means the cluster. The inputs are:
+#   __trial_wanted    the validated role variables
+#   __trial_owner     the cluster's unique ID, if Terraform built it (from the `trial` playbook)
+#   __trial_services  multi-AZ only: the Elastic IPs that have clients, with their route tables (from vars/main.yml)
+#   __trial_homes     multi-AZ only: the node that normally holds each of those Elastic IPs (from vars/main.yml)
 - name: Describe the cluster
   evernat.aws.nat_pair_info:
     name: "{{ __trial_wanted.pair }}"

@@ -1,12 +1,15 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Run the failover test: start the test instances, inject each fault, measure EC2 and report. Included by main.yml.
+# Run the failover test: start the test instances, inject each fault, time the EC2 API calls, and report the results. Included by main.yml.
 # Even after an error, the test instances are removed and the results so far are shown.
-# From vars/main.yml: __trial_plan lists each [fault name, run number], and __trial_unreached is the connection error of an unreachable node.
-# __trial_instances describes the NAT instances (find.yml), and __trial_runs_done holds the results (fault.yml).
+# The inputs are:
+#   __trial_plan       the faults to inject, each as [fault name, run number] (from vars/main.yml)
+#   __trial_unreached  the connection error, if a node was unreachable (from vars/main.yml)
+#   __trial_instances  the NAT instances (from find.yml)
+#   __trial_runs_done  the results so far (from fault.yml)
 - name: Run the failover test
-  # Otherwise an unreachable node would end the play immediately and leave the test instances running.
+  # Without ignore_unreachable, an unreachable node would end the play immediately and leave the test instances running.
   ignore_unreachable: true
   become: true
   become_user: root

@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Launch the temporary instances of the failover test: a public server, and clients that reach it through the NAT. Included by run.yml.
-# __trial_wanted holds the validated role variables (`pair` is the cluster's name). find.yml sets __trial_found (the cluster's AWS resources),
-# __trial_instances (the NAT instances) and __trial_places (the clients' subnets). vars/main.yml defines the names, tags and instance type.
+# vars/main.yml defines their names, tags and instance type. The other inputs are:
+#   __trial_wanted     the validated role variables; `pair` is the cluster's name
+#   __trial_found      the cluster's AWS resources (from find.yml)
+#   __trial_instances  the NAT instances (from find.yml)
+#   __trial_places     the clients' subnets (from find.yml)
 
 # Clients and server share a security group. It admits test traffic from the cluster's Elastic IPs, and lets the nodes fetch the clients' measurements.
 - name: Create the security group

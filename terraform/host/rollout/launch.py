@@ -22,9 +22,9 @@ class Instance(NamedTuple):
 
 
 def infer_launch_values(instance: Instance, config: Config) -> Json:
-    """Return launch values for an instance of an earlier version of the module, which recorded none.
+    """Reconstruct an instance's launch values, which older versions of the Terraform module did not record.
 
-    Upgrading the module does not replace it: only inputs that the user has set to something else count.
+    The result differs from `config` only where the user has changed an input, so a module upgrade replaces no instance.
     """
     return {
         "image_id": instance.image_id if config.image_is_pinned else config.launch["image_id"],
@@ -36,7 +36,7 @@ def infer_launch_values(instance: Instance, config: Config) -> Json:
 def changed_inputs(instance: Instance, launched_with: Json, config: Config) -> list[str]:
     """Return the inputs that have changed since the launch.
 
-    An instance that got a fallback type for lack of capacity stays, until the preferred type changes.
+    If EC2 lacked capacity and launched a fallback instance type, that counts only once the preferred type changes.
     """
     changed = [name for name, value in config.launch.items() if launched_with.get(name) != value]
     prefers_other_type = "instance_type" in changed and instance.type != config.launch["instance_type"]
@@ -47,7 +47,10 @@ def changed_inputs(instance: Instance, launched_with: Json, config: Config) -> l
 
 
 def would_launch_the_same(instance: Instance, group: Json) -> bool:
-    """Return whether the group would launch just this instance again. pair.json may lag behind the group."""
+    """Return whether the Auto Scaling group would replace this instance with an identical one.
+
+    This checks the group itself, because the configuration in S3 (pair.json) may lag behind it.
+    """
     policy = (group.get("MixedInstancesPolicy") or {}).get("LaunchTemplate") or {}
     wanted = policy.get("LaunchTemplateSpecification") or group.get("LaunchTemplate") or {}
     types = [override.get("InstanceType") for override in policy.get("Overrides") or ()]

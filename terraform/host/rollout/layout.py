@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keep the NAT nodes' order, IDs and private addresses stable when Terraform adds or removes an AZ. No I/O.
 
-Terraform lists the nodes by name. Each node's standby follows from the order, so a running cluster keeps its order and
-appends new nodes. A node's ID determines its tunnel address and packet mark, which cannot change under traffic.
-An egress IP is identified by its "home", the name of the node that normally holds it.
+- The order determines which node is the standby for which. Terraform sorts the nodes by name, but a running cluster
+  keeps its order and appends new nodes.
+- A node's ID determines its VXLAN tunnel address and its firewall mark, which cannot change while traffic flows.
+- A node has one private address for each egress IP (Elastic IP) that it can hold. An egress IP is identified by its
+  "home", the name of the node that normally holds it.
 """
 
 from __future__ import annotations
@@ -17,7 +19,7 @@ from rollout.model import Json, Layout
 
 
 def arrange(nodes: Sequence[Json], previous: Layout) -> list[Json]:
-    """Return the nodes in their previous order and with their IDs, each egress IP at its previous private address.
+    """Return Terraform's nodes with the order, IDs and private addresses that they had in `previous`.
 
     `previous` is untrusted, because an instance wrote it. It is used only to sort and number Terraform's values.
     """

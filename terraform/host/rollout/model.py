@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 Json = dict[str, Any]
-# The nodes in the cluster's order. Each has a name and a node_id. In multi-AZ, each also has its Elastic IP's
-# allocation_id, and its private address for each egress IP that it can serve.
+# An ordered list of the cluster's nodes. Each has a name and a node_id. In multi-AZ, each also has the allocation_id
+# of its own Elastic IP, and one private address for every Elastic IP that it can hold.
 Layout = list[Json]
 Record = TypeVar("Record")
 
@@ -33,7 +33,7 @@ class Config:
     vpc_id: str
     groups: dict[str, str]  # Auto Scaling group names, by node name
     hook: str  # name of the launch lifecycle hook
-    launch: Json  # inputs that only a new instance can change, such as the AMI
+    launch: Json  # Terraform inputs whose change requires a new instance, such as the AMI
     instance_types: list[str]
     image_is_pinned: bool  # whether the user has set image_id
     timeout: float  # seconds for which `terraform apply` waits, or 0

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read and write the S3 objects through which Terraform and the NAT instances coordinate a rollout.
+"""Read and write the S3 objects through which Terraform and the NAT instances coordinate a configuration change.
 
-Terraform writes the configuration, pair.json. The instances write their reports and shared state below hosts/.
+Terraform writes the configuration, pair.json. The instances write their status reports and shared state under hosts/.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Store:
         self._configs: dict[str, Config | None] = {}
 
     def desired(self) -> Config | None:
-        """Return the current configuration, or None until this version of the Terraform module has written one."""
+        """Return the current configuration, or None if it is missing or an older Terraform module wrote it."""
         stored = self.bucket.get("pair.json")
         return parse_config(stored.body, stored.version) if stored else None
 

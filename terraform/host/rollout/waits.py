@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signal the CloudFormation wait conditions by which `terraform apply` waits for the NAT instances.
+"""Report success or failure from a NAT instance to a waiting `terraform apply`.
 
-rollout.tf creates two stacks for each revision of the configuration. The first waits until the instances are ready,
-and the second until the client routes work.
+For each revision of the configuration, rollout.tf creates two CloudFormation stacks with a wait condition, which this
+module signals. The first waits until the instances are ready, and the second until the client routes work.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from rollout.model import Config, WaitCondition
 INSTANCES_STACK_SUFFIX = "instances"
 ROUTES_STACK_SUFFIX = "routes"
 TIMEOUT_MARGIN_SECONDS = 75.0  # signal a failure this long before CloudFormation's timeout, which gives no reason
-ROUTES_TIMEOUT_SECONDS = 600.0  # the instances are already ready, so a problem that lasts longer is not transient
+# How long to wait for the routes. The instances are ready by then, so a problem that lasts longer is not transient.
+ROUTES_TIMEOUT_SECONDS = 600.0
 
 
 class WaitConditions:
@@ -39,7 +40,7 @@ class WaitConditions:
 
     @property
     def is_over(self) -> bool:
-        """Whether no `terraform apply` is waiting, or is about to."""
+        """Whether nothing is left to signal: waiting is disabled, the first wait has failed, or both have ended."""
         if not self._timeout or (self.instances and self.instances.has_failed):
             return True
         return all(wait and not wait.is_open for wait in (self.instances, self.routes))

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Timing constants and the exception shared by the modules of `evernat measure`."""
+"""Shared constants and the exception of `evernat measure`, the command that times the EC2 calls of a failover."""
 
 from __future__ import annotations
 

@@ -31,11 +31,12 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
     from evernat.util.deadline import Deadline
 
-# Minimum wait between EC2's response and the stop on the source node. No API reports when a change takes effect.
+# After EC2 has accepted the move, the source node keeps forwarding for a time between these limits. No API reports when
+# the move takes effect, so the target node tests that by connecting to the EC2 endpoint.
 MIN_PROPAGATION_SECONDS = 3.0
-VPC_PROPAGATION_SECONDS = 15.0  # the minimum with a VPC endpoint for EC2, which cannot confirm the internet path
+VPC_PROPAGATION_SECONDS = 15.0  # the minimum if that is a VPC endpoint, which proves nothing about internet access
 MAX_PROPAGATION_SECONDS = 30.0
-RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + 10.0  # kept from the action's timeout for that wait or a rollback
+RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + 10.0  # the part of the action's timeout left for that wait or a rollback
 CONNECT_SECONDS = 0.5  # timeout of the test connection that shows whether the change has taken effect
 POLL_INTERVAL = 0.1  # seconds between test connections
 LOCK_SECONDS = 5.0  # the longest wait for another action on this resource
@@ -44,7 +45,7 @@ CALL_SECONDS = 2.0  # timeout of an EC2 call
 
 def migrate_to(call: Call) -> int:
     """Start mirroring on the source node, which keeps forwarding."""
-    mirror.enable(call.settings.mark)
+    mirror.enable(call.settings.mark)  # the firewall mark on the packets of this Elastic IP's clients
     call.log("notice", action=call.action, rc=0, **call.settings.named, to=_target(call))
     return ocf.OCF_SUCCESS
 

@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Declare the parameters of the OCF agent ocf:evernat:eip. The descriptions appear in its meta-data."""
+"""Declare the parameters of ocf:evernat:eip, the Pacemaker agent that moves an Elastic IP between NAT nodes.
+
+The descriptions appear in the agent's meta-data. In them, "clients" are the instances that use the NAT, and the
+"data path" is the node's firewall and routing rules.
+"""
 
 from __future__ import annotations
 

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stop action of ocf:evernat:eni, which takes the floating ENI out of service even if EC2 is unreachable.
+"""The stop action of the Pacemaker agent ocf:evernat:eni: release the floating ENI, which carries the NAT traffic.
 
-It requests the detach and keeps forwarding until the link disappears, each for a limited time. It then takes the link
-and the address down in the kernel, and requests the detach again if the first request failed.
+1. Ask EC2 to detach the ENI, and keep forwarding until its network device disappears. Both have a timeout.
+2. Take the device and its address down in the kernel. This works even if EC2 is unreachable.
+3. If the first detach request failed, repeat it.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
     from evernat.util.deadline import Deadline
 
 DETACH_SECONDS = 2.0  # timeout of the first request, while this node still forwards
-DETACH_RETRY_SECONDS = 5.0  # timeout after the local stop; if it expires, the next active node detaches
+DETACH_RETRY_SECONDS = 5.0  # timeout of the second request; if it expires, the next active node detaches the ENI
 
 
 def stop(call: Call, deps: Dependencies | None = None) -> int:
@@ -41,9 +42,9 @@ class _Detach:
         self.is_requested = False  # True once EC2 has accepted the detach, or none is needed
 
     def while_serving(self, has_served: bool) -> None:
-        """Request the detach and wait for the link to disappear. This takes seconds, during which NAT still works.
+        """Request the detach and wait for the device to disappear. This takes seconds, during which NAT still works.
 
-        After a failed start this node forwards nothing, so there is no reason to wait.
+        has_served: False after a failed start. This node then forwards nothing, so there is no reason to wait.
         """
         if not has_served:
             return

@@ -1,13 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check this node's uplink (its internet access), and fail over if only the standby's works.
+"""Check this node's internet access ("uplink"), and fail over if the active node has lost it but the standby has not.
 
-Every few seconds, the watcher daemon runs a round of probes in a thread. It connects to the servers in the OCF
-parameter `path_targets`: from the floating ENI's address on the active node, and from the primary interface on the
-standby. The uplink's state is published as a Pacemaker node attribute, whose name is `path`.
+Every few seconds, a thread of the monitoring daemon connects to the servers in the resource parameter `path_targets`.
+The active node connects from the floating ENI, the interface that moves on failover. The standby connects from its
+primary interface. Each node publishes the result in the Pacemaker node attribute `path`.
 
-The active node releases the ENI only if it has had internet access since the ENI arrived, has lost it, and the peer's
-attribute is GOOD. A fault that follows the ENI thus causes one failover, and a fault on both nodes causes none.
+The active node releases the ENI only if its uplink first worked with the ENI and then failed, and the standby reports
+GOOD. A fault that moves with the ENI thus causes only one failover, and a fault on both nodes causes none.
 """
 
 from __future__ import annotations
@@ -44,9 +44,9 @@ NEVER_REACHED_WARNINGS = {
     " keeps the ENI",
 }
 
-INTERVAL_SECONDS = 2.0  # seconds between the starts of two rounds
-# The standby's attribute drops long before the active node releases the ENI, and recovers late, so an outage that
-# affects both nodes causes no failover.
+INTERVAL_SECONDS = 2.0  # seconds between the starts of two rounds of probes
+# An outage that affects both nodes must cause no failover. The standby therefore stops reporting GOOD long before the
+# active node would release the ENI, and is slow to report GOOD again.
 LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
 GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
 RELEASE_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI

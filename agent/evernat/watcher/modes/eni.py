@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Watcher functions for the topology with one floating ENI; select.py picks this module or eip.py."""
+"""The single-AZ functions of the watcher, the monitoring daemon on each NAT node.
+
+In a single-AZ cluster, a failover moves one "floating" ENI between the nodes. eip.py has the same functions for
+multi-AZ, and select.py picks one of the two modules.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,7 @@ def is_here(settings: Settings, kernel: Netlink) -> bool:
 
 
 def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
-    """Test a failover with DryRun and raise ApiError if EC2 would refuse it. This mode has no nonfatal findings."""
+    """Test a failover with DryRun and raise ApiError if EC2 would refuse it. The returned list is always empty."""
     from evernat.aws.ec2 import check_permitted
 
     check_permitted(lambda: client.may_attach(str(settings.interface_id), instance_id, DRY_RUN_DEVICE_INDEX, timeout))
@@ -34,7 +38,11 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
 
 
 def build_components(call: Call) -> tuple[Follower, None, None]:
-    """Build only the replication follower. EC2 attaches an ENI to one node at a time, so both cannot be active."""
+    """Build the Follower, which keeps the standby's copy of the conntrack table complete.
+
+    The other two components handle two nodes being active at once. They are None here, because EC2 attaches an ENI to
+    only one node at a time.
+    """
     from evernat.replication.follower import Follower
 
     return Follower(alone=lambda: Lock(call.settings.service_id, Deadline(0.0))), None, None

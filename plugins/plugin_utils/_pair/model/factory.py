@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Select the model class for a cluster's topology. Called by the nat_pair and nat_pair_verify actions.
+"""Select the model class for the topology of a NAT cluster ("pair"). Used by the nat_pair and nat_pair_verify actions.
 
 PRIVATE to the collection.
 """

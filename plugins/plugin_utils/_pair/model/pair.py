@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Model a NAT cluster ("pair") by combining the provision role's variables with the resources found in AWS.
 
-The checks and plans query this model. It also reports the cluster's problems ("troubles") and builds the inventory
-entries of its instances. No I/O. PRIVATE to the collection.
+Validation and provisioning query this model. It also reports the cluster's problems ("troubles") and builds the
+inventory entries of its instances. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -35,9 +35,9 @@ JsonObject = Mapping[str, Any]
 class Pair(ABC):
     """Base class for both cluster topologies; shared_eni.py and per_zone.py have the subclasses.
 
-    wanted: the provision role's variables, without their prefix.
+    wanted: the provision role's variables, without the prefix `provision_`.
     found: the EC2 responses for the cluster and its VPC, as nat_pair_info returns them.
-    asked: route tables in a shared VPC that the owning account was just asked to change.
+    asked: the IDs of route tables with a pending change, which only the account that owns the shared VPC can make.
     """
 
     def __init__(self, wanted: JsonObject, found: JsonObject, asked: Collection[str] = ()) -> None:

@@ -24,10 +24,10 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 
 
 class SharedEniPair(Pair):
-    """A cluster of two instances that share a floating ENI."""
+    """A cluster of two instances that share a floating ENI. `self.wanted` holds the provision role's variables."""
 
-    interfaces_wanted = 1
-    # Parts of the preflight error for variables that describe another topology than the existing cluster has:
+    interfaces_wanted = 1  # the number of ENIs that forward client traffic
+    # If the user requests a different topology for an existing cluster, these two strings complete the error:
     # "The cluster NAME exists, and {description} (...). {advice} provision_hosts, or run the teardown first."
     description = "has a floating ENI"
     advice = "Remove route_table_ids from"

@@ -32,8 +32,9 @@ AwsObject = Mapping[str, Any]
 
 
 class PairPlan(ABC):
-    """The provisioning steps common to both topologies; shared_eni.py and per_zone.py have the subclasses.
+    """The provisioning steps common to single-AZ clusters (shared_eni.py) and multi-AZ clusters (per_zone.py).
 
+    account: the current state of the AWS account, including the model of the cluster (`pair`).
     user_data: the EC2 user data that new instances run at first boot.
     """
 
@@ -43,7 +44,7 @@ class PairPlan(ABC):
     def __init__(self, account: Account, user_data: str = "") -> None:
         self.account = account
         self.pair = account.pair
-        self.wanted = account.pair.wanted
+        self.wanted = account.pair.wanted  # the provision role's variables
         self.tags = {
             **{str(key): str(value) for key, value in self.wanted["tags"].items()},
             pair_info.PAIR_TAG: self.pair.name,

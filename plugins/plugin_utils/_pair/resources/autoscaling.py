@@ -1,11 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plan the resources with which Auto Scaling replaces a lost NAT instance. Used by the plans, including teardown.
+"""Plan the resources with which Auto Scaling replaces a lost NAT instance.
 
-Each host has an AMI of its disk, a launch template with that AMI and the host's primary ENI, and an Auto Scaling group
-of one instance. To the cluster, a replacement is therefore the same node after a long reboot. No I/O. PRIVATE to the
-collection.
+Each node has an AMI of its disk, a launch template with that AMI and the node's primary ENI, and an Auto Scaling group
+of one instance. To the cluster, a replacement is therefore the same node after a long reboot.
+
+This module does no I/O: it describes AWS API calls (Steps), which provisioning and teardown then run.
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -36,7 +38,7 @@ AwsObject = Mapping[str, Any]
 
 REVISION_TAG = "evernat:revision"  # on an AMI: the fingerprint of the disk contents that it captured
 TYPES_TAG = "evernat:types"  # on an Auto Scaling group: the instance types that it was configured with
-OPTIONAL_KEYS = {"InstanceMarketOptions"}  # launch template keys whose presence must match too
+OPTIONAL_KEYS = {"InstanceMarketOptions"}  # a launch template is also outdated if one of these was added or removed
 METADATA_KEYS = ("HttpEndpoint", "HttpTokens", "HttpPutResponseHopLimit")  # IMDS options copied from the instance
 INSTANCE_SIZES = (
     "nano",

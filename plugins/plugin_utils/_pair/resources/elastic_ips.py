@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the allocation, association and release of a cluster's Elastic IPs, and check their quota.
 
-The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+This module does no I/O: it describes AWS API calls (Steps), which provisioning and teardown then run. A Plan is a
+generator that yields Steps and receives their responses. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -26,13 +27,16 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.accoun
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
 AwsObject = Mapping[str, Any]
-# The response key and API call with which teardown finds these resources by tag.
+# Teardown finds these resources by tag. The format is {key in the response: EC2 call that lists them}.
 TAGGED = {"Addresses": "describe_addresses"}
 QUOTA_ERROR = "AddressLimitExceeded"
 
 
 def allocate(name: str, tags: Mapping[str, str], border_group: str) -> Plan:
-    """Allocate an Elastic IP and return it, or {"refused": ...} at the quota. Set `border_group` for a Local Zone."""
+    """Allocate an Elastic IP and return it. If the account's quota is used up, return {"refused": message}.
+
+    border_group: the network border group, which is needed only in a Local Zone.
+    """
     filters = {f"tag:{PAIR_TAG}": escape_filter(tags[PAIR_TAG]), "tag:Name": escape_filter(name)}
     parameters = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
     response = yield Step(

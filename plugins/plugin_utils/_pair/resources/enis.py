@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the creation and deletion of the network interfaces (ENIs) that forward client traffic.
 
-The provisioning plans and teardown call this module. No I/O. PRIVATE to the collection.
+This module does no I/O: it describes AWS API calls (Steps), which provisioning and teardown then run.
+PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     ec2,
 )
 
-# The response key and API call with which teardown finds these resources by tag.
+# Teardown finds these resources by tag. The format is {key in the response: EC2 call that lists them}.
 TAGGED = {"NetworkInterfaces": "describe_network_interfaces"}
 
 
@@ -31,7 +32,7 @@ def create(
     tags: Mapping[str, str],
     private_ips: Sequence[str] = (),
 ) -> Step:
-    """Return the step that creates an ENI. The first private IP is primary; EC2 picks one if none."""
+    """Return the step that creates an ENI. The first of `private_ips` is primary. Without any, EC2 picks one."""
     parameters: dict[str, Any] = {"SubnetId": subnet_id, "Description": description, "Groups": [security_group_id]}
     addresses = [{"PrivateIpAddress": each, "Primary": each == private_ips[0]} for each in private_ips]
     tagging = {"TagSpecifications": tag_specifications(tags, "network-interface")}
@@ -43,7 +44,10 @@ def create(
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
-    """Yield the steps that delete the cluster's ENIs, detaching them from instances outside the cluster first."""
+    """Yield the steps that delete the cluster's ENIs, detaching them from instances outside the cluster first.
+
+    found, before: the cluster's resources now, and before its instances were terminated.
+    """
     hosts = {each["InstanceId"] for each in found.of("Instances")}
     for interface in found.of("NetworkInterfaces"):
         attachment = interface.get("Attachment") or {}

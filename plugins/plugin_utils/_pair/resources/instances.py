@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the launch, update and termination of the NAT instances, and check their instance type and AMI.
 
-The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+This module does no I/O: it describes AWS API calls (Steps), which provisioning and teardown then run. A Plan is a
+generator that yields Steps and receives their responses. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -44,9 +45,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 AwsObject = Mapping[str, Any]
-# The response key and API call with which teardown finds these resources by tag.
+# Teardown finds these resources by tag. The format is {key in the response: EC2 call that lists them}.
 TAGGED = {"Instances": "describe_instances"}
-INTERFACES_NEEDED = 2  # the primary ENI and the forwarding ENI
+INTERFACES_NEEDED = 2  # the primary ENI and the ENI that forwards client traffic
 # Require IMDSv2, with a hop limit that keeps responses on the instance.
 METADATA_OPTIONS = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPutResponseHopLimit": 1}
 LAUNCH_TIMEOUT_SECONDS = 120.0  # a new instance profile is the slowest resource to propagate to EC2

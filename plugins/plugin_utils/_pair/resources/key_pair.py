@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Plan the import and deletion of the EC2 key pair for SSH access to new NAT instances.
 
-The provisioning plans, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
+This module does no I/O: it describes AWS API calls (Steps), which provisioning and teardown then run. A Plan is a
+generator that yields Steps and receives their responses. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -15,12 +16,16 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 
-# The response key and API call with which teardown finds these resources by tag.
+# Teardown finds these resources by tag. The format is {key in the response: EC2 call that lists them}.
 TAGGED = {"KeyPairs": "describe_key_pairs"}
 
 
 def create(account: Account, tags: Mapping[str, str]) -> Plan:
-    """Import the public key if instances are about to be launched and the key pair does not exist."""
+    """Import the public key if instances are about to be launched and the key pair does not exist.
+
+    account: the instances to launch (`missing`), the cluster's role variables (`pair.wanted`) and its existing AWS
+        resources (`pair.found`).
+    """
     if account.pair.wanted["use_key"] and account.missing and account.public_key and not account.pair.found["keys"]:
         key = {"KeyName": account.key_name, "PublicKeyMaterial": account.public_key.encode()}
         tagging = {"TagSpecifications": tag_specifications(tags, "key-pair")}

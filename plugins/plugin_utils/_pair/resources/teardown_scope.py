@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Hold the resources that teardown has discovered, and build its API calls.
+"""Record which AWS resources belong to a NAT cluster that is being torn down, and build the API calls to delete them.
 
 plan/teardown.py creates the TeardownScope and passes it to each resource module. No I/O. PRIVATE to the collection.
 """
@@ -33,11 +33,12 @@ IN_USE_ERRORS = (
 
 @dataclass(frozen=True)
 class TeardownScope:
-    """The resources of a cluster, or of a run of the trial playbook on it, in boto3's format.
+    """The resources of a cluster, or the temporary resources of a failover test, in boto3's format.
 
     name: the cluster's name.
-    tags: the tag keys that put a resource in scope if their value is that name.
-    own: the resources with such a tag, by EC2 response key, such as "Instances".
+    tags: tag keys. A resource is in scope if one of these tags has the cluster's name as its value.
+    own: the resources in scope, grouped by their key in EC2's responses, such as "Instances".
+    role, profile: the instances' IAM role and instance profile.
     """
 
     name: str

@@ -1,7 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Prepare a node that already has Corosync and Pacemaker for a new cluster, key, member or node address. Included by setup.yml.
+# Prepare for a change to Corosync: a new cluster, a new key, an additional node or a changed node address.
+# setup.yml includes this file on nodes where Corosync and Pacemaker are already installed.
 # The conditions come from vars/main.yml:
 #   __cluster_is_new         this node is not configured for the NAT cluster yet
 #   __cluster_has_key        all nodes already have the right Corosync key

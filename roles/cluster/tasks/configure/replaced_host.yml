@@ -3,8 +3,8 @@
 ---
 # Remove outdated node addresses from a running Corosync, for example after an instance was replaced. Included by prepare.yml.
 # Corosync rejects a new address for an existing link and reports that only in its log. So these tasks first remove the replaced nodes and all
-# second links; corosync.yml then adds them back. Nothing restarts, and the cluster keeps quorum.
-# __cluster_replaced (vars/main.yml) names the nodes whose address has changed. A second link is Corosync's redundant heartbeat path, ring1_addr.
+# redundant heartbeat addresses (ring1_addr); corosync.yml then adds them back. Nothing restarts, and the cluster keeps quorum.
+# __cluster_replaced (vars/main.yml) names the nodes whose address has changed.
 - name: List the cluster members
   ansible.builtin.command: crm_node --partition
   register: __cluster_partition

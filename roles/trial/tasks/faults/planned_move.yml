@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Fault `planned_move` of the failover test, included by fault.yml: move client traffic to the standby, as the playbook switchover does.
+# Fault `planned_move` of the failover test, included by fault.yml: move client traffic to the standby, as the `switchover` playbook does.
 # __trial_from is the active node, __trial_to its standby, and __trial_service the egress IP under test (empty in single-AZ).
 # __trial_wanted holds the validated role variables.
 - name: Switch over to the standby
