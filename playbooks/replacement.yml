@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Set up Auto Scaling to replace a failed NAT instance from an image of its current disk. The playbooks site and upgrade run this last.
-# Clusters that the playbook site did not create are skipped: load_settings.yml puts their nodes into the group evernat_preexisting.
+# Set up Auto Scaling to replace a failed NAT instance from an image of its current disk. site.yml and upgrade.yml run this last.
+# Clusters that site.yml did not create are skipped: load_settings.yml puts their nodes into the group evernat_preexisting.
 - name: Read the disk revision of each node
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
@@ -13,7 +13,8 @@
   become_method: ansible.builtin.sudo
   gather_facts: false
   tasks:
-    # The provision role compares this revision with that of the node's image, to decide whether a new image is needed.
+    # The disk revision is a hash of the installed packages and configuration. The next play compares it with the revision of the node's image,
+    # to decide whether a new image is needed.
     - name: Read the disk revision of each node
       evernat.aws.nat_host_revision:
       register: evernat_revision

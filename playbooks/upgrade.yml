@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Rolling upgrade of the nodes' Debian packages, with one switchover in between:  ansible-playbook evernat.aws.upgrade -e @pair.yml
+# Rolling upgrade of the nodes' Debian packages: upgrade the standby, switch the traffic over to it, then upgrade the other node.
+# Usage:  ansible-playbook evernat.aws.upgrade -e @pair.yml
 # Nodes that are up to date are skipped. If the active node is up to date, no switchover happens.
-# On any error, the playbook stops while a node is still active. Fix the error and run the same command again.
+# On any error, the playbook stops and leaves a node active. Fix the error and run the same command again.
 - name: Verify the cluster before starting
   ansible.builtin.import_playbook: verify.yml
 

@@ -3,9 +3,9 @@
 #
 # Input validation that involves several inputs or the AWS account. The checks fail at plan time, or before the first
 # change if an input is known only during apply. main.tf defines most of the locals: local.uses_lists is true if the
-# caller sets subnet_ids instead of zones.
+# caller sets subnet_ids instead of zones, and local.has_floating_eni is true for a single-AZ cluster.
 
-# Validates the inputs. It also stores the cluster's original topology in the state, in order to refuse a change.
+# Validates the inputs. It also stores the cluster's original topology in the state, so that a later change of topology can be refused.
 resource "terraform_data" "inputs" {
   input = local.has_floating_eni ? "a floating ENI" : "an instance per zone"
 

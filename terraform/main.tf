@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Terraform module for a cluster of highly available NAT instances. This file derives the cluster's layout for the others.
+# Terraform module for a cluster of highly available NAT instances. This file derives the cluster's layout for the other files.
 # The caller describes the AZs either as a map (var.zones) or as parallel lists (var.subnet_ids, var.route_table_ids and
 # so on). Both forms are normalized to local.zones.
 
@@ -28,7 +28,8 @@ locals {
     standby            = zone.standby
   } }
 
-  # IDs and networks are sensitive if they come from an SSM parameter, which would hide the messages of the checks.
+  # Merge both forms and remove the `sensitive` flag. Values from an SSM parameter have that flag, and Terraform would hide
+  # any error message that contains them.
   zones = { for key, zone in merge(local.listed_zones, local.keyed_zones) : key => {
     subnet_id          = try(nonsensitive(zone.subnet_id), zone.subnet_id)
     route_table_ids    = [for id in zone.route_table_ids : try(nonsensitive(id), id)]

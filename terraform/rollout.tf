@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Writes the cluster's configuration to S3 (pair.json), from where each NAT instance applies it with Ansible. Apply then
-# waits twice: until the instances are ready, and until the client routes work.
-# host/rollout/__init__.py describes the instances' side.
+# Writes the cluster's configuration to S3 (pair.json), from where each NAT instance applies it with Ansible.
+# `terraform apply` then waits twice: until the instances are ready, and until the client routes work.
+# host/rollout/__init__.py describes the program that runs on the instances.
+# From main.tf: local.hosts are the instances, local.interfaces the ENIs for client traffic, and local.services the egress IPs.
+# local.cidrs["of NAME"] lists the client CIDRs of the ENI with that name.
 
 locals {
   nodes = [for name in keys(local.hosts) : { name = name, address = aws_network_interface.host[name].private_ip }]

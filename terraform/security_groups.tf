@@ -5,7 +5,8 @@
 # tests/terraform/test_parity.py compares their rules with those that the playbook `site` creates.
 
 locals {
-  # conntrackd's ports. With three or more instances, each two neighbors replicate connections on a port of their own.
+  # The port range on which conntrackd replicates connections. Three or more instances form a ring, in which each pair of
+  # neighbors uses its own port. From settings.tf: local.setting has the Ansible variables, and local.options their specifications.
   sync_port      = try(tonumber(coalesce(local.setting.router_sync_port)), local.options.router_sync_port.default)
   last_sync_port = local.sync_port + (length(local.hosts) > 2 ? length(local.hosts) - 1 : 0)
 
@@ -23,7 +24,7 @@ locals {
   vpc_cidrs         = [for block in data.aws_vpc.this.cidr_block_associations : block.cidr_block if block.state == "associated"]
   listed_clients    = flatten([for name in keys(local.interfaces) : local.cidrs["of ${name}"]])
   restricts_clients = local.has_floating_eni && length(local.listed_clients) > 0
-  # A security group allows 60 rules, so networks that are inside the VPC get none of their own.
+  # The client CIDRs outside the VPC. Those inside it get no additional rule, because a security group allows only 60.
   outside_clients = [
     for cidr in local.listed_clients : cidr if !anytrue([
       for block in local.vpc_cidrs :

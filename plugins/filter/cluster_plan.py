@@ -24,7 +24,7 @@ options:
     type: dict
     required: true
   host:
-    description: The node for which to list the resource agents' dry runs, which verification executes.
+    description: The name of a node. The result lists the dry runs of the resource agents that verify this node.
     type: str
     required: true
 """

@@ -45,7 +45,10 @@ SHARED_MODULES = ("__init__", "protocol")
 
 
 def trial_program(name: str) -> str:
-    """Return a reproducible archive, because different user data would mean a different instance."""
+    """Return the program as a base64-encoded zip file.
+
+    The result is reproducible, because it becomes user data, and different user data would require a new instance.
+    """
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
         for module in (*SHARED_MODULES, name):

@@ -33,7 +33,7 @@ options:
     type: int
     required: true
   wait_timeout:
-    description: The timeout for the whole task in seconds, including all calls, retries and reading back.
+    description: The timeout for the whole task in seconds, including retries and confirming the result.
     type: float
     default: 60.0
 seealso:

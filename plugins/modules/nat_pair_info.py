@@ -10,8 +10,9 @@ module: nat_pair_info
 version_added: 0.1.0
 short_description: Get information about NAT clusters from AWS
 description:
-  - Returns the floating ENI's attachment and addresses, the instances and the routes of each cluster that the role
-    C(evernat.aws.provision) or the Terraform module created.
+  - Describes each cluster ("pair") that the role C(evernat.aws.provision) or the Terraform module created.
+  - Returns its instances, its routes, and the attachment and addresses of its floating ENI, the network interface that
+    moves to the active instance.
   - It queries only AWS. To check that a cluster works, run C(evernat status) on a node.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -35,7 +36,7 @@ options:
     description:
       - Return only the cluster that the Terraform module has tagged with this value of C(evernat:owner).
       - An empty string selects the clusters of the role C(evernat.aws.provision).
-      - By default, both are returned. If two clusters have the same name, the role's comes first.
+      - By default, the clusters of both tools are returned. If two have the same name, the role's comes first.
     type: str
     version_added: 0.4.0
   policies:

@@ -19,7 +19,7 @@ author:
   - evernat.aws contributors (!UNKNOWN)
 options:
   role:
-    description: The role whose variables are returned, without the role prefix and without secrets.
+    description: The role whose variables are returned. Their names lose the role's prefix, and secrets are omitted.
     type: str
   roles:
     description: Several roles, instead of O(role). The variables of each are returned under the role's name.
@@ -28,7 +28,7 @@ options:
     default: []
   others:
     description:
-      - Additional roles whose variables are validated, if they are defined for the host.
+      - Additional roles whose variables are validated but not returned. Only those defined for the host are checked.
       - If you name a role here, the variables of the collection's playbooks are checked too.
     type: list
     elements: str

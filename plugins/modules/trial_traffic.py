@@ -18,7 +18,7 @@ author:
   - evernat.aws contributors (!UNKNOWN)
 options:
   url:
-    description: The URL of the client's record.
+    description: The URL at which the test client serves its record.
     type: str
     required: true
   since:

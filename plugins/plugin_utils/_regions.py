@@ -37,7 +37,7 @@ def known_regions() -> dict[str, str]:
 
 
 def effective_region(region: str) -> tuple[str, str]:
-    """Return the source and the name of the region that boto3 will use. `region` is the role's setting, if any."""
+    """Return (where it is set, its name) for the region that boto3 will use. `region` is provision_region, or empty."""
     if region:
         return "provision_region", region
     for name in ("AWS_REGION", "AWS_DEFAULT_REGION"):

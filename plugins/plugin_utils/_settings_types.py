@@ -20,7 +20,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 OptionSpec = Mapping[str, Any]
 
-# Split a string into list items. No valid item of the roles' lists contains these characters.
+# The separators between list items in a string. No valid item of the roles' lists contains these characters.
 LIST_SEPARATORS = re.compile(r"[\s,;]+")
 # An INI inventory includes a trailing comment in the value.
 TRAILING_COMMENT = re.compile(r"\s+#\s.*$")

@@ -9,8 +9,8 @@ from evernat.aws.endpoint import aws_endpoint, ec2_endpoint
 from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
 
-CONNECT_SECONDS = 3.0  # timeout for connecting in advance
-# The services other than EC2, each with its name in messages and its API version.
+CONNECT_SECONDS = 3.0  # timeout for a connection that is opened before the first request
+# The AWS services other than EC2: endpoint prefix -> (display name, API version).
 SERVICES = {
     "autoscaling": ("Auto Scaling", "2011-01-01"),
     "cloudformation": ("CloudFormation", "2010-05-15"),
@@ -38,7 +38,7 @@ def ec2_client(
 
 
 def service_client(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
-    """Return a client for one of the Query APIs in SERVICES."""
+    """Return a client for one of SERVICES. They use the same Query protocol as EC2, and so the same class."""
     display_name, version = SERVICES[name]
     server = HttpClient(aws_endpoint(name, region), display_name)
     return ec2.Ec2(region, server, (metadata or Metadata()).credentials, service=name, version=version)

@@ -5,9 +5,10 @@
 Upgrading Corosync or Pacemaker restarts it, which causes a failover on the active node. So only the standby upgrades
 those packages. On the active node they wait for a switchover, and `evernat status` reports them.
 
-hold: before apt-daily-upgrade.service, write the list of packages to skip.
-tell: after it, record the pending upgrades and the processes that use replaced libraries.
-boot: print the reasons for a reboot, one per line, for the `upgrade` playbook.
+Subcommands:
+hold: write the list of packages that apt must skip. Runs before apt-daily-upgrade.service.
+tell: record the pending upgrades and the processes that still use replaced libraries. Runs after that service.
+boot: print why this node needs a reboot, one reason per line, for the `upgrade` playbook.
 """
 
 from __future__ import annotations

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """On-disk queue of cluster events: one JSON file per event, in one directory per target (webhook or SNS topic).
 
-The alert agent, the health check and the Spot handler add events. `evernat deliver` sends and removes them.
+Pacemaker's alert agent, the health check and the Spot interruption handler add events, such as a failover.
+`evernat deliver` sends and removes them.
 """
 
 from __future__ import annotations
@@ -40,8 +41,8 @@ def read_settings() -> dict[str, Any]:
 def enqueue(event: Mapping[str, Any], target: str) -> None:
     """Queue an event for one target. If the disk is full, the event appears only in the journal."""
     with contextlib.suppress(OSError):
-        files = waiting(target)
-        for old in files[: max(0, len(files) - MAX_FILES + 1)]:
+        queued_files = waiting(target)
+        for old in queued_files[: max(0, len(queued_files) - MAX_FILES + 1)]:
             os.unlink(old)
         name = f"{time.time_ns()}-{os.getpid()}.json"
         with open(f"{SPOOL_DIR}/{name}", "w", encoding="utf-8") as file:  # renamed into the queue once complete

@@ -1,9 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Suggested fixes in `evernat` output that depend on the tool that built the cluster (state/managed.py). No I/O.
+"""The fixes that `evernat` suggests for a problem, worded for the tool that built the cluster. No I/O.
 
-Each table has a text for every tool: the playbook `site`, the playbook `configure`, and Terraform. `configure` changes
-nothing in AWS, and no other playbook can discover its clusters.
+Each table has an entry for each of these tools (see state/managed.py):
+
+SITE: the playbook `site`, which creates the AWS resources and configures the nodes.
+CONFIGURE: the playbook `configure`, which changes nothing in AWS. No other playbook can discover its clusters.
+TERRAFORM: the Terraform module.
 """
 
 from __future__ import annotations
@@ -24,7 +27,7 @@ TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 TOP_HINT = "evernat top --by connections shows which clients use it"
 SIZING_GUIDE = "docs/planning.md#instance-sizing"
 
-# These replace the fixes in catalog.KINDS, which are those for the playbook `site`. The inner key is the problem kind.
+# The fixes by tool, then by kind of problem. They override the defaults in catalog.KINDS, which are written for SITE.
 BY_KIND = {
     SITE: {},
     CONFIGURE: {

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find each node's current instance ID, and the time at which a lost node left the cluster.
 
-snapshot.py uses this module if Auto Scaling replaces lost instances.
+`evernat status` needs both (through snapshot.py) if Auto Scaling replaces lost instances, because a node then keeps its
+name but gets a new instance.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ def gone_since(names: Iterable[str], now: float, booted: float) -> dict[str, flo
 
 
 def _lost_at(name: str, now: float, booted: float) -> float:
-    """Read the time from the alert agent's journal entries, which lag slightly behind the cluster."""
+    """Return when the node left, from the journal. Pacemaker's alert agent logs the event with a slight delay."""
     events = [f"EVERNAT_EVENT={event}" for event in (LOST, JOINED)]
     output = run([*LAST_JOURNAL_ENTRY_COMMAND, *events, f"EVERNAT_HOST={name}"], JOURNAL_SECONDS).stdout
     try:

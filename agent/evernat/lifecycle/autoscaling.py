@@ -38,11 +38,12 @@ POWER_OFF_TARGETS = {"poweroff.target", "halt.target"}  # systemd targets; a reb
 LIST_JOBS_COMMAND = ["systemctl", "list-jobs", "--plain", "--no-legend"]
 # Time limit for the AWS calls at shutdown, which run while the cluster stops.
 STOP_SECONDS = 6.0
-# EC2 reports a stop or termination within this time. An instance that is still `running` was shut down from its OS.
+# Time to wait at shutdown for EC2 to report a stop or termination. If the instance's state is still `running` after
+# that, the shutdown came from its own OS.
 RUNNING_SECONDS = 3.0
 POLL_INTERVAL = 0.5  # seconds
 CALL_SECONDS = 5.0  # timeout of one call
-RETRY_SECONDS = 5.0, 300.0  # initial and maximum backoff after a boot
+RETRY_SECONDS = 5.0, 300.0  # initial and maximum delay between retries of the calls at boot
 
 
 class Aws:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat alone`: let a node that boots without its peer become active if EC2 shows that the peer is not.
+"""`evernat alone`: let a node that boots without its peer become active, if EC2 shows that this is safe.
 
 On startup, Corosync has no quorum until it has seen the peer (wait_for_all), because the peer may be active. But EC2
 attaches the floating ENI, which carries the NAT traffic, to only one instance. The wait can therefore be cancelled if

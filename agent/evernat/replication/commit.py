@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Load the replica of the peer's connections into this kernel's conntrack table (`conntrackd -c`).
+"""Load the peer's connections into this kernel's conntrack table (`conntrackd -c`), so that they survive a failover.
 
-The agents' start action runs this commit in a thread while EC2 moves the ENI or Elastic IP. A conntrackd error is
-logged but never fails the start: existing connections are then lost, but NAT works.
+On the standby, conntrackd keeps a copy of these connections (the "replica") in its external cache. The start action of
+the Pacemaker resource agents commits that cache in a thread while EC2 moves the ENI or Elastic IP. A conntrackd error
+is logged but never fails the start: existing connections are then lost, but NAT works.
 """
 
 from __future__ import annotations
@@ -37,10 +38,11 @@ class Commit:
 
     A failed commit is retried, because every client connection breaks without it.
 
-    flows: the number of cached connections at the start; None if conntrackd did not report it.
-    whole: whether the Follower considered the replica complete.
-    seconds: the duration; None until the commit has succeeded.
-    error: the reason for a failure, or empty.
+    Attributes:
+        flows: the number of connections in the replica; None if conntrackd did not report it.
+        whole: whether the replica had all of the peer's connections, as last recorded by follower.py.
+        seconds: how long the commit took; None until it has succeeded.
+        error: why the commit failed, or "".
     """
 
     def __init__(
@@ -52,8 +54,8 @@ class Commit:
     ) -> None:
         """Start the commit.
 
-        service: the service being started, if the cluster has several.
-        data_path: the data path command, which manages the fast path.
+        service: identifies the egress IP that moves to this node, if the cluster has several.
+        data_path: the `evernat-router` command, which manages the fast path (an nftables flowtable).
         """
         self.flows: int | None = None
         self.whole = markers.is_replica_complete(service)

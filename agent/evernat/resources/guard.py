@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep the agents' start action from taking the floating ENI or Elastic IP away from a node that is still active.
+"""Keep this node from taking the floating ENI or Elastic IP away from a peer that is still active.
 
-In a network partition Pacemaker may start the resource on both nodes, so the action first pings the active node
-(the "holder").
+In a network partition Pacemaker may start the resource on both nodes. The resource agent's start action therefore first
+pings the "holder", the node that currently has the ENI or Elastic IP.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ PROBE_INTERVAL = 0.0125  # seconds between pings
 
 
 def answers(settings: Settings) -> bool:
-    """Return whether an active peer answers pings; False if none can be sent.
+    """Return whether an active peer answers pings; False if no ping can be sent.
 
     Without a reply, this takes PROBE_COUNT * PROBE_INTERVAL seconds.
     """
@@ -36,10 +36,15 @@ def answers(settings: Settings) -> bool:
 
 
 class HolderGuard:
-    """The callback that `eni_move` consults before each detach. It returns True or the reason for a refusal.
+    """Callback that approves each detach of the ENI for eni_move.py. It returns True, or the reason for a refusal.
 
-    It refuses while the holder answers on the ENI's address, unless the detach is already in progress. It also waits
-    until the attachment is older than the hold-down time: a node that is still configuring the ENI does not answer yet.
+    It refuses while the holder answers pings on the ENI's address, unless the detach is already in progress. It also
+    waits until the attachment is `holddown` seconds old: a node that is still configuring the ENI does not answer yet.
+
+    own_id: this node's instance ID.
+    answers: pings the holder and returns whether it replied.
+    attached_for: returns the age in seconds of the attachment with the given ID, or None if it is unknown.
+    is_dead: the holder is known to be down, so neither check is needed.
     """
 
     def __init__(

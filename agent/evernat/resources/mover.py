@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The interface through which the start action moves a service (an egress IP and its routes) to this node in AWS.
+"""Base class for the AWS calls that move a service to this node. A "service" is an egress IP with its routes.
 
-eni/mover.py implements it for a floating ENI, and eip/mover.py for an Elastic IP.
+The start action of the Pacemaker resource agents makes these calls. The subclass in eni/mover.py moves a floating ENI,
+and the one in eip/mover.py moves an Elastic IP.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ class Outcome(Protocol):
 
     @property
     def forced(self) -> bool:
-        """Whether the detach was forced."""
+        """Whether the ENI had to be force-detached from that instance."""
 
     @property
     def phases(self) -> Mapping[str, float]:

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Start the watcher daemon: fork it, build the components that its parameters enable, and run the loop.
 
-The start action of the OCF agent `watch` (agent.py) calls `spawn()`.
+The watcher runs on every node. It probes the peer and sets the Pacemaker node attributes that decide whether this node
+may become active. The start action of the OCF agent `watch` (agent.py) calls `spawn()`.
 """
 
 from __future__ import annotations
@@ -33,7 +34,11 @@ if TYPE_CHECKING:
 
 
 def spawn(call: Call, path: str) -> None:
-    """Fork the daemon into its own session, detached from Pacemaker's pipes. `path` is its heartbeat file."""
+    """Fork the daemon into its own session, detached from Pacemaker's pipes.
+
+    call: Pacemaker's invocation of the agent, with the resource's parameters.
+    path: the heartbeat file, which the daemon keeps updating to show that it is alive.
+    """
     child = os.fork()
     if child:
         os.waitpid(child, 0)

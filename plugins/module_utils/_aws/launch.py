@@ -3,7 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Build the RunInstances call for a NAT instance and explain launch errors.
 
-Used by the nat_host module and by provisioning. The functions do no I/O; executor.py runs their steps.
+Used by the nat_host module and by provisioning. The functions do no I/O. A `Plan` is a generator that yields each AWS
+call as a `Step`; executor.py makes the call and sends the response back.
 
 PRIVATE to the collection.
 """

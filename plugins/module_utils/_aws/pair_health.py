@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Find the problems ("troubles") of a NAT cluster ("pair") in its EC2 resource descriptions.
 
-pair_info.py calls `find()`, which does no I/O. The trouble kinds are those of `evernat status`, although the nodes
-cannot detect all of these problems themselves:
+pair_info.py calls `find()`, which does no I/O. Each problem has one of the kinds below. `evernat status` uses the same
+kinds, although the nodes cannot detect all of these problems themselves.
 
 cut-off: an AWS setting blocks client traffic.
 drift: an AWS setting differs from the configuration.
@@ -33,7 +33,7 @@ def find(
 ) -> list[dict[str, str]]:
     """Return the kind and text of each problem.
 
-    pair: the cluster as nat_pair_info returns it. It has `services` if each node has its own egress IP.
+    pair: the cluster as nat_pair_info returns it. Only a multi-AZ cluster has the key `services` (its egress IPs).
     seen: boto3's descriptions of the nodes' ENIs, the route tables and the security groups.
     expected: the configured values. A check is skipped if its value is absent.
     """

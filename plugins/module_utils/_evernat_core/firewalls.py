@@ -3,11 +3,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Find network ACLs, security groups and VPC Block Public Access settings that block NAT traffic.
 
-Shared by the drift check on the nodes and the checks on the control node. No I/O. Input may have boto3's CamelCase keys
-or the snake_case keys of amazon.aws. Network ACLs are stateless, so replies need their own rule. A set of ports is an
-integer with one bit per port.
+The NAT instances use this module to detect configuration drift, and the playbooks use it in their checks. No I/O.
+Input may have boto3's CamelCase keys or the snake_case keys of amazon.aws. Network ACLs are stateless, so replies need
+their own rule.
 
-Nodes store the messages, and drift.py matches them against patterns, so keep their wording stable.
+Keep the wording of the returned messages stable: the instances store them, and drift.py matches them against patterns.
 
 PRIVATE to the collection.
 """
@@ -36,12 +36,14 @@ CLUSTER_TRAFFIC = (
     ("Corosync (UDP 5405)", (EVERY_PROTOCOL, "17", "udp"), 5405),
     ("echo requests (ICMP)", (EVERY_PROTOCOL, "1", "icmp"), 0),
 )
+# The states in which an exclusion from VPC Block Public Access counts as effective.
 ACTIVE_EXCLUSION_STATES = ("create-complete", "create-in-progress", "update-complete", "update-in-progress")
-MAX_BLOCKED_SHARE = 1 / 4  # share of the internet that an ACL may block on purpose, such as some countries
+# An ACL that blocks up to this fraction of all internet addresses, such as some countries, is taken as intentional.
+MAX_BLOCKED_SHARE = 1 / 4
 
 
 def ports(first: int, last: int) -> int:
-    """Return the set of ports from `first` to `last`, inclusive."""
+    """Return the set of ports from `first` to `last`, inclusive, as an integer with one bit per port."""
     return (1 << last + 1) - (1 << first)
 
 

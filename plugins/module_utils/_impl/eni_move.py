@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Implementation of the eni_move module, which attaches, detaches or moves a network interface (ENI).
 
-`run()` finds the ENI, predicts the move, validates it, executes it and sets delete_on_termination, all under one
-deadline. Validation precedes the first write, because a detach followed by a rejected attach is an outage.
+`run()` finds the ENI, works out which calls the move needs, validates them, makes them and sets delete_on_termination,
+all within one timeout. It validates before any change, because a detach followed by a rejected attach is an outage.
 
 PRIVATE to the collection.
 """

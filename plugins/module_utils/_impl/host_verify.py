@@ -23,20 +23,25 @@ from urllib.parse import urlsplit
 CommandResult = dict[str, Any]  # a command's result: rc, stdout and stderr
 
 EGRESS_TIMEOUT_SECONDS = 10.0  # for each step of a connection to the internet
-# `evernat trace` simulates a client connection. It is blocked until AWS has applied a failover, so it is retried.
+# `evernat trace` simulates a client connection. It is retried if it reports the connection as blocked, because AWS
+# may still be applying a failover.
 TRACE_BLOCKED_EXIT_CODE = 2
 TRACE_ATTEMPTS = 4
 TRACE_RETRY_SECONDS = 2.0
 NOT_STARTED_EXIT_CODE = 127  # the exit code reported for a command that cannot be started
-# Problem kinds that do not fail a verification. A switchover, which itself starts with a verification, fixes some of
-# them, and "rights" means missing IAM permissions that the cluster can work without.
+# The kinds of problem in `evernat status` that do not fail a verification. Some are fixed by a switchover, which only
+# starts if the verification passes. "rights" means missing IAM permissions that the cluster can work without.
 NON_FATAL_KINDS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
 
 
 def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, CommandResult]:
     """Run the checks and return their results by name.
 
-    checks: `commands` (each with its argv), and optionally `status` and `egress`.
+    `checks` has these keys:
+        commands: the commands to run, by name.
+        status: the `evernat status` command (optional). Transient problems get `settle_seconds` to clear.
+        egress: the URL and source address of the egress test (optional). Only an active node runs it.
+        host: this node's name.
     """
     status = checks.get("status")
     with ThreadPoolExecutor(len(checks["commands"]) + 1) as pool:

@@ -1,19 +1,23 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Parse the event log ("record") of client.py, and compute outages and connection survival.
+"""Parse the event log ("record") of the failover test's client, and compute outages and which connections survived.
 
-Used by the trial_traffic module and the lab. Times are seconds on the client's monotonic clock.
+The client (client.py) sends numbered UDP packets ("probes") through the NAT, opens short TCP connections, and keeps
+long connections ("flows") open. The trial_traffic module and the test lab (lab/) read its log.
+Times are seconds on the client's monotonic clock.
 
 Each line is a JSON object with "t" (when it was logged) and one of these values of "kind":
     start, end   the client started or exited; end has "cpu" (seconds used)
-    udp          probe "n", sent at "sent", answered at "t"; "seen" is its source address and port at the server
-    lost         probe "n", sent at "sent", not answered within 2 s
-    tcp          a new connection begun at "start", with "ok" and either "seen" or "error"
-    flow         an "event" of the long connection "flow": opening, open, alive (at most once a second, or ten
-                 times for a bulk download, with its "bytes" so far), gap (since "from") or closed (with "error");
-                 "last" is when data last arrived
-    icmp         "came" is whether a packet to a closed port returned an ICMP error
+    udp          probe number "n" was answered; "sent" is its send time, "seen" its source IP and port after NAT
+    lost         probe number "n" got no answer within 2 s; "sent" is its send time
+    tcp          a short connection ended; it began at "start", and has "seen" if "ok" is true, otherwise "error"
+    flow         the state of the flow named "flow"; "last" is when data last arrived, and "event" is one of:
+                   opening, open
+                   alive    logged at most once a second (ten times for a bulk download, with its "bytes" so far)
+                   gap      no data had arrived since the time "from"
+                   closed   "error" gives the reason
+    icmp         a packet was sent to a closed port; "came" is whether an ICMP error came back
     stall        the client itself paused for "seconds" until "t"; it sent nothing, so nothing was lost
     mark         a "label" added by a test
 """
@@ -34,7 +38,7 @@ MIN_FLOW_OUTAGE_SECONDS = 0.25  # a shorter outage fits between two messages of 
 
 @dataclass(frozen=True)
 class Probe:
-    """One UDP packet. `answered` is None when it was lost."""
+    """One UDP packet. `sent` and `answered` are times; `answered` is None if the packet was lost."""
 
     number: int
     sent: float

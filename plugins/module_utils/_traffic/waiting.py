@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Decide from the test client's event log whether traffic is ready for a fault, or has recovered from one.
+"""Decide when a failover test may inject a fault, and when traffic has recovered from it.
 
-Used by the trial_traffic module and the lab. No I/O.
+The input is the test client's event log (a `Record`), which covers single UDP packets ("probes") and long connections
+("flows"). Used by the trial_traffic module and the test lab (lab/). No I/O.
 
 PRIVATE to the collection.
 """
@@ -12,7 +13,9 @@ from __future__ import annotations
 
 from .record import Flow, Record
 
-ESTABLISHED_SECONDS = 3.0  # conntrack treats a UDP flow as a stream after 2 s; younger flows are not replicated
+# The minimum age of a flow before a fault. A UDP flow is replicated to the standby only once conntrack treats it as a
+# stream, which takes 2 s.
+ESTABLISHED_SECONDS = 3.0
 RESUME_MARGIN_SECONDS = 5.0  # extra time for connections to resume on a busy machine
 
 
@@ -26,6 +29,7 @@ def recovery_timeout(outage: float) -> float:
 
 def is_established(record: Record, now: float) -> bool:
     """Return whether all long connections are old enough to be replicated and no recent probe was lost."""
+    # A reopened flow is named NAME/NUMBER. Keep only the latest flow of each NAME.
     latest = {flow.name.partition("/")[0]: flow for flow in record.flows}
     probes = [probe for probe in record.probes if probe.sent >= now - ESTABLISHED_SECONDS]
     return (

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Switch over a cluster that runs an early release without the `evernat move` command.
+"""Move the NAT traffic to the standby node, on clusters whose release is too old to have `evernat move`.
 
-The cluster role runs this script on a node until the playbook `site` has updated the agents. It accepts the options
+The cluster role runs this script on a node until the playbook `site` has updated that node. It accepts the options
 that the role passes to `evernat move` and prints the same JSON.
 
 These releases have no Pacemaker rule that lets the standby take the floating ENI on request. So the script bans the ENI
@@ -18,7 +18,7 @@ import sys
 import time
 from typing import Any
 
-ID = "eni-planned-move"
+ID = "eni-planned-move"  # the ID of the location constraint
 XPATH = f"//rsc_location[@id='{ID}']"
 CONSTRAINT = """<rsc_location id="{id}" rsc="eni"><rule id="{id}-rule" boolean-op="and" score="-INFINITY">
 <expression id="{id}-from" attribute="#uname" operation="eq" value="{name}"/>
@@ -36,6 +36,7 @@ def main(arguments: list[str]) -> int:
     run("crm_resource", "--wait", "--timeout", "30s")
     moves, refused = plan(status(), options["from"], options["service"])
     text = [refused] if refused else []
+    # In each move, `service` names the egress IP (empty in single-AZ), and `holder` is the active node afterwards.
     for each in [] if refused else moves:
         subject = f"The clients of {each['service']}" if each["service"] else "The interface"
         if options["check"]:

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Prometheus alerting rules for NAT clusters, based on the metrics in each node's node exporter. docs/troubleshooting.md has the runbook.
-# Labels: `pair` is the cluster's name, and `kind` the type of problem ("trouble") as shown by `evernat status`. In multi-AZ, `home` is the
-# preferred node of the affected egress IP.
+# Labels: `pair` is the cluster's name, and `kind` the type of problem ("trouble") as shown by `evernat status`. In multi-AZ, each egress IP
+# has its own alerts, and `home` names the node that normally has that IP.
 groups:
   - name: evernat
     rules:

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Shorten the conntrack TIME_WAIT timeout while many connections are tracked. Runs as evernat-ports.service.
 
-A closed TCP connection holds its NAT source port until its conntrack entry expires, and only then does conntrackd
-delete it on the standby. After a failover, each undeleted entry would hold its port for two hours, which could leave
-too few ports for new connections.
+This keeps the NAT from running out of source ports. A closed TCP connection holds its port until its conntrack entry
+expires. Only then does conntrackd delete the copy of that entry on the standby node. After a failover, each remaining
+copy would hold its port for two hours.
 """
 
 from __future__ import annotations
@@ -15,12 +15,14 @@ import time
 
 SWITCHES = "/proc/sys/net/netfilter"  # directory of the conntrack sysctl settings
 TIME_WAIT_SYSCTL = "nf_conntrack_tcp_timeout_time_wait"
-HIGH_WATERMARK = 16000  # connections; a quarter of the source ports of one address per destination and port
-LOW_WATERMARK = 8000  # far enough below that the timeout does not flap
-# The kernel's default, and a timeout that leaves free ports at 500 new connections per second. It must not be much
-# shorter: a server stays in TIME_WAIT for 60 s, so a connection that reuses the port may have to resend its SYN.
+# The timeout is shortened at this many connections: a quarter of the source ports available for one destination.
+HIGH_WATERMARK = 16000
+LOW_WATERMARK = 8000  # the timeout is restored below this many; the gap keeps it from flapping
+# DEFAULT_SECONDS is the kernel's default. SHORT_SECONDS leaves ports free at 500 new connections per second.
+# It must not be much shorter: a server stays in TIME_WAIT for 60 s, so a connection that reuses the port may have to
+# resend its SYN.
 DEFAULT_SECONDS, SHORT_SECONDS = 120, 55
-INTERVAL = 5.0
+INTERVAL = 5.0  # seconds between checks of the connection count
 CPU_SHARE = 0.01  # fraction of one core that sweep() may use
 
 NETLINK_NETFILTER = 12

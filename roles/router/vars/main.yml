@@ -19,13 +19,13 @@ __router_network: /etc/systemd/network/05-evernat.network
 # Wait for cloud-init's hotplug hook to finish. The hook itself waits at most 30 s for EC2.
 __router_wait_for_hotplug: >-
   timeout 60 sh -c "while systemctl show --property=ActiveState cloud-init-hotplugd.service | grep -qx ActiveState=activating; do sleep 0.2; done"
-# networkd may still be applying cloud-init's configuration and leave an address on the NAT ENI, so that Pacemaker finds a half-started resource.
-# Flush the links on a new node, but not once evernat-router.service runs, because that node may be active.
+# Remove all addresses and routes from the ENI for client traffic. networkd may still be applying cloud-init's configuration and leave an address
+# there, which Pacemaker would take for a half-started resource. Skipped once evernat-router.service runs, because the node may then be active.
 __router_flush_links: >-
   systemctl --quiet is-active evernat-router.service || { sleep 2;
   for link in $(ip -oneline link | grep -iE "{{ __router_macs | join("|") }}" | cut -d : -f 2 | cut -d @ -f 1);
   do ip address flush dev $link; ip route flush dev $link; done; }
-# Wrapper that reloads the NAT rules after each of these commands of Debian's firewall services.
+# A wrapper script that runs a command and then reloads the NAT rules. It wraps the commands of Debian's firewall services listed below.
 __router_around: /usr/local/sbin/evernat-around
 __router_other_services:
   nftables:

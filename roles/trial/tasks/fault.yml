@@ -3,8 +3,11 @@
 ---
 # One round of the failover test: inject a fault into the active node, wait for the standby to take over, and record the test clients' downtime.
 # run.yml includes this file in a loop, with __trial_step set to [fault name, run number].
-# __trial_kept is the status of the egress IP under test, and its `holder` is the active node.
-# __trial_wanted holds the validated role variables, __trial_urls the URLs of the clients' measurements, and __trial_runs_done the results so far.
+# Other variables:
+#   __trial_kept       the `evernat status` output for the egress IP under test; `holder` is its active node
+#   __trial_wanted     the validated role variables; `despite_troubles` lets the test run on an unhealthy cluster
+#   __trial_urls       the URLs at which the test clients serve their measurements
+#   __trial_runs_done  the results of the earlier rounds
 - name: Wait until the cluster is healthy
   ansible.builtin.include_tasks: wait_until_healthy.yml
 
@@ -22,7 +25,8 @@
   register: __trial_before
   delegate_to: "{{ __trial_to }}"
 
-# item.0 is a client's measurement (`settled`: its connections are stable), and item.1 its instance ID. __trial_causes lists likely causes.
+# item.0 is a client's measurement: `settled` is true if its connections are stable, and `probes` counts its test packets.
+# item.1 is the client's instance ID. __trial_causes lists likely causes of a failure.
 - name: Check that the client's traffic flows
   ansible.builtin.assert:
     that: item.0.settled or (__trial_wanted.despite_troubles and item.0.probes > 0)

@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Internal variables of the trial role (the failover test). Ansible evaluates each one on use, so many refer to task results: __trial_wanted holds
-# the validated role variables, __trial_found the cluster's AWS resources, and __trial_from the node that gets the fault.
+# Internal variables of the trial role (the failover test). Ansible evaluates each one on use, so many refer to results that tasks register later:
+#   __trial_wanted  the validated role variables; `pair` is the cluster's name
+#   __trial_found   the cluster's AWS resources
+#   __trial_from    the node into which the fault is injected
 __trial_tags: {evernat:trial: "{{ __trial_wanted.pair }}"}
 __trial_group_name: "{{ __trial_wanted.pair }}-trial"
 __trial_minutes: 240 # the test instances terminate themselves after this time
@@ -13,7 +15,7 @@ __trial_urls: >-
      | map('regex_replace', '^', 'http://') | map('regex_replace', '$', ':' ~ __trial_record_port ~ '/record.jsonl') | list }}
 # Inventory names of the cluster's nodes.
 __trial_hosts: "{{ __trial_found.hosts | map(attribute='name') | list }}"
-__trial_is_terraform: "{{ __trial_owner is defined }}" # set by the playbook
+__trial_is_terraform: "{{ __trial_owner is defined }}" # whether Terraform built the cluster; only then does the playbook set __trial_owner
 __trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if __trial_has_spot else []) | list }}" # EC2 cannot stop these Spot Instances
 __trial_has_spot: >-
   {{ provision_spot | default(false) | bool or 'spot' in __trial_instances.instances | default([]) | map(attribute='instance_lifecycle', default='') | list }}
@@ -24,24 +26,26 @@ __trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.ru
 # Estimated durations, for the confirmation prompt.
 __trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | sum + 1) }}"
-# Multi-AZ: the egress IPs ("services") that have clients, each named after its preferred node ("home"). The faults rotate through these nodes.
+# Multi-AZ: a "service" is an egress IP with its routes. It is named after its "home", the node that normally has it.
+# The rounds take turns among the services that have client route tables. __provision_shown is the provision role's description of the cluster.
 __trial_services: "{{ __trial_all_services | selectattr('route_table_ids') | list }}"
 __trial_all_services: >-
   {{ __trial_terraform_services if __trial_is_terraform else
      (__provision_shown.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}
 __trial_homes: "{{ __trial_services | map(attribute='name') | list }}"
 __trial_service: "{{ __trial_homes[__trial_turn % __trial_homes | length] if __trial_homes else '' }}"  # the egress IP under test in round __trial_turn
-# The parsed output of `evernat status --json`, and its part for the egress IP or floating ENI under test.
+# __trial_said is the parsed output of `evernat status --json`. __trial_kept is the part of it that describes the egress IP or floating ENI under test.
 __trial_said: "{{ __trial_status.stdout | default('', true) | from_json if __trial_status.stdout | default('', true) else {} }}"
 __trial_kept: "{{ (__trial_said.services | default([], true) | selectattr('name', 'equalto', __trial_service) | list + [__trial_said]) | first }}"
-# Whether any egress IP is away from its preferred node.
+# Whether any egress IP has failed over: its active node (`holder`) is not its home. __trial_served lists those that have an active node.
 __trial_is_away: "{{ __trial_served | map(attribute='holder') | list != __trial_served | map(attribute='home') | list }}"
 __trial_served: "{{ __trial_said.services | default([], true) | selectattr('holder') | list }}"
+# The problems that `evernat status` reports, without the kinds that the test ignores.
 __trial_troubles: "{{ __trial_said.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights']) | list }}"
 __trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop}
 __trial_type: "{{ __trial_wanted.instance_type or __trial_instances.instances[0].instance_type }}"
 __trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # excludes images of configured nodes
-# The AMI of client and server if that of the instances is gone. The Terraform module's default is Debian 13.
+# The AMI for the test client and server if the NAT instances' AMI no longer exists. The Terraform module's default is Debian 13.
 __trial_fallback_image: >-
   {{ {'image_id': '', 'image_owner': '136693071363', 'image_name': 'debian-13-a*'} if __trial_is_terraform else __provision_wanted }}
 __trial_file: "{{ __trial_wanted.folder }}/trial-{{ __trial_wanted.pair }}"

@@ -16,7 +16,7 @@ ENVIRONMENT = {"HOME": "/root", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninte
 
 
 class CommandError(Exception):
-    """A program has failed. The message is its reason in one line."""
+    """A program has failed. The message gives the cause in one line, and `output` has the full output."""
 
     def __init__(self, program: str, output: str) -> None:
         super().__init__(failure_reason(output) or f"{program} failed without output")
@@ -24,7 +24,7 @@ class CommandError(Exception):
 
 
 def failure_reason(output: str) -> str:
-    """Return the message of Ansible's failed task, or else the last lines."""
+    """Return the message of Ansible's failed task, or else the last three lines of the output."""
     for result in reversed(re.findall(r"^fatal: .*? => (\{.*\})$", output, re.MULTILINE)):
         try:
             return " ".join(str(json.loads(result)["msg"]).split())
@@ -34,7 +34,7 @@ def failure_reason(output: str) -> str:
 
 
 def run(*argv: str, folder: Path | None = None, environment: Mapping[str, str] | None = None) -> None:
-    """Run a program with its output in the journal. Raises CommandError."""
+    """Run a program and copy its output to stdout, which systemd logs. Raise CommandError if it fails."""
     lines = []
     with subprocess.Popen(
         ["timeout", "--verbose", "--kill-after=10", str(COMMAND_TIMEOUT_SECONDS), *argv], cwd=folder,

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide which configuration a NAT instance follows during a Terraform rollout, and its next step. No I/O.
 
-Each instance decides for itself, from the reports that all instances publish in S3. steps.py runs the chosen step.
+A rollout brings a new revision of the configuration to all instances after `terraform apply`. Each instance decides for
+itself, from the status reports that all instances publish in S3. steps.py runs the chosen step.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from typing import NamedTuple
 from rollout import layout, readiness
 from rollout.model import ACTIVE, APPLIED, CHECKED, PREPARED, Config, Failure, Layout, Report, Target, WaitCondition
 
-MAX_ATTEMPTS = 2  # before a failure counts, because a locked package database or a busy cluster is transient
+MAX_ATTEMPTS = 2  # attempts before a step counts as failed; a locked package database or a busy cluster is transient
 
 
 class Step(enum.Enum):
@@ -45,11 +46,11 @@ class Decision(NamedTuple):
 
 @dataclass(frozen=True)
 class ClusterView:
-    """One instance's view of the cluster. `reports` has the live instances, including this one."""
+    """One instance's view of the cluster. `reports` has the report of each live instance, including this one."""
 
     host: str  # this instance's node name
     reports: dict[str, Report]  # by node name
-    target: Target
+    target: Target  # the configuration to reach
     known_members: list[str]  # node names in the last working configuration
     unconverted: list[str]  # peers that have yet to run this version of the program
 

@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Declare the parameters of the OCF agent ocf:evernat:eni. The descriptions appear in its meta-data."""
+"""Declare the parameters of the OCF agent ocf:evernat:eni.
+
+The agent attaches the floating ENI, which carries the NAT traffic, to the active node. The descriptions below appear in
+the output of its meta-data action.
+"""
 
 from __future__ import annotations
 
@@ -38,14 +42,17 @@ class Settings(common_settings.Settings):
 
     @property
     def service_id(self) -> str:
+        """The ID that identifies this resource in the names of lock and state files."""
         return self.interface_id
 
     @property
     def named(self) -> dict[str, str]:
+        """The log field that identifies this resource."""
         return {"eni": self.interface_id}
 
     @property
     def addresses(self) -> list[str]:
+        """The identifiers to show to users in addition to the Elastic IP."""
         return [self.interface_id, self.private_ip]
 
     @property

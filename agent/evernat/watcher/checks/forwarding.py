@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detect clients that get no replies although this node appears healthy, and find the cause.
 
-Other software's firewall rules or a change in AWS can cut clients off. The active node's watcher reads the counters of
-connection attempts (`asked`) and replies (`answered`) every few seconds. Counters alone prove nothing, because servers
-may be down and clients may be idle or scanning ports. An anomaly therefore only triggers a diagnosis: `evernat trace`
-probes a server that is known to respond, and the drift check searches the VPC for what blocks the traffic. A problem is
-reported only if a cause is found.
+Other software's firewall rules or a change in AWS can cut clients off. On the active node, the watcher (the monitoring
+daemon) therefore reads two firewall counters every few seconds: connection attempts (`asked`) and replies (`answered`).
+
+The counters alone prove nothing, because servers may be down and clients may be idle or scanning ports. An anomaly only
+triggers a diagnosis: `evernat trace` probes a server that is known to respond, and the drift check searches the VPC's
+configuration for what blocks the traffic. A problem is reported only if a cause is found.
 """
 
 from __future__ import annotations
@@ -33,20 +34,22 @@ SILENT_SECONDS = 20.0  # time without a reply to any client that triggers a trac
 MIN_SYNS = 3  # unanswered SYNs required in that time; a single client sends this many
 TRACE_INTERVAL = 30.0  # minimum seconds between traces
 TRACE_SECONDS = 30.0  # timeout for `evernat trace`
+# The output of `evernat-router counters`. `left` counts the connection attempts that were forwarded.
 COUNTERS_PATTERN = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
 
-RECENT_SECONDS = 30.0  # window for the reply ratio
-HISTORY_SECONDS = 600.0  # window for the usual connection rate
-MIN_MISSING_CONNECTIONS = 8.0  # if this many are expected, the probability that none arrives is 1 in 3,000
+RECENT_SECONDS = 30.0  # period over which the ratio of replies to attempts is measured
+HISTORY_SECONDS = 600.0  # period over which the usual connection rate is measured
+# An idle period is an anomaly once this many connections should have arrived. By chance, that happens 1 time in 3,000.
+MIN_MISSING_CONNECTIONS = 8.0
 LOW_REPLY_RATIO = 0.75  # replies count as low below this fraction of the expected number
-NOISE_SIGMAS = 3.5  # standard deviations that are attributed to chance
+NOISE_SIGMAS = 3.5  # a change in replies within this many standard deviations is treated as noise
 
 
 class SilenceDetector:
     """Detector for periods in which no connection attempt gets a reply. No I/O. Times are monotonic seconds."""
 
     def __init__(self) -> None:
-        self.is_over = True  # a client got a reply, or there are no counters
+        self.is_over = True  # the silence has ended: a client got a reply, or there are no counters
         self._since: float | None = None
         self._asked = self._answered = 0
 

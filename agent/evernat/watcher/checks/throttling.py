@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Record how many packets AWS throttled because the instance exceeded its network allowances.
 
-The watcher reads the ENA driver's counters once a minute and stores them for `evernat status` and the metrics.
+The watcher, the monitoring daemon on each node, reads the ENA driver's counters once a minute. It stores them for
+`evernat status` and the metrics.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Throttling:
-    """Watcher component that polls in a thread, because a device may be slow to respond while it is being detached."""
+    """Periodic poll of the counters. It runs in a thread, because an ENI may respond slowly during a detach."""
 
     def __init__(self, poll: Callable[[], None], now: Callable[[], float] = time.monotonic) -> None:
         self._poll = poll
@@ -29,9 +30,9 @@ class Throttling:
         self._background: Background[None] = Background()
 
     def tick(self, here: bool) -> None:
-        """Start a poll if one is due, whether or not this node is active (`here`). Never blocks.
+        """Start a poll if one is due. Never blocks.
 
-        The standby polls too, because the limits apply to every interface.
+        here: whether this node is active. The standby polls too, because the limits apply to every interface.
         """
         self._background.take(here)
         if self._background.thread is None and self._now() >= self._due:

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Keep this node from taking the floating ENI back during a network partition.
 
-A peer that has just taken the ENI is alive, so unanswered probes do not mean that it has failed. Without a hold-off,
-the nodes would take the ENI from each other again and again. While the peer is unreachable, the watcher polls EC2 and
-ends the hold-off early if the ENI is detached or its instance is down.
+In a partition, neither node gets replies to its probes, so they would take the ENI from each other again and again.
+But a peer that has just taken the ENI is alive. The node that lost it therefore waits for a period, the "hold-off".
+Meanwhile its monitoring daemon (the watcher) polls EC2, and ends the hold-off early if the ENI is detached or the
+peer's instance is down.
 """
 
 from __future__ import annotations
@@ -21,17 +22,15 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
     from evernat.watcher.partition.eni_witness import Observation
 
-MIN_HOLD_OFF_SECONDS, MAX_HOLD_OFF_SECONDS = (
-    600.0,
-    3600.0,
-)  # length of the hold-off, which doubles with each loss of the ENI
-REACHABLE_ROUNDS = 10  # consecutive replies from the ENI that end the partition; a single one is not enough
+# The hold-off starts at the minimum and doubles each time this node loses the ENI.
+MIN_HOLD_OFF_SECONDS, MAX_HOLD_OFF_SECONDS = 600.0, 3600.0
+REACHABLE_ROUNDS = 10  # the partition is over after this many answered probes in a row; one is not enough
 # How long the ENI must stay detached to end the hold-off. It is briefly detached during every failover, and EC2 reads
 # may be stale.
 DETACHED_SECONDS = 5.0
 FAST_POLL_SECONDS, SLOW_POLL_SECONDS = 1.0, 10.0  # time between EC2 queries
 FAST_PHASE_SECONDS = 10.0  # poll fast for this long after losing the ENI, and also while it is detached
-JOINED_SECONDS = 3.0  # time after which Corosync's membership shows whether the peer is reachable
+JOINED_SECONDS = 3.0  # this long after losing the ENI, Corosync's membership shows whether the peer is reachable
 ATTACH_MARGIN_SECONDS = 3.0  # tolerance for the attachment time, which EC2 reports in whole seconds
 
 
@@ -49,6 +48,7 @@ class HoldOff:
     ) -> None:
         """Set up the hold-off.
 
+        was_stopped: returns whether this node gave up the ENI itself, in a stop action.
         ask: queries EC2 and may raise any exception. Called in a thread.
         has_joined: returns whether the peer is a Corosync member. Called in a thread.
         resumed: the previous daemon had detected a network partition.

@@ -4,8 +4,10 @@
 """Validate the variables of the `configure` playbook, which sets up a cluster on existing AWS resources.
 
 The nat_pair_parts action calls this module. `settings` holds the type-converted variables of the cluster role, without
-the `cluster_` prefix. In the per-zone topology, the entries of `nodes` describe all resources. In the floating ENI
-topology, separate variables describe the floating ENI. No I/O. PRIVATE to the collection.
+the `cluster_` prefix. No I/O. PRIVATE to the collection.
+
+In a multi-AZ cluster, each entry of `settings["nodes"]` describes that node's AWS resources. In a single-AZ cluster,
+the nodes share one floating ENI, which has variables of its own (the *_SHARED_ENI_KEYS below).
 """
 
 from __future__ import annotations

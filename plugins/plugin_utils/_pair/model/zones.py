@@ -20,7 +20,10 @@ WAVELENGTH_ZONE_TYPE = "wavelength-zone"
 
 
 class Zones:
-    """The Availability Zones or Local Zones of a cluster's subnets."""
+    """The Availability Zones or Local Zones of a cluster's subnets.
+
+    pair: the cluster. `pair.wanted` holds its provision_* variables, and `pair.found` what was read from AWS.
+    """
 
     def __init__(self, pair: Pair) -> None:
         self._pair = pair
@@ -29,7 +32,10 @@ class Zones:
 
     @cached_property
     def _by_subnet(self) -> dict[str, str]:
-        """The zone of each existing cluster subnet. With provision_network, its one zone under an empty key."""
+        """The zone of each existing cluster subnet, by subnet ID.
+
+        If the role creates the VPC itself (provision_network), there is a single zone, and its key is "".
+        """
         network = self._pair.wanted["network"]
         if network:
             return {"": network.get("zone", "")}

@@ -3,9 +3,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Define the rules of a cluster's two security groups, and plan their creation, update and deletion.
 
-NAME-hosts admits SSH, monitoring and cluster traffic to the instances. NAME-nat admits client traffic to the forwarding
-ENIs. They are separate so that neither admits the other's traffic. The provisioning plans, the preflight checks and
-teardown call this module. No I/O. PRIVATE to the collection.
+The group <cluster>-hosts admits SSH, monitoring and cluster traffic to the instances. The group <cluster>-nat admits
+client traffic to the ENIs that forward it. They are separate so that neither admits the other's traffic.
+
+Provisioning, the preflight checks and teardown call this module. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -46,8 +47,8 @@ QUOTA_ERROR = "RulesPerSecurityGroupLimitExceeded"
 class Rule(NamedTuple):
     description: str
     protocol: str  # -1 for all
-    first: int | None  # port, or type of ICMP
-    last: int | None  # port, or code of ICMP
+    first: int | None  # first port of the range, or the ICMP type
+    last: int | None  # last port of the range, or the ICMP code
     sources: Sequence[str]  # CIDRs, or OWN_GROUP, or the id of another group
 
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Install Corosync and Pacemaker on a node, write their configuration and the related systemd units, and start them. Imported by setup.yml.
-# __cluster_wanted holds the validated role variables, and __cluster_ours the output of read_state.yml. vars/main.yml defines the other __cluster_* names.
+# __cluster_wanted holds the validated role variables; its `hosts_replaced` is true if Auto Scaling replaces failed instances.
+# __cluster_ours is the node's current state, one finding per line, from read_state.yml. vars/main.yml defines the other __cluster_* names.
 - name: Configure and start Corosync and Pacemaker
   evernat.aws.host_state:
     packages: "{{ __cluster_packages }}"
@@ -17,11 +18,12 @@
       - path: /etc/systemd/system/evernat-alone.service
         content: "{{ lookup('ansible.builtin.template', 'alone.service.j2') }}"
         state: "{{ 'file' if __cluster_may_serve_alone else 'absent' }}"
-      # Attaches the NAT ENI at boot, because a replacement instance starts with only its primary ENI.
+      # Attaches the ENI for client traffic at boot, because a replacement instance starts with only its primary ENI.
       - path: "{{ __cluster_attach_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'attach.service.j2') }}"
         state: "{{ 'file' if __cluster_attaches else 'absent' }}"
-      # Integrates with Auto Scaling. The agents also take this file as the sign that automatic replacement is enabled.
+      # Keeps Auto Scaling from replacing an instance that an operator has stopped.
+      # The evernat programs also check for this file to detect that automatic replacement is enabled.
       - path: "{{ __cluster_group_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'group.service.j2') }}"
         state: "{{ 'file' if __cluster_wanted.hosts_replaced | bool else 'absent' }}"
@@ -40,7 +42,7 @@
       # Ubuntu's images have needrestart. Debian's don't, but the user may install it.
       - path: /etc/needrestart/conf.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'needrestart.conf.j2') }}"
-      # `evernat status` uses this to show where to log in. With automatic replacement, each node publishes its own instance ID.
+      # `evernat status` reads this list of nodes to show you where to log in. With automatic replacement, each node publishes its own instance ID.
       - path: /etc/evernat/hosts.json
         content: "{{ cluster_nodes | map('combine', {'instance_id': ''} if __cluster_wanted.hosts_replaced | bool else {}) | to_json }}"
       - path: /usr/share/bash-completion/completions/evernat

@@ -2,9 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Activate a new Corosync authentication key on a running cluster. Included by setup.yml.
-# This requires a restart. Maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
-# From vars/main.yml: __cluster_command is the evernat CLI, and __cluster_members lists the online nodes in the registered __cluster_status.
-# __cluster_speaks is true on the one node that runs cluster-wide tasks, and __cluster_waits is false if the caller does the waiting.
+# Corosync must restart to load the key. Pacemaker's maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
+# From vars/main.yml: __cluster_command is the evernat CLI, and __cluster_members lists the online nodes, parsed from the latest __cluster_status.
 - name: Wait until Pacemaker is idle
   ansible.builtin.command: crm_resource --wait --timeout {{ cluster_timeout | int }}s
   changed_when: false
@@ -28,8 +27,8 @@
       loop_control:
         label: "{{ item.name }}: {{ item.state }}"
 
-    # Corosync membership is not enough. Until a node rejoins Pacemaker, it lacks the `barred` attribute that keeps it from taking over, and no
-    # monitor restores that attribute from its watcher.
+    # Wait for the nodes to join Pacemaker, not only Corosync. The node attribute `barred` keeps a standby from taking over. It is missing until
+    # the node has rejoined Pacemaker and a monitor action has restored it from the watcher (the daemon that probes the peer).
     - name: Wait until all nodes have joined
       ansible.builtin.command: "{{ __cluster_command }} status --json"
       register: __cluster_status
@@ -60,6 +59,7 @@
       ansible.builtin.command: "{{ __cluster_end_maintenance }}"
       changed_when: true
 
+# __cluster_speaks is true on the one node that runs cluster-wide tasks. __cluster_waits is false under Terraform, which waits for the cluster itself.
 - name: Wait until a node is active
   evernat.aws.nat_cluster:
     status: "{{ __cluster_command }}"

@@ -3,17 +3,18 @@
 ---
 # Wait for the cluster members, update Pacemaker's configuration (the CIB) and wait until a node is active. Imported by setup.yml.
 # Only one node per cluster, the one where __cluster_speaks is true, updates the CIB.
-# vars/main.yml defines the __cluster_* variables. __cluster_waits is false if the caller does the waiting.
+# vars/main.yml defines the __cluster_* variables. __cluster_waits is false under Terraform, which waits for the cluster itself.
 - name: Configure and start the cluster resources
   evernat.aws.nat_cluster:
-    # Reload a changed corosync.conf, and record that in a marker file. Corosync reloads on all nodes at once, without a restart or a failover.
+    # If corosync.conf has changed, reload it and touch this marker file. Corosync reloads on all nodes at once, without a restart or a failover.
     reread: "{{ __cluster_conf_read if __cluster_has_unread_conf else omit }}"
     # The nodes to wait for, unless all were members at the start of the run.
     members: "{{ [] if not __cluster_waits | bool or __cluster_had_members == __cluster_node_names | sort else __cluster_node_names }}"
     # The nodes to remove from Pacemaker, because cluster_nodes no longer lists them.
     forget: "{{ __cluster_gone }}"
+    # The shell script that updates the CIB.
     patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') if __cluster_speaks else omit }}"
-    # The evernat CLI, with which to wait for an active node. If a key change is pending, new_key.yml waits instead.
+    # The path of the evernat CLI, whose status is polled until a node is active. If the Corosync key is about to change, new_key.yml waits instead.
     status: "{{ __cluster_command if __cluster_waits | bool and __cluster_speaks and not __cluster_runs_with_old_key else omit }}"
     timeout: "{{ cluster_timeout }}"
   when: not (ansible_check_mode and __cluster_is_new)

@@ -1,11 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Fault `reboot` of the failover test, included by fault.yml: reboot the active node cleanly.
-# fault.yml sets __trial_from to the active node.
+# Failover test: reboot the active node cleanly. Included by fault.yml, which sets __trial_from to the name of that node.
 - name: Reboot the active node
   ansible.builtin.command: systemd-run --on-active=1 systemctl reboot
-  # vars/main.yml checks this result for a connection error.
+  # Keep the result, so that the role can detect that the node was unreachable (see vars/main.yml).
   register: __trial_made
   changed_when: true
   delegate_to: "{{ __trial_from }}"
