@@ -3,8 +3,9 @@
 ---
 # Check a NAT cluster's AWS resources and nodes without changing anything:  ansible-playbook evernat.aws.verify -e @pair.yml
 # For a Terraform cluster:  terraform output -raw inventory > nat.yml; ansible-playbook -i nat.yml evernat.aws.verify
-# To check the egress IP, the active node requests verify_egress_url through the NAT ENI. Any URL that returns the caller's IP address works.
-# The playbook upgrade sets __verify_is_needed to false to skip the checks. The group evernat_preexisting comes from load_settings.yml.
+# The playbook `upgrade` imports this one, and can skip the checks by setting __verify_is_needed to false.
+
+# If Terraform or the playbook `configure` built the cluster, this adds its nodes to the group evernat_preexisting, and the AWS checks are skipped.
 - name: Load the settings of a Terraform or configure cluster
   ansible.builtin.import_playbook: load_settings.yml
 
@@ -42,6 +43,7 @@
         tasks_from: verify
         rolespec_validate: false
       vars:
+        # To check the egress IP, the active node requests this URL through the NAT ENI. Any URL that returns the caller's IP address works.
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
     # One summary per cluster, and only if all of its nodes passed. The task above registers __cluster_status.

@@ -47,6 +47,7 @@ TERRAFORM_MESSAGE = (
     " inventory."
 )
 ROLE_LIST_OPTION = {"type": "list", "elements": "str", "default": []}
+# The variables of `role` or `roles` are validated and returned. Those of the roles in `others` are only validated.
 ARGUMENT_SPEC = {"role": {"type": "str"}, "roles": ROLE_LIST_OPTION, "others": ROLE_LIST_OPTION}
 
 

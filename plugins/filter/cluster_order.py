@@ -34,8 +34,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _value:
-  description: For each node, its switchover targets in order (C(next)), and its upgrade batch if all nodes are active
-    (C(turn)).
+  description: A dictionary for each node. C(next) lists the node's switchover targets in order. C(turn) is the batch in
+    which the node is upgraded, and applies only to clusters in which all nodes are active.
   type: dict
 """
 

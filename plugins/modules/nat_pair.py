@@ -31,7 +31,8 @@ attributes:
 options:
   routes:
     description:
-      - Whether to also point the clients' default routes to the cluster. V(only) changes nothing but the routes.
+      - V(with) also points the default routes of the client subnets to the cluster, and V(without) leaves them alone.
+        V(only) changes nothing but these routes.
       - The default follows the variable C(provision_put_routes).
     type: str
     choices: [with, without, only]
@@ -40,7 +41,8 @@ options:
     type: bool
     default: true
   egress_url:
-    description: A URL that returns the caller's public IP. It is used to allow SSH from the control node to new nodes.
+    description: A URL that returns the caller's public IP. The module uses it to find the control node's address, and
+      allows SSH from that address to new nodes.
     type: str
     default: ""
   has_own_way:

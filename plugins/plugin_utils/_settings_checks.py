@@ -3,9 +3,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Validate the settings of the roles router, cluster and monitoring. No I/O. PRIVATE to the collection.
 
-The `role_settings` action calls these checks, which return one message per problem. `settings` are a role's converted
-variables without the role prefix, `host` is the node's inventory name, and `facts` are its Ansible facts, if gathered.
-Start each message with its variable's name: _typos.py uses that to suppress follow-up errors.
+The `role_settings` action calls these checks, which return one message per problem. They take these arguments:
+
+    settings: the role's variables, converted to their types and named without the role prefix.
+    host: the node's inventory name.
+    facts: the node's Ansible facts, if gathered.
+
+Start each message with its variable's name, so that _typos.py can hide errors that only result from an earlier one.
 """
 
 from __future__ import annotations
@@ -23,16 +27,16 @@ AUTHKEY_LENGTH = 256  # characters in Corosync's shared key
 # Corosync's token timeout must allow for four retransmits, and its consensus timeout for several replies to a join (50
 # ms each).
 MIN_TOKEN_MS = MIN_CONSENSUS_MS = 200
-SAFE_TOKEN_MS = 1000  # from this token timeout up, Corosync derives a stable link heartbeat
+SAFE_TOKEN_MS = 1000  # the shortest token timeout from which Corosync derives a stable link heartbeat
 LINK_CHECK_MS = 200  # the interval at which Corosync checks a link
 DAY_SECONDS = 86400
 # Inclusive limits for the `cluster` role. The resource agents enforce the same limits, but only on the nodes.
 VALID_RANGES = {
     "device_index": (1, 31),
-    "detach_grace": (0, 600),
-    "holddown": (0, 3600),
+    "detach_grace": (0, 600),  # seconds before a detach is forced
+    "holddown": (0, 3600),  # seconds before a node may detach an ENI that its peer has just attached
     "home_after": (0, DAY_SECONDS),  # delay before a failback
-    "path_holddown": (0, DAY_SECONDS),
+    "path_holddown": (0, DAY_SECONDS),  # seconds for which a newly active node stays active although its probes fail
     "route_table": (1, 2**31 - 1),
     "rule_priority": (1, 32765),
 }

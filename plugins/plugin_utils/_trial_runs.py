@@ -3,9 +3,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Place the test clients of a failover trial and collect their measurements. No I/O. PRIVATE to the collection.
 
-This implements the filters trial_places and trial_runs. `home` is a client's preferred node in a multi-AZ cluster, and
-an empty string in a single-AZ cluster.
-A trial injects faults into a cluster. A run is one test client's measurement of one fault.
+This implements the filters trial_places and trial_runs. A "trial" is a test that injects faults into a cluster.
+A "run" is one test client's measurement of one fault. In a multi-AZ cluster, a client's `home` is the node that
+normally carries its traffic. In a single-AZ cluster, `home` is an empty string.
 """
 
 from __future__ import annotations
@@ -24,7 +24,10 @@ def places(
     clients: Mapping[str, Sequence[str]],
     subnet_id: str,
 ) -> list[dict[str, str]]:
-    """Choose a subnet for each home: the user's `subnet_id`, or the first subnet that uses the home's route tables."""
+    """Choose a subnet for each home: the user's `subnet_id`, or the first subnet that uses the home's route tables.
+
+    `clients` maps each home to the IDs of its route tables.
+    """
     associated = {each.get("subnet_id") for table in route_tables for each in table["associations"]}
     # Subnets without an association use the VPC's main route table.
     unassociated = sorted(each["subnet_id"] for each in subnets if each["subnet_id"] not in associated)
@@ -41,7 +44,10 @@ def places(
 def runs(
     places: Sequence[JsonObject], answers: Sequence[JsonObject], services: Sequence[JsonObject], fault: JsonObject
 ) -> list[dict[str, Any]]:
-    """Return one record per client. Clients of the failed node come first, and only they have the failover phases."""
+    """Return one record per client. Clients of the failed node come first, and only they have the failover phases.
+
+    `answers` holds the clients' measurements, in the order of `places`. `services` describes the cluster's egress IPs.
+    """
     affected, unaffected = [], []
     for place, answer in zip(places, answers):
         home, is_other = place["home"], place["home"] != fault["home"]

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Detect misspelled variable and group names, and suppress follow-up errors. No I/O. PRIVATE to the collection.
+"""Detect misspelled variable and group names, and hide errors that only result from an earlier error.
 
 The `role_settings` action uses this to distinguish typos from the user's own, unrelated variables.
+No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -46,7 +47,8 @@ def check_names(
 ) -> tuple[dict[str, str], list[str]]:
     """Return the typos in `given` with their corrections, and warnings for other unknown names with our prefixes.
 
-    options: all known variables. assigned: the variables that already have a value, so a similar name is not a typo.
+    options: the specifications of all known variables.
+    assigned: the known variables that already have a value. A name that resembles one of these is not a typo.
     """
     assigned = {*assigned}
     prefixes = tuple({name.partition("_")[0] + "_" for name in options})

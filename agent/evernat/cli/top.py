@@ -44,6 +44,7 @@ UNCOUNTED_WARNING = (
     "{} connections are not counted: they were opened before accounting was enabled (nf_conntrack_acct)."
 )
 INCOMPLETE_WARNING = "The kernel did not report every closed connection: some of their traffic is missing."
+# "open" and "new" count connections. "so far" is the traffic of the open connections since they were opened.
 COLUMNS = ("download", "upload", "packets", "open", "new", "so far")
 UNITS = ("Mbit/s", "Mbit/s", "per second", "", "per second", "MB")
 

@@ -25,13 +25,14 @@ if TYPE_CHECKING:
 
 JOURNAL_SOCKET = "/run/systemd/journal/socket"
 NOTICE, WARNING = 5, 4  # syslog priorities
-NAT_RESOURCE_PREFIXES, WATCHER_PREFIX = ("eni", "eip"), "watch"  # prefixes of our Pacemaker resource names
+# Name prefixes of the Pacemaker resources that provide NAT, and of those that run the monitoring daemon ("watcher").
+NAT_RESOURCE_PREFIXES, WATCHER_PREFIX = ("eni", "eip"), "watch"
 CANCELLED = "1"  # Pacemaker's status code for a cancelled operation
 AUTOSCALING_UNIT_FILE = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
 LOST, JOINED = "host-lost", "host-joined"  # event types for a node
 FAILED, DEGRADED = "failed", "degraded"  # event types for a resource operation
-# Alerts carry no failure reason, so `evernat deliver` replaces this text with it. Keep the wording: it is matched in
-# queued events, which an older version may have written.
+# `evernat deliver` replaces this text with the reason for a failure, which Pacemaker does not pass to alerts.
+# Keep the wording: it must also match events that an older version has queued.
 REASON_PLACEHOLDER = "`sudo evernat status` there shows why"
 
 
@@ -41,6 +42,7 @@ class Event:
     name: the machine-readable event type.
     host: the affected node.
     text: the human-readable message.
+    is_bad: True if the event reports a problem.
     service: the name of the affected service (an egress IP and its routes), or empty.
     """
 

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detect that this node needs a reboot, because it runs an outdated kernel or services with replaced libraries.
 
-Nodes never reboot automatically, and such security updates have no effect until they do. `evernat status` and `evernat
-updates` call this module.
+Nodes never reboot automatically, and updates of the kernel or of loaded libraries have no effect until a reboot.
+`evernat status` and `evernat updates` call this module.
 """
 
 from __future__ import annotations
@@ -27,7 +27,10 @@ UNIT_PATTERN = re.compile(r"(?<=/)[^/]+\.service(?=\n|$|/)")  # the systemd serv
 
 
 def reasons(suspects: Iterable[str] | None = None) -> list[str]:
-    """Return the reasons for a reboot. suspects: PIDs to check for replaced libraries; by default the cached ones."""
+    """Return the reasons for a reboot.
+
+    suspects: the PIDs to check for replaced libraries. The default is those in OUTDATED_PIDS_FILE.
+    """
     newer = newer_kernel(os.uname().release, _installed())
     messages = [f"its kernel is {os.uname().release}, and {newer} is installed"] if newer else []
     unit = next((name for _unused, name in _outdated(_load_outdated_pids() if suspects is None else suspects)), "")

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Collect the cluster's state as this node sees it, from Pacemaker, the kernel and local state files.
 
-The `evernat` subcommands call `take()`, which changes nothing and makes no AWS calls. Without root, values that need it
-are `None`, and `Snapshot.unseen` lists the skipped checks.
+The `evernat` subcommands call `take()`, which changes nothing and makes no AWS calls. If the caller is not root, values
+that require root are `None`, and `Snapshot.unseen` lists the skipped checks.
 """
 
 from __future__ import annotations
@@ -40,11 +40,11 @@ if TYPE_CHECKING:
 
 TIMEOUT_SECONDS = 10.0  # time limit for the whole snapshot
 CHECK_SECONDS = 5.0  # time limit for checking firewall rules and sysctl settings
-PENDING_UPGRADES_FILE = "/run/evernat-updates"  # packages that wait for a switchover, one per line (cli/updates.py)
+PENDING_UPGRADES_FILE = "/run/evernat-updates"  # packages to upgrade after a switchover, one per line (cli/updates.py)
 ELASTIC_IP_FILE = "/etc/evernat/elastic_ip"  # written by Ansible
-SYNC_PORTS_FILE = "/etc/evernat/sync_ports"  # written by the role router: "3780", or a range such as "3780-3782"
+SYNC_PORTS_FILE = "/etc/evernat/sync_ports"  # conntrackd's ports, written by the router role: "3780" or "3780-3782"
 INSTANCE_TYPE_FILE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes the instance type here
-# If the watcher daemon blocks a failover to this node for one of these reasons, the peer is known to be active.
+# The monitoring daemon ("watcher") can block a failover to this node. The following reasons imply an active peer.
 PEER_ACTIVE_REASONS = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
 CONNTRACKD_QUERIES = {"replication": ["-s"], "queues": ["-s", "queue"]}
 # The commands whose output a snapshot is built from.

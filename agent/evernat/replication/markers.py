@@ -1,9 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Marker files in /run through which the resource agent and the watcher daemon share conntrack replication state.
+"""Marker files in /run through which the resource agent and the monitoring daemon share replication state.
 
-The replica is the standby's copy of the active node's connections. The agent's start action (commit.py) records when it
-loaded the replica into the kernel; the watcher (follower.py) records whether the replica is complete.
+The replica is the standby's copy of the active node's conntrack table. The agent's start action (commit.py) records
+when it loaded the replica into the kernel. The daemon (follower.py) records whether the replica is complete.
+
+A node that handles several Elastic IPs has markers for each. The argument `service` selects one by its allocation ID.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ REPLICA_COMPLETE_FILE = "/run/evernat-replica"
 
 
 def path_for(service: str, path: str) -> str:
-    """Return the per-service variant of a path. `service` is an Elastic IP's allocation ID, or empty for none."""
+    """Return the path of one Elastic IP's marker, or `path` itself if `service` is empty."""
     return f"{path}-{service}" if service else path
 
 
@@ -41,7 +43,7 @@ def record_start_time(began: float, service: str = "") -> None:
             write(path, str(began))
         except OSError:
             with contextlib.suppress(OSError):
-                os.unlink(path)  # an empty marker would make the Follower flush the new entries
+                os.unlink(path)  # an empty marker would make the daemon flush the new conntrack entries
 
 
 def read_start_time(service: str = "") -> float | None:

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Repair a node's NAT configuration in place, so that a deleted route or rule does not cause a failover.
 
-The monitor action imports this module only if it finds a problem or a change in the kernel. Links, addresses and routes
-are restored directly; firewall rules and sysctl settings by the data path command (the OCF parameter `data_path`).
-`next_step()` makes the decision, without I/O.
+The monitor action imports this module only if it finds a problem or a change in the kernel. The module restores links,
+addresses and routes itself. To check and restore firewall rules and sysctl settings (the "data path"), it runs the
+command in the OCF parameter `data_path`.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ from evernat.util.lock import Lock
 REPAIR_SECONDS = 10.0  # timeout for inspection and repair together
 VERIFY_SECONDS, VERIFY_INTERVAL = 3.0, 0.1  # a link needs a moment to get its carrier after it is set up
 
-# Results of next_step().
+# What the monitor action does after an inspection. next_step() chooses one, without I/O.
 NOT_RUNNING = "gone"
 HEALTHY = "fine"
-DEGRADED = "tell"
+DEGRADED = "tell"  # report a warning, but keep the resource running
 FAIL = "fail"
 REPAIR = "repair"
 BUSY = "give way"  # repairable, but another action holds the lock
@@ -36,10 +36,10 @@ class Findings:
 
     gone: the resource is stopped on this node.
     faults: problems that break forwarding.
-    lesser: warnings, which make a later fault more likely.
-    unknown: the error of the data path command, if its check failed.
+    lesser: problems that do not break forwarding, but make a later fault more likely.
+    unknown: the error message if the data path could not be checked.
     has_carrier: False if the link has no carrier, which cannot be fixed locally.
-    path_is_wrong: the data path command reported something missing.
+    path_is_wrong: the check of the data path found something missing.
     """
 
     def __init__(

@@ -24,8 +24,8 @@ class Settings(ocf.Settings):
     interface_id: str
     mac_address: str
     private_ip: str
-    subnet: tuple[str, int]
-    link = 1  # the number of the conntrackd that replicates the connections
+    subnet: tuple[str, int]  # network address and prefix length
+    link = 1  # which conntrackd replicates the connections: 1 is conntrackd.service, 2 is conntrackd-2.service
     region: str = parameter("AWS region.", parsers.region, required=True)
     gateway: str | None = parameter(
         "Router of the subnet. Empty: the first address of the subnet.", parsers.ipv4, reloadable=False

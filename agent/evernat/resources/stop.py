@@ -26,11 +26,11 @@ def stop(call: Call, after: Callable[[bool], None], before: Callable[[bool], Non
     with Lock(call.settings.service_id, call.deadline.part(LOCK_SECONDS), "stop") as locked:
         if not locked:
             call.log("warning", action="stop", reason="no lock: another start or stop may be under way")
-        has_served = not failed_starts.record_stop(call.settings.service_id)
+        was_active = not failed_starts.record_stop(call.settings.service_id)
         if before is not None:
-            before(has_served)
+            before(was_active)
         stop_locally(call)
-        after(has_served)
+        after(was_active)
         call.log("notice", action="stop", rc=0, **call.settings.named, seconds=call.deadline.spent())
     return ocf.OCF_SUCCESS
 

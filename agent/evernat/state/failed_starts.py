@@ -15,10 +15,10 @@ import time
 from evernat.util import parsers
 
 COUNT_FILE = "/run/evernat-{}.starts"  # one line: the count, and the time of the last start or stop (monotonic seconds)
-START_SECONDS = 600.0  # longer than any start takes
+START_SECONDS = 600.0  # a stop ignores a count that is older than this; no start takes this long
 RESET_SECONDS = 30.0  # a start after a longer gap resets the count
 IMMEDIATE_RETRIES = 3  # up to this many failed starts are retried without a pause
-MAX_PAUSE_SECONDS = 10.0  # seconds
+MAX_PAUSE_SECONDS = 10.0  # the longest pause before a retry
 
 
 def record_start(service_id: str) -> int:

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run a slow call in a thread, so that it does not block the watcher's main loop.
+"""Run a slow call in a thread, so that it does not block the main loop of the node's monitoring daemon.
 
-The watcher's checks start a call with `begin` and poll for its result with `take` on later iterations.
+The daemon's checks start a call with `begin` and poll for its result with `take` on later iterations.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ class Background(Generic[Result]):
 
     def __init__(self) -> None:
         self.thread: threading.Thread | None = None  # None while idle: the next call may begin
-        self._here = False
+        self._here = False  # whether this node was active when the call began
         self._result: Result | None = None
 
     def begin(self, here: bool, call: Callable[[], Result]) -> None:

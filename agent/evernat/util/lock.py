@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A file lock that allows only one start, stop or repair of a floating ENI or Elastic IP at a time on a node.
 
-The resource agents take the lock. The watcher inspects it to find out whether an action is in progress.
+The resource agents take the lock. The node's monitoring daemon reads it to find out whether an action is in progress.
 """
 
 from __future__ import annotations
@@ -18,7 +18,9 @@ LOCK_FILE = "/run/evernat-eni-{}.lock"  # {} is `service_id`, the ID of the floa
 
 
 class Lock:
-    """An exclusive flock, held during an action, also a manual one. The kernel releases it if the process dies.
+    """An exclusive flock, held during an agent's action, whether Pacemaker or an operator started it.
+
+    The kernel releases the lock if the process dies.
 
     action: an optional name to store in the lock file, for `last_action` to read later.
     """

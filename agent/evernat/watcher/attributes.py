@@ -1,8 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Publish the watcher daemon's verdicts as Pacemaker node attributes, without blocking its loop.
+"""Publish the verdicts of the monitoring daemon ("watcher") as Pacemaker node attributes, without blocking its loop.
 
-A verdict is an attribute value with its reason, such as `barred` = 1 because the peer is still active.
+A verdict is an attribute value with its reason. For example, the attribute `barred` is 1 if this node must not take
+over, and the reason may be that the peer is still active.
 """
 
 from __future__ import annotations
@@ -23,8 +24,8 @@ if TYPE_CHECKING:
 UPDATE_SECONDS = 5.0  # timeout for attrd_updater
 UPDATE_RETRY_SECONDS = 1.0  # minimum time between attempts
 
-# Delay before the replica of the peer's conntrack table is reported as incomplete. Every attribute write creates load
-# on Pacemaker, and a switchover finishes within this time.
+# Delay before this node's copy of the peer's conntrack table is reported as incomplete. A switchover finishes within
+# this time, so it causes no extra attribute writes, each of which creates load on Pacemaker.
 INCOMPLETE_GRACE_SECONDS = 10.0
 
 
@@ -33,15 +34,15 @@ class Attribute:
 
     def __init__(self, name: str, log: Log, now: Callable[[], float] = time.monotonic) -> None:
         self.name = name
-        self.written: int | None = None
+        self.written: int | None = None  # the last value written, or None if Pacemaker's value is unknown
         self.why = ""  # the current reason for the last written value
         self._log = log
         self._now = now
         self._verdict: Verdict | None = None
         self._child: subprocess.Popen[bytes] | None = None
         self._child_verdict: Verdict | None = None
-        self._child_until = 0.0
-        self._not_before = 0.0
+        self._child_until = 0.0  # the child process's deadline
+        self._not_before = 0.0  # the earliest time for the next attempt
         self._warned = False
 
     @property

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Request automatic failback of a service (an egress IP and its routes) to its home node.
 
-The home node is the one in the Availability Zone of the service's clients. Its watcher requests a switchover once the
-node has been healthy for `home_after` seconds.
+The home node is the one in the Availability Zone of the service's clients. Its monitoring daemon requests a switchover
+once the node has been healthy for the time in the OCF parameter `home_after`.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ if TYPE_CHECKING:
     from evernat.watcher.attributes import Attribute
 
 
-# After this long, Pacemaker has lost the request or could not fulfill it, and the waiting period restarts.
+# A request expires after this long, and the waiting period restarts. Pacemaker has lost it or could not fulfill it.
 REQUEST_TIMEOUT_SECONDS = 60.0
 
 
 class Failback:
-    """The home node's attribute `wanted`, which is 1 while the node requests its service back.
+    """The failback request: the home node sets its Pacemaker node attribute `wanted` to 1.
 
     A cluster rule then triggers a switchover. `seconds` is how long the node must have been ready to take over.
     """

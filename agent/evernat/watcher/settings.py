@@ -1,6 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parameters of the OCF agent ocf:evernat:watch, with their types, defaults and help texts."""
+"""The parameters of the OCF agent ocf:evernat:watch, with their types, defaults and help texts.
+
+The agent runs the "watcher", a daemon that pings the ENI that carries client traffic. The watcher sets a node attribute
+(BARRED by default) while this node must not take over.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,7 @@ from evernat.util import parsers
 
 
 def _repairable(text: str) -> str:
-    """Validate one item of the parameter `repair_drift`: a kind of AWS drift that the watcher can repair."""
+    """Validate one item of the parameter `repair_drift`: a kind of AWS setting that the watcher can restore."""
     from _evernat_core import drift  # imported only if repair_drift is set
 
     if text not in drift.REPAIRABLE_KINDS:

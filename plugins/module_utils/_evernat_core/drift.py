@@ -6,8 +6,8 @@
 `compare()` returns findings, each with the API call that would repair it, and `calls()` selects the allowed repairs.
 Used by the drift check on the nodes and by the nat_pair_info module. No I/O.
 
-Nodes store findings as text and classify them later with the patterns below, also across an upgrade. Keep the wording
-of the findings stable, here and in firewalls.py and routes.py.
+Keep the wording of the findings stable, here and in firewalls.py and routes.py. Nodes store findings as text and match
+them against the patterns below later, possibly after an upgrade.
 
 PRIVATE to the collection.
 """
@@ -34,8 +34,8 @@ EGRESS_ROUTE = "way_out"  # the NAT subnet's route to the internet
 DEFAULT_ROUTE = _routes.DEFAULT_ROUTE_CIDR
 SOURCE_DEST_CHECK_MESSAGE = "the source/dest check is on: EC2 drops packets that are forwarded"
 NO_ELASTIC_IP_MESSAGE = "the interface has no Elastic IP"
-CUT_OFF = "cut-off"  # the problem kind, and text prefix, of a finding that blocks client traffic
-# Findings that block client traffic, as earlier releases stored them without the prefix.
+CUT_OFF = "cut-off"  # a finding that blocks client traffic is stored with this prefix and reported under this name
+# Earlier releases stored such findings without the prefix. This pattern recognizes them.
 LEGACY_CUT_OFF_PATTERN = re.compile(
     r"the source/dest check is on|the interface has no Elastic IP|0\.0\.0\.0/0 of \S+ is missing"
 )

@@ -35,8 +35,9 @@ from .eni_plan import (
     plan,
 )
 
-# The poll interval is this fraction of the time since the last write. EC2 allows 20 filtered Describe calls per second
-# per account and region (burst 100). A wait of 20 s takes about 65 calls, and never more than 10 per second.
+# Polling slows down during a wait: the interval is this fraction of the time since the last attach or detach call.
+# A wait of 20 s then takes about 65 calls, and never more than 10 per second. That is within EC2's limit of 20 filtered
+# Describe calls per second per account and region (burst 100).
 POLL_FRACTION = 1 / 20
 MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.1, 1.0  # seconds from the start of one read to the start of the next
 POLL_JITTER = 0.1

@@ -5,9 +5,10 @@
 
 eni_move.py calls `plan()` after each read of the ENI. No I/O.
 
-EC2 arbitrates between competing instances: a detach names an attachment ID, and an attach fails while the ENI is in
-use. Detaching only the attachment that was read, then attaching, is therefore a compare-and-swap with exactly one
-winner. The "holder" is the instance that the ENI is attached to.
+If several instances compete for the ENI, exactly one wins. Each detaches only the attachment ID that it has read, and
+EC2 rejects an attach while the ENI is in use. Together, the two calls act as a compare-and-swap.
+
+The "holder" is the instance that the ENI is attached to.
 
 PRIVATE to the collection.
 """

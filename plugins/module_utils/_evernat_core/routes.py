@@ -3,10 +3,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Resolve the targets of VPC routes, and check a NAT subnet's routes to the internet and back to its clients.
 
-Shared by the nodes and the control node. No I/O. Input may have boto3's keys (DestinationCidrBlock) or those of
-amazon.aws (destination_cidr_block).
+Runs on the NAT instances and on the Ansible control node. No I/O. Input may have boto3's keys (DestinationCidrBlock) or
+those of amazon.aws (destination_cidr_block).
 
-Nodes store the messages, and drift.py matches them against patterns, so keep their wording stable.
+Keep the wording of the checks' messages stable: the instances store them, and drift.py matches them against patterns.
 
 PRIVATE to the collection.
 """

@@ -22,8 +22,9 @@ POLL_INTERVAL_SECONDS = 1.0  # seconds between reads of the record
 
 
 def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: Clock) -> dict[str, Any]:
-    """Wait until traffic has recovered from a fault at the time `since`, or, if that is None, until it is established.
+    """Wait until the test traffic is stable, and return its statistics.
 
+    `since` is the time of the fault from which traffic must recover. If it is None, wait for traffic to start.
     `read` returns the record's text, which is empty until the file exists. After a timeout, the statistics are still
     returned, with `settled` false.
     """

@@ -35,16 +35,16 @@ from .protocol import (
 
 REPLY_TIMEOUT_SECONDS = 2.0
 CONNECT_TIMEOUT_SECONDS = 1.0
-ECHO_SECONDS = 0.1  # between messages of an echo flow
-FLOW_GAP_SECONDS = 0.25  # seconds without data that are logged as a gap
-LOG_SECONDS, LOG_BULK_SECONDS = 1.0, 0.1  # between "alive" lines of a flow
-STALL_SECONDS = 0.05  # seconds of client delay that are logged
+ECHO_SECONDS = 0.1  # time between two messages of an echo flow
+FLOW_GAP_SECONDS = 0.25  # a flow that receives no data for this long logs a gap
+LOG_SECONDS, LOG_BULK_SECONDS = 1.0, 0.1  # time between a flow's "alive" log lines: normal flows, bulk download
+STALL_SECONDS = 0.05  # if this program itself runs late by more than this, it logs a stall
 DRAIN_SECONDS = 0.5  # wait for late replies at exit
-NETWORK_ERRORS = (OSError, asyncio.TimeoutError)  # distinct in Python 3.9
+NETWORK_ERRORS = (OSError, asyncio.TimeoutError)  # in Python 3.9, asyncio's timeout is not an OSError
 
 
 class Log:
-    """The record file. Tests append marks to it, so write whole lines."""
+    """The JSON log file. Each line is written in one piece, because tests append lines of their own."""
 
     def __init__(self, path: Path) -> None:
         self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)

@@ -4,9 +4,11 @@
 
 Usage: install.py LIBRARY look|write
 
-LIBRARY is the version's directory. LIBRARY/library.json maps paths to file contents; launchers have absolute paths, and
-all others are relative to LIBRARY. The script prints each path that differs, or `library.json` if that bundle must be
-uploaded first. The mode `write` applies the changes, and `look` is a dry run.
+LIBRARY is the directory for this version. The mode `write` installs the files, and `look` is a dry run.
+
+The files come from LIBRARY/library.json, which maps paths to contents. Paths are relative to LIBRARY, except those of
+the launchers, the executables that start the package. The script prints the path of each file that differs. It prints
+`library.json` if that file must be uploaded first.
 
 A Pacemaker monitor can start at any time and must not mix files of two versions. So each version has its own directory,
 and a symlink is switched atomically. The previous directory stays for running processes until the next upgrade.

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Entry point group_by_service: split the nodes that need an upgrade into batches for the playbook upgrade.
-# The batches are the inventory groups evernat_standbys and evernat_holders (active nodes). In multi-AZ, where all nodes are active, a node and its
-# standby are never in the same group. An odd number of nodes therefore needs a third group, evernat_remaining.
-# From vars/main.yml: __cluster_command is the evernat CLI, __cluster_turn this node's batch, and __cluster_wants_boot true if it needs a reboot.
+# The batches are the inventory groups evernat_standbys and evernat_holders (the active nodes).
+# In a multi-AZ cluster, every node is active and is also the standby for another. A node must not share a batch with its standby,
+# so an odd number of nodes needs a third group, evernat_remaining.
 - name: Check for upgrades
   ansible.builtin.import_tasks: look_for_upgrades.yml
 
@@ -12,7 +12,7 @@
   ansible.builtin.import_tasks: check_switchover.yml
 
 - name: Read the cluster status
-  ansible.builtin.command: "{{ __cluster_command }} status --json"
+  ansible.builtin.command: "{{ __cluster_command }} status --json"  # the evernat CLI
   register: __cluster_status
   changed_when: false
   failed_when: false
@@ -20,6 +20,6 @@
 
 - name: Group the nodes into active and standby
   ansible.builtin.group_by:
-    key: "evernat_{{ __cluster_turn }}"
+    key: "evernat_{{ __cluster_turn }}"  # this node's batch: standbys, holders or remaining
   changed_when: false
-  when: __cluster_has_upgrades or __cluster_wants_boot
+  when: __cluster_has_upgrades or __cluster_wants_boot  # the node needs upgrades or a reboot

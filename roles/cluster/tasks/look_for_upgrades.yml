@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Entry point look_for_upgrades: find out whether a node needs package upgrades, service restarts or a reboot.
-# The playbook upgrade runs it, and vars/main.yml parses the output. Only apt's package lists change.
-# __cluster_command is the evernat CLI. The script refreshes package lists that are over an hour old, and retries while apt is locked.
+# The playbook upgrade runs it, and vars/main.yml parses the output. It changes nothing but apt's package lists.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
-  register: __cluster_wanted
+  register: __cluster_wanted  # the validated cluster_* variables
 
+# The script refreshes package lists that are over an hour old, and retries while apt is locked. __cluster_command is the evernat CLI.
 - name: Check for upgrades
   ansible.builtin.shell: |
     set -o pipefail

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Run `evernat move` on a node to switch client traffic over. Used by the playbook upgrade and the trial role.
-# vars/main.yml builds __cluster_move_command from cluster_switchover_from and cluster_switchover_service.
+# Run `evernat move` on a node to switch client traffic over to a standby. Used by the playbook `upgrade` and the failover test (role `trial`).
+# vars/main.yml builds __cluster_move_command from cluster_switchover_from (the node to drain) and cluster_switchover_service (the egress IP to move).
 - name: Run the switchover
   evernat.aws.nat_host_move:
     command: "{{ __cluster_move_command }}"

@@ -3,13 +3,13 @@
 ---
 # Entry point upgrade: upgrade the packages of a standby node, reboot it if needed, and wait until it can take over again.
 # The playbook upgrade drains the node first, so restarts and a reboot do not affect clients.
-# __cluster_command is the evernat CLI. vars/main.yml parses its status into __cluster_report (`served`: NAT works), __cluster_serving (active nodes)
-# and __cluster_members (online nodes). __cluster_restarts (services) and __cluster_wants_boot (a reboot is needed) come from look_for_upgrades.yml.
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
-  register: __cluster_wanted
+  register: __cluster_wanted  # the validated cluster_* variables
 
+# __cluster_command is the evernat CLI. vars/main.yml parses its output:
+# __cluster_report.served is true if NAT works, and __cluster_serving lists the active nodes.
 - name: Check that other nodes carry all client traffic
   ansible.builtin.command: "{{ __cluster_command }} status --json"
   register: __cluster_status
@@ -24,6 +24,7 @@
     cache_valid_time: 3600
     lock_timeout: 300
 
+# Afterwards, __cluster_wants_boot is true if a reboot is needed, and __cluster_restarts lists the systemd services that need a restart.
 - name: Check whether a reboot is needed
   ansible.builtin.import_tasks: look_for_upgrades.yml
 
@@ -42,7 +43,7 @@
   ansible.builtin.command: "{{ __cluster_command }} status --json"
   register: __cluster_status
   changed_when: false
-  until: inventory_hostname in __cluster_members
+  until: inventory_hostname in __cluster_members  # the nodes that the status lists as online
   failed_when: inventory_hostname not in __cluster_members
   retries: "{{ cluster_timeout | int }}"
   delay: 1

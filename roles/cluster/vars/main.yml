@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Internal variables of the cluster role, for its tasks and templates. Ansible evaluates each one on use, so many refer to task results:
-# __cluster_wanted holds the validated role variables, and __cluster_ours the node's state from tasks/configure/read_state.yml.
+# __cluster_wanted holds the validated role variables, and __cluster_ours the output of a script that prints the node's state
+# (tasks/configure/read_state.yml).
 
 # Pacemaker ships a logrotate rule but does not depend on logrotate.
 __cluster_packages: >-
@@ -13,13 +14,13 @@ __cluster_fence_package: "{{ 'fence-agents' if ansible_facts.distribution_major_
 __cluster_coordinator: "{{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | first }}"
 __cluster_speaks: "{{ inventory_hostname == __cluster_coordinator }}"  # whether this node is the coordinator
 __cluster_authkey_length: 256
-# Pass -e __cluster_waits=false if each node configures itself and the caller waits for the other members and for working NAT.
-# A change of the key still waits for the members: ending maintenance mode without them would split the cluster.
+# Whether the role waits until all members have joined and NAT works. Pass -e __cluster_waits=false if each node configures itself and the caller waits.
+# A change of the Corosync key still waits for the members: ending maintenance mode without them would split the cluster.
 __cluster_waits: true
 # The node's state at the start of the run.
 __cluster_was_installed: "{{ 'installed' in __cluster_ours.stdout_lines }}"
 __cluster_was_started: "{{ 'started' in __cluster_ours.stdout_lines }}"
-__cluster_is_new: "{{ __cluster_marker not in __cluster_ours.stdout }}"
+__cluster_is_new: "{{ __cluster_marker not in __cluster_ours.stdout }}"  # corosync.conf does not name this cluster yet
 __cluster_had_members: "{{ __cluster_ours.stdout | regex_search('(?m)(?<=^members ).*') | default('', true) | split | sort }}"
 # Nodes that are still in Pacemaker's node list but no longer in cluster_nodes.
 __cluster_gone: >-
@@ -35,14 +36,16 @@ __cluster_hashes: >-
   {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | map('extract', hostvars, ['__cluster_ours', 'stdout'])
      | map('regex_search', '(?m)^key .*') | map('default', '', true) | unique | list }}
 # The key to install: cluster_authkey, else a node's existing key, else the random key from read_state.yml.
-# The lookahead in the regex rejects a trailing newline, which $ accepts. It avoids backslashes, because Ansible would double them.
 __cluster_key: "{{ cluster_authkey or __cluster_keys | first | default('', true) or __cluster_new_key }}"
+# The valid keys that the nodes already have.
+# The lookahead in the regex rejects a trailing newline, which $ accepts. It avoids backslashes, because Ansible would double them.
 __cluster_keys: >-
   {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts)
      | map('extract', hostvars, ['__cluster_slurped', 'content']) | select('defined') | map('b64decode')
      | select('match', '^[!-~]{' ~ __cluster_authkey_length ~ '}$(?![^!-~])') | list }}
 __cluster_new_key: "{{ hostvars[__cluster_coordinator].__cluster_ours.stdout | regex_search('(?m)(?<=^new ).*') }}"
-# Compare timestamps too: an earlier run may have written the file and stopped before Corosync loaded it.
+# Whether Corosync has yet to load its key: this run changed the file, or the Corosync process is older than the file.
+# The latter happens if an earlier run wrote the file and was then interrupted.
 __cluster_runs_with_old_key: >-
   {{ 'running' in __cluster_ours.stdout_lines
      and ('/etc/corosync/authkey' in __cluster_state.files or 'older than its key' in __cluster_ours.stdout_lines) }}

@@ -43,11 +43,12 @@ provision_tags: {}
 provision_timeout: 300  # seconds
 provision_replace_default_routes: false
 provision_put_routes: true  # whether to point the clients' default routes to the cluster
+# Drift is a change to the cluster's AWS settings from outside, such as a deleted route. The nodes can detect and repair it.
 provision_drift_check: "{{ cluster_check_interval | default(300) | int > 0 }}"
 provision_repair_drift: "{{ cluster_repair_drift | default([]) }}"
 provision_fencing: "{{ cluster_fencing | default('none') }}"
 provision_replace_hosts: true  # whether Auto Scaling replaces failed instances
-provision_other_instance_types: []
+provision_other_instance_types: []  # fallbacks if EC2 has insufficient capacity
 provision_spot: false
 provision_monitoring_cidrs: []
 provision_topic_arn: "{{ monitoring_topic_arn | default('') }}"

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Entry point verify: check that a node's loaded firewall rules, routes and sysctl settings match the installed files.
+# Entry point verify: check that a node's loaded firewall rules, routes and sysctl settings (its "data path") match the installed files.
 # `evernat status` (cluster role) checks connections, replication and the cluster itself.
 # __router_command (vars/main.yml) is the script evernat-router, which this role installs.
 - name: Compare the loaded data path with its files

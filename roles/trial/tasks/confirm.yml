@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Show the steps, cost and expected downtime of the failover test ("trial"), and ask the user to confirm. Included by main.yml.
-# __trial_homes lists the nodes that have clients in multi-AZ, and is empty in single-AZ.
-# __trial_wanted holds the validated role variables (`pair` is the cluster's name), and __trial_places the test clients' subnets from find.yml.
-# vars/main.yml defines the rest, such as __trial_type, the instance type.
+#
+# __trial_wanted: the validated role variables. `pair` is the cluster's name, and `runs` is how often each fault is injected.
+# __trial_places: the subnets in which test clients are launched.
+# __trial_type: the instance type of the test clients and the server.
+# __trial_homes: the nodes of a multi-AZ cluster that normally carry traffic. Empty for a single-AZ cluster.
 - name: Show the test plan
   ansible.builtin.debug:
     msg:

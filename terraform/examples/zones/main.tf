@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Example: a VPC in three AZs, each with a NAT instance of its own. No traffic crosses AZs while all instances work.
-# The cluster needs six Elastic IPs. A new account has a quota of five, so request an increase first.
+# The cluster needs six Elastic IPs, two per instance. A new account has a quota of five, so request an increase first.
 
 terraform {
   required_version = ">= 1.4"

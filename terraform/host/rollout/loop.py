@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Main loop of evernat-apply.service, which applies Terraform's configuration from S3 on a NAT instance.
 
-Each round reads the cluster's state, publishes this instance's report, and takes at most one step. A run ends when
-nothing is pending, and a systemd timer starts the next one.
+In each round, the loop reads the cluster's state, writes this instance's status report to S3, and takes at most one
+step toward the desired configuration. The program exits when nothing is pending, and a systemd timer runs it again.
 """
 
 from __future__ import annotations
@@ -27,15 +27,15 @@ from rollout.store import Store
 from rollout.waits import WaitConditions
 
 POLL_SECONDS = 3.0  # between two rounds while something is pending
-MAX_RUN_SECONDS = 1500.0  # systemd ends a run after an hour
-IDLE_POLL_SECONDS = 50.0  # between two rounds otherwise, unless pair.json changes
+MAX_RUN_SECONDS = 1500.0  # the loop's time limit, well below systemd's timeout of an hour
+IDLE_POLL_SECONDS = 50.0  # between two rounds while nothing is pending, unless the configuration in S3 changes
 STATUS_CACHE_SECONDS = 10.0  # `evernat status` takes about a second of CPU time, so its output is cached
-WAITING_STATUS_CACHE_SECONDS = 40.0  # applies instead while a peer is busy or gone
+WAITING_STATUS_CACHE_SECONDS = 40.0  # the cache's lifetime while a peer is busy or gone
 REPORT_TTL_SECONDS = 240.0  # an instance that publishes no report for this long counts as gone
-STEP_REPORT_TTL_SECONDS = 1500.0  # applies instead while the instance runs a step
+STEP_REPORT_TTL_SECONDS = 1500.0  # the same limit for an instance that is running a step
 PEER_UPGRADE_SECONDS = 300.0  # time for a running peer to pick up this version of the program
 ROUTE_GRACE_SECONDS = 10.0  # a route may lag behind its Elastic IP for this long during a failover
-SETTLED_REVISION_FILE = STATE_DIR / "settled"  # the revision with which the last run had nothing left to do
+SETTLED_REVISION_FILE = STATE_DIR / "settled"  # the configuration revision at which nothing was left to do
 RETRYABLE_ERRORS = (CommandError, ApiError, OSError, ValueError)
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Local operations of a Terraform rollout on a NAT instance: state files, Ansible runs and cluster commands."""
+"""Apply Terraform's configuration on this NAT instance: keep state files, and run Ansible and cluster commands."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from rollout.store import Store
 STATE_DIR = Path("/var/lib/evernat-apply")
 # The Terraform inputs with which this instance was launched. The user data writes the file.
 LAUNCH_VALUES_FILE = Path("/usr/local/lib/evernat-apply/launch.json")
-# The applied role variables, for the playbooks verify, switchover, trial and upgrade.
+# The Ansible variables that were last applied. The playbooks verify, switchover, trial and upgrade read them.
 APPLIED_INVENTORY_FILE = Path("/etc/evernat/inventory.json")
 ROLLOUT_STATUS_FILE = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
 EVERNAT_COMMAND = "/usr/local/bin/evernat"
@@ -35,7 +35,8 @@ LOCAL_CONNECTION_VARS = {
     "ansible_become": False,
     "ansible_python_interpreter": "/usr/bin/python3",
 }
-# systemd drop-ins by unit. They are not in the user data, so that instances of earlier module versions get them too.
+# systemd drop-ins by unit. This program installs them, rather than the user data, so that they also reach instances
+# that an earlier version of the Terraform module launched.
 DROP_INS = {
     "evernat-apply.timer": "[Timer]\nOnUnitInactiveSec=30s\nAccuracySec=2s\n",
     "evernat-apply.service": "[Service]\nSyslogLevel=notice\nLogLevelMax=notice\n",  # no log line for each start

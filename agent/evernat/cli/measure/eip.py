@@ -34,7 +34,11 @@ STEP_DESCRIPTIONS = {
 
 
 class Measurement:
-    """The measurement of one Elastic IP that is active on this node. Methods raise ApiError or Refused."""
+    """The measurement of one Elastic IP that is active on this node. Methods raise ApiError or Refused.
+
+    client: the EC2 API client.
+    flows: returns whether traffic passes through the Elastic IP. By default, it opens a test connection to EC2.
+    """
 
     steps = STEP_DESCRIPTIONS
 

@@ -21,7 +21,7 @@ def start(call: Call) -> int:
     from evernat.resources import guard
     from evernat.util.prefetch import Prefetch
 
-    peer_answers = Prefetch(lambda: guard.answers(call.settings))
+    peer_answers = Prefetch(lambda: guard.answers(call.settings))  # whether an active peer replies to pings
     from evernat.resources.eip.dependencies import Dependencies
 
     deps = Dependencies(call.settings, peer_answers)
@@ -46,6 +46,7 @@ def stop(call: Call) -> int:
     from evernat.resources import stop as common_stop
     from evernat.resources.eip import mirror
 
+    # A switchover mirrors client packets to the peer. Turn that off for this Elastic IP's packet mark (fwmark).
     return common_stop.stop(call, lambda _served: mirror.disable(call.settings.mark))
 
 

@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Scan EC2 for drift in the ENI, its Elastic IP, and the VPC settings that can block client traffic.
+"""Scan EC2 for drift: unexpected changes to the NAT ENI, its Elastic IP, or VPC settings that can block client traffic.
 
-The active node reports drift and makes the repairs that `repair_drift` allows. The standby instead makes a dry run of a
-failover, to find out in advance whether EC2 would refuse it. drift.py schedules the scans.
+The active node reports drift and makes the repairs that the parameter `repair_drift` allows. The standby instead makes
+a dry run of a failover, to find out in advance whether EC2 would refuse it. drift.py schedules the scans.
 """
 
 from __future__ import annotations
@@ -39,9 +39,9 @@ MAX_SKEW_SECONDS = 60.0  # seconds of clock skew against EC2 above which a warni
 class Outcome:
     """The result of one scan.
 
-    found: the findings, or None if EC2 could not be queried.
+    found: the differences from the expected settings, or None if EC2 could not be queried.
     trouble: an error message, or "".
-    repaired: the reasons for the repair calls that EC2 accepted.
+    repaired: for each repair that EC2 accepted, a description of what was wrong.
     clock: a warning about this node's clock skew, or "".
     lacking: a warning about missing IAM permissions that left part of the scan undone, or "".
     """

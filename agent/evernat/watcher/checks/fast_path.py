@@ -3,10 +3,10 @@
 """Monitor the fast path: the nftables flowtable that lets established connections bypass the firewall rules.
 
 The role `router` sets up the fast path, and kernel updates have broken it before. If packets arrive but do not leave,
-the watcher disables it as a test. If traffic then flows, it stays off until an operator enables it again.
+this check disables it as a test. If traffic then flows, it stays off until an operator enables it again.
 
-The fast path also yields to firewall rules from other software. `evernat-router` detects those, so the watcher runs it
-again whenever the ruleset changes.
+The fast path must not bypass the firewall rules of other software. The script `evernat-router` detects such rules, so
+this check runs it again whenever the ruleset changes.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ DISABLED_FILE = "/run/evernat-fast-path.given-up"  # exists while disabled; hold
 FOREIGN_CHAINS_FILE = (
     "/run/evernat-fast-path.others"  # other software's chains, one per line, written by evernat-router
 )
-ELECTION_LOCK_FILE = "/run/evernat-fast-path.lock"  # locked by the one watcher on this node that runs this check
+ELECTION_LOCK_FILE = "/run/evernat-fast-path.lock"  # of a node's daemons, only the lock's owner runs this check
 COUNTERS_FILE = "/proc/net/dev"
 NFT_TABLE = "evernat_fast"
 ROUTER_SECONDS = 20.0  # timeout for evernat-router, which needs a few seconds per 100,000 connections

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detect clients that have all stopped sending because their own security groups block outbound traffic.
 
-A group without outbound rules may be intentional, for example for databases. The drift check (vpc_path.py) therefore
+A group without outbound rules may be intentional, for example for databases. The caller, vpc_path.py, therefore
 examines only clients that have had connections through this node, and only while no client opens a new one.
 """
 
@@ -31,11 +31,11 @@ class ActiveClients:
         sample: returns the addresses of some clients that have connections.
         """
         self.are_answered = False  # a client got a reply since the last poll
-        self.missed: list[str] = []  # the sampled addresses, if no connection was opened since the last poll
+        self.missed: list[str] = []  # the clients that went silent; empty if any has connected since the last poll
         self._count = count
         self._sample = sample
-        self._seen: tuple[int, int] | None = None
-        self._known: list[str] = []
+        self._seen: tuple[int, int] | None = None  # the result of `count` at the last poll
+        self._known: list[str] = []  # the latest result of `sample`
 
     def poll(self) -> None:
         before, self._seen = self._seen, self._count()

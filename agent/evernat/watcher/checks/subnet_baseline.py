@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Detect client subnets that have lost internet access since an earlier drift scan. Used by vpc_path.py; no I/O.
+"""Detect client subnets that have lost internet access since an earlier scan of the VPC. Used by vpc_path.py; no I/O.
 
 A subnet may be isolated on purpose, for example for databases. A blocking network ACL or route table is therefore
 reported only if the subnet had access before, or if all clients are cut off.

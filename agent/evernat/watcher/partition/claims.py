@@ -2,13 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Use EC2 as a witness to decide which node keeps an Elastic IP during a network partition.
 
-Nodes in different Availability Zones can both be healthy but unable to reach each other. The active node's watcher then
-writes a claim: a lease, stored as a tag on the Elastic IP (resources/eip/claim_tags.py). The standby checks for a claim
-before it takes over. A node that finds it has lost the Elastic IP stops. eip_witness.py makes the EC2 calls and guards
-against stale reads.
+Nodes in different Availability Zones can both be healthy but unable to reach each other. The active node then writes a
+"claim": a tag on the Elastic IP that works as a lease. The standby does not take over while the claim is valid. A node
+that has lost the Elastic IP stops NAT.
 
-The active node is *sure* that it has the Elastic IP while the peer is reachable or its claim is valid. After that it
-*doubts*, until EC2 confirms which node has the address.
+eip_witness.py makes the EC2 calls and guards against stale reads. resources/eip/claim_tags.py defines the tag.
 """
 
 from __future__ import annotations
@@ -27,7 +25,7 @@ if TYPE_CHECKING:
 
 
 SILENT_SECONDS = 0.3  # the active node writes a claim once the peer has been silent this long (three probes)
-FIRST_QUERY_SECONDS = 0.9  # the standby waits this long, which leaves time for the claim and one retry
+FIRST_QUERY_SECONDS = 0.9  # delay before the standby checks for a claim; enough to write one, with one retry
 MIN_RENEW_SECONDS, MAX_RENEW_SECONDS = 5.0, 30.0  # time between claims; grows as the partition lasts
 RENEW_MARGIN_SECONDS = 7.0  # a claim stays valid this long after its renewal is due
 MIN_QUERY_SECONDS, MAX_QUERY_SECONDS = 2.0, 10.0  # time between the standby's queries; grows likewise
@@ -39,7 +37,9 @@ EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's cloc
 # The peer must be reachable this long before a claim is withdrawn, because a lossy link between AZs drops out every
 # second.
 WITHDRAW_SECONDS = 6.0
-SURE_SECONDS = 1.5  # a node stays sure through a silence or its own pause this long: the cluster's detection time
+# The active node assumes that it still has the Elastic IP for this long after it last reached the peer, even if the
+# node itself was paused. The cluster needs this long to detect a failure.
+SURE_SECONDS = 1.5
 
 
 class QueryResult:
@@ -67,7 +67,11 @@ def claim_for(silent_for: float) -> tuple[float, float]:
 
 
 class Claims:
-    """Watcher component that writes and reads claims in a thread, only when needed. `tick()` never blocks."""
+    """Watcher component that writes and reads claims in a thread, only when needed. `tick()` never blocks.
+
+    The active node is "sure" that it has the Elastic IP while the peer is reachable or its own claim is valid. After
+    that it "doubts", until EC2 confirms which node has the address.
+    """
 
     def __init__(
         self,

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Query EC2 for which instance has the floating ENI, and whether that instance is running.
 
-EC2 attaches an ENI to one instance at a time, so it can act as a witness for a node that cannot reach its peer.
+EC2 attaches an ENI to one instance at a time, so a node that cannot reach its peer can use EC2 as a tiebreaker.
 hold_off.py and lifecycle/lone_start.py use this module; eip_witness.py is the counterpart for an Elastic IP.
 """
 
@@ -39,7 +39,11 @@ PEER_STOPPED = "a stopped or terminated instance has the floating ENI"
 
 
 class Observation:
-    """The ENI's state (`who`) and the monotonic time at which it was attached (`since`, None if unknown)."""
+    """What EC2 reported about the ENI.
+
+    who: which instance has the ENI, as one of the states above.
+    since: the monotonic time at which the ENI was attached, or None if unknown.
+    """
 
     def __init__(self, who: str, since: float | None = None) -> None:
         self.who = who

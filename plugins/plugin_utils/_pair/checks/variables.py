@@ -4,8 +4,8 @@
 """Validate the provision role's variables without calling AWS. No I/O. PRIVATE to the collection.
 
 The role_settings, nat_pair and nat_pair_verify actions call this module. `wanted` holds the variables without the
-`provision_` prefix. Each message must begin with the name of its variable: _typos.py uses that name to suppress
-follow-up errors.
+`provision_` prefix. Each message must begin with the name of its variable, so that _typos.py can hide errors that only
+result from an earlier one.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 Settings = Mapping[str, Any]
 MAX_HOSTS = 8
-PAIR_NAME_PATTERN = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")
+PAIR_NAME_PATTERN = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")  # the cluster's name
 HOST_NAME_PATTERN = re.compile("[a-z0-9][a-z0-9-]{0,19}")
 HOST_ADDRESS_PATTERN = re.compile(r"([0-9]{1,3}[.]){3}[1-9][0-9]{0,2}")  # an IPv4 address that does not end in .0
 NETWORK_KEYS = ("cidr", "private_cidrs", "public_cidr", "zone")  # required in provision_network
@@ -33,7 +33,7 @@ NETWORK_KEYS = ("cidr", "private_cidrs", "public_cidr", "zone")  # required in p
 ID_PREFIXES = {"vpc_id": "vpc", "subnet_id": "subnet", "route_table_ids": "rtb", "image_id": "ami"}
 # Variables that select existing resources by ID, and their alternatives that select by tags.
 TAG_VARIABLES = {"vpc_id": "vpc_tags", "subnet_id": "subnet_tags", "route_table_ids": "route_table_tags"}
-# Variables that are not allowed in the per-zone topology.
+# Variables for a single-AZ cluster, whose nodes share one ENI. They are not allowed in a multi-AZ cluster.
 SHARED_ENI_VARIABLES = (
     "eni_ip",
     "subnet_id",

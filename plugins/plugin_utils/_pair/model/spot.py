@@ -15,7 +15,10 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 
 
 def hosts(wanted: Mapping[str, Any]) -> list[str]:
-    """Return the full names of the Spot hosts: every second host, since AWS may reclaim all in an AZ at once."""
+    """Return the full names of the hosts that run as Spot Instances.
+
+    Only every second host does, because AWS may reclaim all Spot Instances in an AZ at once.
+    """
     present = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
     return present[1::2] if wanted["spot"] else []
 

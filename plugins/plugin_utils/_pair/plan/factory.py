@@ -13,6 +13,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.accoun
 
 
 def build_plan(account: Account, user_data: str = "") -> PairPlan:
-    """Return the plan that creates or updates the cluster. New instances run `user_data` at first boot."""
+    """Return the plan that creates or updates the cluster. New instances run `user_data` at first boot.
+
+    `account.pair` describes the cluster. Its nodes either share one ENI in a single AZ, or run in several AZs.
+    """
     plan_class = SharedEniPlan if isinstance(account.pair, SharedEniPair) else PerZonePlan
     return plan_class(account, user_data)

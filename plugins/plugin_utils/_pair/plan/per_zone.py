@@ -1,10 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plan the provisioning steps specific to the per-zone topology; base.py has the common steps.
+"""Plan the provisioning steps specific to a multi-AZ ("per-zone") cluster; base.py has the common steps.
 
-Each instance keeps its own forwarding ENI, with one private IP for each service (an egress IP and its routes) that it
-can run. No I/O. PRIVATE to the collection.
+Each instance has its own ENI for client traffic. A failover moves a "service", which is an egress IP and its routes,
+to another instance. The ENI has one private IP for each service that the instance can run.
+
+No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -37,9 +39,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes
 class PerZonePlan(PairPlan):
     """The provisioning plan for a per-zone cluster."""
 
-    pair: PerZonePair
-    extra_rules = (security_groups.TUNNEL_RULE,)
-    reports_public_address = False
+    pair: PerZonePair  # the cluster
+    extra_rules = (security_groups.TUNNEL_RULE,)  # allows the tunnel that carries client packets between nodes
+    reports_public_address = False  # EC2 does not list a public IP as soon as an instance is running
 
     def steps(self) -> Plan:
         yield from self._remove_absent_hosts()
