@@ -304,7 +304,8 @@ def test_a_denied_call_fails_at_once_and_names_it(aws: Account, play: Play) -> N
     assert result["failed"] is True
     assert result["msg"].startswith("DetachNetworkInterface was refused: UnauthorizedOperation")
     assert result["code"] == "UnauthorizedOperation"
-    assert made_calls(aws, mark) == ["DetachNetworkInterface"]
+    attempted = [call.action for call in aws.aws.calls.since(mark) if not call.action.startswith("Describe")]
+    assert attempted == ["DetachNetworkInterface"]
     assert holder(aws, eni) == first
 
 

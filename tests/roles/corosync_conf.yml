@@ -24,4 +24,4 @@
         msg: "{{ item.key }}: {{ (__cluster_replaced + __cluster_old_second_addresses) | join(' ') }}."
       loop: "{{ known | default({}) | dict2items }}"
       vars:
-        __cluster_ours: {stdout: "{{ item.value }}"}
+        __cluster_initial_state: {stdout: "{{ item.value }}"}

@@ -195,7 +195,7 @@ def test_the_policy_is_enough_to_remove_the_pair(site: Site, pair: dict[str, Any
     stranger = attach_to_stranger(site)
     with site.user_with(OPERATOR_POLICY):
         refused = site.play("evernat.aws.teardown", check=False, **pair)
-        assert f"of {stranger}." in " ".join(refused.output.split())
+        assert f"of {stranger};" in " ".join(refused.output.split())
         assert len(site.hosts()) == 2
         site.ec2.terminate_instances(InstanceIds=[stranger])
         site.play("evernat.aws.teardown", **pair)
