@@ -114,9 +114,9 @@
         rolespec_validate: false
       vars:
         # Whether a node is ready for client traffic. One configured node is enough. With --limit, there may be none.
-        # __provision_shown is the provision role's description of the cluster, from the first play.
+        # __provision_result is the provision role's description of the cluster, from the first play.
         __provision_is_served: >-
-          {{ __provision_shown.hosts | map(attribute='name') | map('extract', hostvars, '__site_configured') | select('defined') | list | length > 0 }}
+          {{ __provision_result.hosts | map(attribute='name') | map('extract', hostvars, '__site_configured') | select('defined') | list | length > 0 }}
 
 # Skipped in check mode, where it would compare the cluster with settings that have not been applied.
 - name: Verify

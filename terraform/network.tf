@@ -17,7 +17,7 @@ resource "aws_network_interface" "host" {
     ignore_changes = [attachment, subnet_id]
     postcondition {
       condition     = self.subnet_id == each.value.subnet_id
-      error_message = "${each.key} is in ${self.subnet_id} and cannot move to ${each.value.subnet_id}. Add the new subnet as a zone with another key, or at the end of subnet_ids. To remove an AZ that is not the last of subnet_ids, first switch to the input zones."
+      error_message = "${each.key} is in ${self.subnet_id} and cannot move to ${each.value.subnet_id}. Add the new subnet to `zones` under a new key, or append it to `subnet_ids`. To remove any entry of `subnet_ids` but the last, first convert that list to `zones`."
     }
   }
 }

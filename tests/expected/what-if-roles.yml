@@ -52,7 +52,7 @@ second links:
   role: cluster
   with:
     cluster_nodes: &linked [{name: nat-a, address: 10.0.1.11, second_address: 10.0.7.11}, {name: nat-b, address: 10.0.1.12, second_address: 10.0.7.12}]
-    __cluster_ours: &other_link
+    __cluster_initial_state: &other_link
       stdout: |
         cluster_name: nat
         installed
@@ -63,7 +63,7 @@ second links:
   shows: [corosync.conf.j2, __cluster_old_addresses, &prepare {setup.yml: Prepare the existing installation}]
 second links are to go:
   role: cluster
-  with: {__cluster_ours: *other_link}
+  with: {__cluster_initial_state: *other_link}
   shows: [__cluster_old_addresses, *prepare]
 Corosync is to forget a host:
   role: cluster
@@ -76,7 +76,7 @@ two zones:
 two zones that run, and whose hosts nobody replaces:
   role: cluster
   zones: true
-  with: {__cluster_ours: {stdout: "cluster_name: nat\nkey 1234\nstarted"}}
+  with: {__cluster_initial_state: {stdout: "cluster_name: nat\nkey 1234\nstarted"}}
   shows: [configure/corosync.yml: Configure and start Corosync and Pacemaker]
 two zones with fencing, on Debian 12:
   role: cluster
@@ -100,61 +100,61 @@ both hosts have the key that is wanted:
     cluster_authkey: &key "\
       0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\
       0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
-    __cluster_ours: {stdout: "key 2f8ab27c794db6afcc4f795f819f1d1c0d90fe357d0584cb0c38710838013aa5  -"}
+    __cluster_initial_state: {stdout: "key 2f8ab27c794db6afcc4f795f819f1d1c0d90fe357d0584cb0c38710838013aa5  -"}
   shows: [__cluster_has_key]
 both hosts have another key than is wanted:
   role: cluster
-  with: {cluster_authkey: *key, __cluster_ours: {stdout: key 1234}}
+  with: {cluster_authkey: *key, __cluster_initial_state: {stdout: key 1234}}
   shows: [__cluster_has_key]
 the hosts have different keys, and only the second one's is whole:
   role: cluster
-  with: {__cluster_authkey_length: 4, __cluster_ours: {stdout: "new none\nkey 1234"}, __cluster_slurped: {content: b2xkMQo=}}
-  peer: {__cluster_ours: {stdout: key 5678}, __cluster_slurped: {content: b2xkMg==}}
+  with: {__cluster_authkey_length: 4, __cluster_initial_state: {stdout: "new none\nkey 1234"}, __cluster_slurped: {content: b2xkMQo=}}
+  peer: {__cluster_initial_state: {stdout: key 5678}, __cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_has_key, __cluster_key]
 the hosts have different keys, and both are whole:
   role: cluster
-  with: {__cluster_authkey_length: 4, __cluster_ours: {stdout: key 1234}, __cluster_slurped: {content: b2xkMQ==}}
+  with: {__cluster_authkey_length: 4, __cluster_initial_state: {stdout: key 1234}, __cluster_slurped: {content: b2xkMQ==}}
   peer: {__cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_key]
 an earlier run has written the key, and ended:
   role: cluster
-  with: {__cluster_ours: {stdout: "running\nolder than its key"}, __cluster_state: {files: []}}
+  with: {__cluster_initial_state: {stdout: "running\nolder than its key"}, __cluster_state: {files: []}}
   shows: &unread [__cluster_runs_with_old_key, __cluster_has_unread_conf, setup.yml: Change the key of the running cluster]
 an earlier run has written the settings, and ended:
   role: cluster
-  with: {__cluster_ours: {stdout: "running\nolder than its settings"}, __cluster_state: {files: []}}
+  with: {__cluster_initial_state: {stdout: "running\nolder than its settings"}, __cluster_state: {files: []}}
   shows: *unread
 this run would write the key:
   role: cluster
-  with: {__cluster_ours: {stdout: running}, __cluster_state: {files: [/etc/corosync/authkey]}, ansible_check_mode: true}
+  with: {__cluster_initial_state: {stdout: running}, __cluster_state: {files: [/etc/corosync/authkey]}, ansible_check_mode: true}
   shows: *unread
 this run has written the settings:
   role: cluster
-  with: {__cluster_ours: {stdout: running}, __cluster_state: {files: [/etc/corosync/corosync.conf]}}
+  with: {__cluster_initial_state: {stdout: running}, __cluster_state: {files: [/etc/corosync/corosync.conf]}}
   shows: *unread
 Corosync runs, and neither it nor Pacemaker is enabled:
   role: cluster
-  with: {__cluster_ours: {stdout: "installed\nrunning\nmembers nat-b nat-a\nknown nat-d nat-a nat-c"}}
-  shows: [__cluster_was_installed, __cluster_was_started, __cluster_had_members, __cluster_gone]
+  with: {__cluster_initial_state: {stdout: "installed\nrunning\nmembers nat-b nat-a\nknown nat-d nat-a nat-c"}}
+  shows: [__cluster_was_installed, __cluster_was_started, __cluster_had_members, __cluster_removed_nodes]
 a third host joins:
   role: cluster
   with:
     __cluster_is_ring: true
-    __cluster_ours: {stdout: "cluster_name: nat\ninstalled\nkey 1234\nmembers nat-a\nknown nat-a nat-d"}
-  shows: [__cluster_grows, __cluster_gone, *prepare]
+    __cluster_initial_state: {stdout: "cluster_name: nat\ninstalled\nkey 1234\nmembers nat-a\nknown nat-a nat-d"}
+  shows: [__cluster_grows, __cluster_removed_nodes, *prepare]
 all three hosts are members:
   role: cluster
-  with: {__cluster_is_ring: true, __cluster_ours: {stdout: members nat-b nat-a}}
+  with: {__cluster_is_ring: true, __cluster_initial_state: {stdout: members nat-b nat-a}}
   shows: [__cluster_grows]
 the one of three hosts that joins:
   role: cluster
-  with: {__cluster_is_ring: true, __cluster_ours: {stdout: installed}}
+  with: {__cluster_is_ring: true, __cluster_initial_state: {stdout: installed}}
   shows: [__cluster_grows]
 a replaced host is still a member, in check mode:
   role: cluster
   with:
     ansible_check_mode: true
-    __cluster_ours: {stdout: "ring0_addr (str) = 10.0.1.11\nring0_addr (str) = 10.0.1.99"}
+    __cluster_initial_state: {stdout: "ring0_addr (str) = 10.0.1.11\nring0_addr (str) = 10.0.1.99"}
     __cluster_partition: {stdout: nat-a nat-b}
   shows:
     - configure/prepare.yml: Remove the old addresses from Corosync
@@ -165,7 +165,7 @@ the first host has failed earlier in the run:
   role: cluster
   with: {ansible_play_hosts: [nat-b], __cluster_status: {stdout: {holder: nat-b}}}
   shows:
-    - __cluster_speaks
+    - __cluster_is_coordinator
     - __cluster_new_host
     - check_switchover.yml: Check that the standby can take over
     - switchover.yml: Run the switchover
@@ -173,7 +173,7 @@ the first host has failed earlier in the run:
 the second host serves:
   role: cluster
   with: {__cluster_status: {stdout: {holder: nat-b}}}
-  shows: [__cluster_new_host, __cluster_turn]
+  shows: [__cluster_new_host, __cluster_upgrade_group]
 the host that is named does not serve:
   role: cluster
   with: {cluster_switchover_from: nat-a, __cluster_status: {stdout: {holder: nat-b}}}
@@ -189,7 +189,7 @@ the host does not answer:
 the host knows nothing of the cluster:
   role: cluster
   with: {__cluster_status: &nothing {stdout: {served: null, holder: null, hosts: null, services: null, troubles: null}}}
-  shows: [__cluster_members, __cluster_serving, __cluster_from, __cluster_new_host]
+  shows: [__cluster_members, __cluster_serving, __cluster_active_node, __cluster_new_host]
 one host has all services, and the other one is offline:
   role: cluster
   with:
@@ -198,7 +198,7 @@ one host has all services, and the other one is offline:
         served: true
         services: [{holder: nat-a}, {holder: nat-a}]
         hosts: [{name: nat-a, online: true, serves: true}, {name: nat-b, online: false, serves: false}]
-  shows: [__cluster_from, __cluster_members, *served]
+  shows: [__cluster_active_node, __cluster_members, *served]
 a host has only services to restart:
   role: cluster
   with: {__cluster_upgrades: {stdout: restart corosync.service}}
@@ -245,7 +245,7 @@ the cluster's exporter and CloudWatch alone:
 # --- provision
 only one host was configured:
   role: provision
-  with: {__provision_shown: {hosts: [{name: nat-a}, {name: nat-b}]}}
+  with: {__provision_result: {hosts: [{name: nat-a}, {name: nat-b}]}}
   peer: {__site_configured: {}}
   shows: [playbooks/site.yml: Set the client routes]
 the hosts look for drift each second:
@@ -272,28 +272,28 @@ the hosts have Ubuntu:
   shows: [__provision_systems, provision_image_owner, provision_image_name, provision_ssh_user]
 ssh has a bastion:
   role: provision
-  with: {__provision_ssh: proxyjump bastion}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: proxyjump bastion}
+  shows: [__provision_has_custom_ssh]
 ssh is given a bastion:
   role: provision
-  with: {__provision_ssh: -J bastion}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: -J bastion}
+  shows: [__provision_has_custom_ssh]
 the inventory has arguments for ssh:
   role: provision
-  with: {__provision_ssh: "", ansible_ssh_common_args: -F config}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: "", ansible_ssh_common_args: -F config}
+  shows: [__provision_has_custom_ssh]
 the inventory has further arguments for ssh:
   role: provision
-  with: {__provision_ssh: "", ansible_ssh_extra_args: -F config}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: "", ansible_ssh_extra_args: -F config}
+  shows: [__provision_has_custom_ssh]
 the inventory has all arguments for ssh:
   role: provision
-  with: {__provision_ssh: "", ansible_ssh_args: -F config}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: "", ansible_ssh_args: -F config}
+  shows: [__provision_has_custom_ssh]
 nothing tells of another way to the hosts:
   role: provision
-  with: {__provision_ssh: "", groups: {evernat_other: []}}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: "", groups: {evernat_other: []}}
+  shows: [__provision_has_custom_ssh]
 the owner of the VPC was asked for the routes:
   role: provision
   with:
@@ -304,25 +304,25 @@ the owner of the VPC was asked for the routes:
   shows: [verify.yml: Verify the cluster in AWS, inventory.yml: Add the instances to the inventory]
 the inventory has a group for this pair:
   role: provision
-  with: {__provision_ssh: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
-  shows: [__provision_has_own_way]
+  with: {__provision_ssh_options: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
+  shows: [__provision_has_custom_ssh]
 the user's own group has got its hosts:
   role: provision
-  with: {__provision_ssh: "", groups: {evernat_hosts: [nat-a, nat-b]}}
+  with: {__provision_ssh_options: "", groups: {evernat_hosts: [nat-a, nat-b]}}
   peer: {__provision_groups_before: [all, evernat_hosts]}
-  shows: [__provision_has_own_way]
+  shows: [__provision_has_custom_ssh]
 ssh is told of a key that EC2 does not take:
   role: provision
-  with: {__provision_ssh_key: mine, __provision_key: ecdsa-sha2-nistp256 AAAAE2}
-  shows: [__provision_key_files, __provision_own_key]
+  with: {__provision_private_key_file: mine, __provision_public_key_text: ecdsa-sha2-nistp256 AAAAE2}
+  shows: [__provision_key_files, __provision_usable_public_key]
 the controller has no key, and the inventory an empty port:
   role: provision
   with: {__provision_key_file: "", ansible_port: ""}
-  shows: [__provision_own_key, provision_ssh_port]
+  shows: [__provision_usable_public_key, provision_ssh_port]
 the controller has a key that EC2 takes:
   role: provision
-  with: {__provision_key: ssh-rsa AAAAB3}
-  shows: [__provision_own_key, create.yml: Create the AWS resources]
+  with: {__provision_public_key_text: ssh-rsa AAAAB3}
+  shows: [__provision_usable_public_key, create.yml: Create the AWS resources]
 the inventory names a user and a Python for all, and the hosts have another port:
   role: provision
   with:
@@ -366,11 +366,11 @@ a trial of a host per zone, with a service away from home:
   role: trial
   with:
     __trial_turn: 3
-    __provision_shown: {hosts: [{variables: {cluster_services: [{name: nat-a, route_table_ids: [rtb-a]}, {name: nat-b, route_table_ids: [rtb-b]}]}}]}
+    __provision_result: {hosts: [{variables: {cluster_services: [{name: nat-a, route_table_ids: [rtb-a]}, {name: nat-b, route_table_ids: [rtb-b]}]}}]}
     __trial_status: {stdout: {services: [{name: nat-a, home: nat-a, holder: nat-a}, {name: nat-b, home: nat-b, holder: nat-a}]}}
   shows:
     - __trial_service
-    - __trial_kept
+    - __trial_service_status
     - wait_until_healthy.yml: Fail back to the preferred nodes
     - wait_until_healthy.yml: Wait until the cluster is healthy after failback
     - measure.yml: Time the EC2 calls of a failover
@@ -381,7 +381,7 @@ nobody serves:
 the host knows nothing of the pair:
   role: trial
   with: {__trial_status: *nothing}
-  shows: [__trial_kept, __trial_is_away, __trial_troubles, wait_until_healthy.yml: Wait until the cluster is healthy]
+  shows: [__trial_service_status, __trial_is_away, __trial_troubles, wait_until_healthy.yml: Wait until the cluster is healthy]
 a host is not ready:
   role: trial
   with: {__trial_status: {stdout: {served: true, hosts: [{ready: true}, {ready: false}]}}}
@@ -420,14 +420,14 @@ EC2 refuses to tell of the hosts' image:
   shows: [__trial_plain_images]
 a trial in check mode, of hosts with private addresses:
   role: trial
-  with: {ansible_check_mode: true, ansible_host: 10.0.1.10, __trial_from: nat-a, __trial_found: {hosts: [{private_ip: 10.0.1.10}]}}
+  with: {ansible_check_mode: true, ansible_host: 10.0.1.10, __trial_active_node: nat-a, __trial_found: {hosts: [{private_ip: 10.0.1.10}]}}
   shows: [main.yml: Inject the faults, __trial_address_of]
 a trial ends before its first fault:
   role: trial
   with:
     __trial_runs_done: []
     __trial_failure: "Start the server: no capacity"
-    __trial_made: {unreachable: true, msg: ssh has no route}
+    __trial_fault_result: {unreachable: true, msg: ssh has no route}
     __trial_measured: {stdout: "", stderr: "EC2 refuses.\n"}
   shows: [run.yml: Report the results, run.yml: Fail if the trial ended early, __trial_unreached, __trial_ec2]
 a trial's client has sent nothing, and no ICMP error came:
@@ -441,7 +441,7 @@ an ICMP error came to the second client alone:
 a host does not answer whether the pair is sound:
   role: trial
   with: {__trial_status: {stdout: "", unreachable: true, msg: first}, __cluster_move: {unreachable: true, msg: second}}
-  shows: [__trial_said, __trial_unreached]
+  shows: [__trial_cluster_report, __trial_unreached]
 a host does not answer for a planned move:
   role: trial
   with: {__trial_status: {unreachable: false}, __cluster_move: &lost {unreachable: true, msg: ssh has no route}}

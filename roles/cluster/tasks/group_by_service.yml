@@ -20,6 +20,6 @@
 
 - name: Group the nodes into active and standby
   ansible.builtin.group_by:
-    key: "evernat_{{ __cluster_turn }}"  # this node's batch: standbys, holders or remaining
+    key: "evernat_{{ __cluster_upgrade_group }}"  # this node's batch: standbys, holders or remaining
   changed_when: false
   when: __cluster_has_upgrades or __cluster_wants_boot  # the node needs upgrades or a reboot

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Internal variables of the cluster role, for its tasks and templates. Ansible evaluates each one on use, so many refer to task results:
-# __cluster_wanted holds the validated role variables, and __cluster_ours the output of a script that prints the node's state
+# __cluster_wanted holds the validated role variables, and __cluster_initial_state the output of a script that prints the node's state
 # (tasks/configure/read_state.yml).
 
 # Pacemaker ships a logrotate rule but does not depend on logrotate.
@@ -12,19 +12,19 @@ __cluster_packages: >-
 __cluster_fence_package: "{{ 'fence-agents' if ansible_facts.distribution_major_version | default('') in ['12', '22'] else 'fence-agents-aws' }}"
 # The node that runs cluster-wide tasks. run_once would not work, because a play may contain several clusters.
 __cluster_coordinator: "{{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | first }}"
-__cluster_speaks: "{{ inventory_hostname == __cluster_coordinator }}"  # whether this node is the coordinator
+__cluster_is_coordinator: "{{ inventory_hostname == __cluster_coordinator }}"  # whether this node is the coordinator
 __cluster_authkey_length: 256
 # Whether the role waits until all members have joined and NAT works. Pass -e __cluster_waits=false if each node configures itself and the caller waits.
 # A change of the Corosync key still waits for the members: ending maintenance mode without them would split the cluster.
 __cluster_waits: true
 # The node's state at the start of the run.
-__cluster_was_installed: "{{ 'installed' in __cluster_ours.stdout_lines }}"
-__cluster_was_started: "{{ 'started' in __cluster_ours.stdout_lines }}"
-__cluster_is_new: "{{ __cluster_marker not in __cluster_ours.stdout }}"  # corosync.conf does not name this cluster yet
-__cluster_had_members: "{{ __cluster_ours.stdout | regex_search('(?m)(?<=^members ).*') | default('', true) | split | sort }}"
+__cluster_was_installed: "{{ 'installed' in __cluster_initial_state.stdout_lines }}"
+__cluster_was_started: "{{ 'started' in __cluster_initial_state.stdout_lines }}"
+__cluster_is_new: "{{ __cluster_marker not in __cluster_initial_state.stdout }}"  # corosync.conf does not name this cluster yet
+__cluster_had_members: "{{ __cluster_initial_state.stdout | regex_search('(?m)(?<=^members ).*') | default('', true) | split | sort }}"
 # Nodes that are still in Pacemaker's node list but no longer in cluster_nodes.
-__cluster_gone: >-
-  {{ __cluster_ours.stdout | regex_search('(?m)(?<=^known ).*') | default('', true) | split | reject('in', __cluster_node_names) | list }}
+__cluster_removed_nodes: >-
+  {{ __cluster_initial_state.stdout | regex_search('(?m)(?<=^known ).*') | default('', true) | split | reject('in', __cluster_node_names) | list }}
 # Whether nodes are joining a running cluster, which then has three or more (a "ring").
 __cluster_grows: >-
   {{ __cluster_is_ring and __cluster_had_members | length > 0 and cluster_nodes | rejectattr('name', 'in', __cluster_had_members) | list | length > 0 }}
@@ -33,7 +33,7 @@ __cluster_has_key: >-
   {{ __cluster_hashes | length == 1 and __cluster_hashes[0] != '' and (cluster_authkey == '' or cluster_authkey | hash('sha256') in __cluster_hashes[0]) }}
 # The distinct hashes of the nodes' Corosync keys.
 __cluster_hashes: >-
-  {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | map('extract', hostvars, ['__cluster_ours', 'stdout'])
+  {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | map('extract', hostvars, ['__cluster_initial_state', 'stdout'])
      | map('regex_search', '(?m)^key .*') | map('default', '', true) | unique | list }}
 # The key to install: cluster_authkey, else a node's existing key, else the random key from read_state.yml.
 __cluster_key: "{{ cluster_authkey or __cluster_keys | first | default('', true) or __cluster_new_key }}"
@@ -43,15 +43,15 @@ __cluster_keys: >-
   {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts)
      | map('extract', hostvars, ['__cluster_slurped', 'content']) | select('defined') | map('b64decode')
      | select('match', '^[!-~]{' ~ __cluster_authkey_length ~ '}$(?![^!-~])') | list }}
-__cluster_new_key: "{{ hostvars[__cluster_coordinator].__cluster_ours.stdout | regex_search('(?m)(?<=^new ).*') }}"
+__cluster_new_key: "{{ hostvars[__cluster_coordinator].__cluster_initial_state.stdout | regex_search('(?m)(?<=^new ).*') }}"
 # Whether Corosync has yet to load its key: this run changed the file, or the Corosync process is older than the file.
 # The latter happens if an earlier run wrote the file and was then interrupted.
 __cluster_runs_with_old_key: >-
-  {{ 'running' in __cluster_ours.stdout_lines
-     and ('/etc/corosync/authkey' in __cluster_state.files or 'older than its key' in __cluster_ours.stdout_lines) }}
+  {{ 'running' in __cluster_initial_state.stdout_lines
+     and ('/etc/corosync/authkey' in __cluster_state.files or 'older than its key' in __cluster_initial_state.stdout_lines) }}
 __cluster_has_unread_conf: >-
-  {{ 'running' in __cluster_ours.stdout_lines
-     and ('/etc/corosync/corosync.conf' in __cluster_state.files or 'older than its settings' in __cluster_ours.stdout_lines) }}
+  {{ 'running' in __cluster_initial_state.stdout_lines
+     and ('/etc/corosync/corosync.conf' in __cluster_state.files or 'older than its settings' in __cluster_initial_state.stdout_lines) }}
 __cluster_conf_read: /run/evernat-corosync.read  # its mtime records the last reload of corosync.conf
 # This line in corosync.conf distinguishes the NAT cluster from Debian's default one-node cluster.
 __cluster_marker: "cluster_name: {{ cluster_name }}"
@@ -60,13 +60,13 @@ __cluster_is_ring: "{{ cluster_nodes | length > 2 }}"
 __cluster_second_addresses: "{{ __cluster_plan.second_addresses }}"
 __cluster_has_second_link: "{{ __cluster_second_addresses | length > 0 }}"
 # The node addresses in the running Corosync, and the nodes whose address differs because their instance was replaced.
-__cluster_known_addresses: "{{ __cluster_ours.stdout | default('') | regex_findall('ring0_addr [^=]*= ([0-9.]+)') }}"
+__cluster_known_addresses: "{{ __cluster_initial_state.stdout | default('') | regex_findall('ring0_addr [^=]*= ([0-9.]+)') }}"
 __cluster_replaced: >-
   {{ cluster_nodes | rejectattr('address', 'in', __cluster_known_addresses) | map(attribute='name') | list
      if __cluster_known_addresses | difference(cluster_nodes | map(attribute='address')) else [] }}
 # Outdated addresses of second links. Adding or removing a whole link needs no special handling.
 __cluster_old_second_addresses: >-
-  {{ __cluster_ours.stdout | default('') | regex_findall('ring1_addr [^=]*= ([0-9.]+)') | difference(__cluster_second_addresses)
+  {{ __cluster_initial_state.stdout | default('') | regex_findall('ring1_addr [^=]*= ([0-9.]+)') | difference(__cluster_second_addresses)
      if __cluster_has_second_link else [] }}
 __cluster_left_out: []  # nodes to omit from the nodelist while their old addresses are removed
 # Entries to remove from a running Corosync before it accepts the new addresses.
@@ -205,16 +205,16 @@ __cluster_fencing_probe:
     region={{ cluster_region }}
     hosts={{ __cluster_instance_ids | join(',') }}
 # The active node.
-__cluster_from: "{{ __cluster_report.holder | default(__cluster_sole_holder, true) }}"
+__cluster_active_node: "{{ __cluster_report.holder | default(__cluster_sole_holder, true) }}"
 # In multi-AZ, the node that has all egress IPs, if any, for example while its peer is upgraded.
 __cluster_sole_holder: >-
   {{ __cluster_report.services[0].holder if __cluster_report.services | default([], true) | map(attribute='holder') | unique | length == 1 else '' }}
 # Each node's upgrade batch and switchover targets (plugins/plugin_utils/_cluster_plan.py).
 __cluster_order: "{{ __cluster_node_names | evernat.aws.cluster_order }}"
 # This node's upgrade batch.
-__cluster_turn: >-
+__cluster_upgrade_group: >-
   {{ __cluster_order[inventory_hostname].turn if __cluster_report.services is defined else
-     'holders' if __cluster_from == inventory_hostname else 'standbys' }}
+     'holders' if __cluster_active_node == inventory_hostname else 'standbys' }}
 __cluster_has_upgrades: "{{ 'has packages to upgrade' in __cluster_upgrades.stdout_lines or __cluster_restarts | length > 0 }}"
 __cluster_restarts: "{{ __cluster_upgrades.stdout | regex_findall('(?m)^restart (.+)$') }}"
 __cluster_wants_boot: >-

@@ -8,11 +8,11 @@
     # The `site` playbook sets the next two variables. It skips the client routes here ("without") and changes them once the nodes are configured.
     routes: "{{ 'without' if __provision_routes_come_last | default(false) else omit }}"
     egress_url: "{{ __provision_egress_url | default('') }}"  # a URL that returns the control node's public IP, to allow SSH from it
-    has_own_way: "{{ __provision_has_own_way | bool }}"  # whether the user has a custom SSH path, such as a bastion
-    public_key: "{{ __provision_own_key }}"  # the control node's SSH public key
+    has_own_way: "{{ __provision_has_custom_ssh | bool }}"  # whether the user has a custom SSH path, such as a bastion
+    public_key: "{{ __provision_usable_public_key }}"  # the control node's SSH public key
     key_files: "{{ __provision_key_files }}"  # the files that were searched for that key
   # The result describes the cluster and its instances, for inventory.yml.
-  register: __provision_shown
+  register: __provision_result
 
 - name: Update the inventory
   ansible.builtin.import_tasks: inventory.yml

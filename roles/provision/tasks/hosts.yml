@@ -7,9 +7,9 @@
   evernat.aws.nat_pair_verify:
     must_be_sound: false  # do not fail if the cluster has problems
   # The result describes the cluster and its instances, for inventory.yml.
-  register: __provision_shown
+  register: __provision_result
   # EC2 is eventually consistent and may not list a new instance yet.
-  until: __provision_shown.hosts | default([]) | length > 1 or ansible_check_mode
+  until: __provision_result.hosts | default([]) | length > 1 or ansible_check_mode
   retries: 5
   delay: 2
 

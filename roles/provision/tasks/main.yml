@@ -5,7 +5,7 @@
 - name: Create the AWS resources
   ansible.builtin.import_tasks: create.yml
 
-# __provision_shown is the result of create.yml. Its key `leaving` names the nodes that are marked absent.
+# __provision_result is the result of create.yml. Its key `leaving` names the nodes that are marked absent.
 - name: Remove nodes from the cluster
   ansible.builtin.include_tasks: remove_nodes.yml
-  when: __provision_shown.leaving | default([]) | length > 0
+  when: __provision_result.leaving | default([]) | length > 0

@@ -3,12 +3,12 @@
 ---
 # Drain and terminate the instances that have `state: absent` in provision_hosts. Included by main.yml.
 # Draining moves a node's Elastic IPs to other nodes. It comes first, because a node that shuts down gives them up before another may take over.
-# __provision_shown is the result of create.yml: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
+# __provision_result is the result of create.yml: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
 - name: Drain the nodes to be removed
   evernat.aws.nat_host_move:
     command: [/usr/local/bin/evernat, move, --json, "--from={{ item }}"]
-  loop: "{{ __provision_shown.leaving }}"
-  delegate_to: "{{ __provision_shown.hosts[0].name }}"
+  loop: "{{ __provision_result.leaving }}"
+  delegate_to: "{{ __provision_result.hosts[0].name }}"
   become: true
   become_user: root
   become_method: ansible.builtin.sudo
@@ -17,6 +17,5 @@
     ansible_connection: ssh
     ansible_become: true
 
-# Despite its name, this second run of create.yml terminates the drained instances.
-- name: Create the AWS resources
+- name: Terminate the drained instances
   ansible.builtin.import_tasks: create.yml

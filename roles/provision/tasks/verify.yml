@@ -8,7 +8,7 @@
     # __provision_routed is the result of routes.yml, and is undefined if that file has not run.
     asked_route_table_ids: "{{ (__provision_routed | default({})).asked_route_table_ids | default([]) }}"
   # The result describes the cluster and its instances, for inventory.yml.
-  register: __provision_shown
+  register: __provision_result
 
 - name: Update the inventory
   ansible.builtin.import_tasks: inventory.yml

@@ -21,7 +21,7 @@ argument_specs:
       router_eni_last_ip:
         type: str
         description:
-          - Last private address of the NAT ENI, if it has several in a row. By default, O(router_eni_ip) is the only one.
+          - Last private address of the NAT ENI, if it has several consecutive addresses. By default, O(router_eni_ip) is the only one.
           - The clients' packets leave with any of these addresses as their source. Each client keeps the same one.
       router_eni_mac:
         type: str
@@ -31,13 +31,13 @@ argument_specs:
         type: list
         elements: str
         required: true
-        description: CIDRs of the clients, whose packets are forwarded. May be empty with O(router_services).
+        description: CIDRs of the clients, whose packets are forwarded. It may be empty if O(router_services) is set.
       router_services:
         type: list
         elements: dict
         default: []
         description:
-          - The Elastic IPs that this instance may have, in multi-AZ. The role provision sets them.
+          - In multi-AZ, one entry for each egress IP (a "service") that this instance can hold. The C(provision) role sets this.
           - If set, the role uses nftables regardless of O(router_firewall).
         options:
           public_ip:

@@ -4,7 +4,7 @@
 # One round of the failover test: inject a fault into the active node, wait for the standby to take over, and record the test clients' downtime.
 # run.yml includes this file in a loop, with __trial_step set to [fault name, run number].
 # Other variables:
-#   __trial_kept       the `evernat status` output for the egress IP under test; `holder` is its active node
+#   __trial_service_status       the `evernat status` output for the egress IP under test; `holder` is its active node
 #   __trial_wanted     the validated role variables; `despite_troubles` lets the test run on an unhealthy cluster
 #   __trial_urls       the URLs at which the test clients serve their measurements
 #   __trial_runs_done  the results of the earlier rounds
@@ -13,9 +13,9 @@
 
 - name: Record the active node and its standby
   ansible.builtin.set_fact:
-    __trial_from: "{{ __trial_kept.holder }}"
+    __trial_active_node: "{{ __trial_service_status.holder }}"
     # Each egress IP has exactly two eligible nodes, even in a larger cluster.
-    __trial_to: "{{ __trial_kept.hosts | map(attribute='name') | difference([__trial_kept.holder]) | first }}"
+    __trial_standby_node: "{{ __trial_service_status.hosts | map(attribute='name') | difference([__trial_service_status.holder]) | first }}"
 
 - name: Wait until all connections of the client are open
   evernat.aws.trial_traffic:
@@ -23,7 +23,7 @@
     timeout: "{{ 30 if __trial_wanted.despite_troubles and __trial_runs_done | length > 0 else __trial_wanted.timeout }}"
   loop: "{{ __trial_urls }}"
   register: __trial_before
-  delegate_to: "{{ __trial_to }}"
+  delegate_to: "{{ __trial_standby_node }}"
 
 # item.0 is a client's measurement: `settled` is true if its connections are stable, and `probes` counts its test packets.
 # item.1 is the client's instance ID. __trial_causes lists likely causes of a failure.
@@ -45,11 +45,11 @@
   ansible.builtin.command: /usr/local/bin/evernat status --json
   register: __trial_status
   changed_when: false
-  until: __trial_kept.holder | default('', true) == __trial_to
+  until: __trial_service_status.holder | default('', true) == __trial_standby_node
   retries: "{{ __trial_wanted.timeout }}"
   delay: 1
-  failed_when: __trial_kept.holder | default('', true) != __trial_to
-  delegate_to: "{{ __trial_to }}"
+  failed_when: __trial_service_status.holder | default('', true) != __trial_standby_node
+  delegate_to: "{{ __trial_standby_node }}"
 
 - name: Fetch the client measurements
   evernat.aws.trial_traffic:
@@ -60,7 +60,7 @@
   loop_control:
     label: "{{ item.0 }}"
   register: __trial_after
-  delegate_to: "{{ __trial_to }}"
+  delegate_to: "{{ __trial_standby_node }}"
 
 - name: Record the result
   ansible.builtin.set_fact:
@@ -68,10 +68,10 @@
   vars:
     __trial_fault:
       fault: "{{ __trial_fault_labels[__trial_step[0]] }}"
-      from: "{{ __trial_from }}"
-      to: "{{ __trial_to }}"
+      from: "{{ __trial_active_node }}"
+      to: "{{ __trial_standby_node }}"
       home: "{{ __trial_service }}"
-      phases: "{{ (__trial_kept.moves | last).phases | default({}) }}"
+      phases: "{{ (__trial_service_status.moves | last).phases | default({}) }}"
 
 - name: Recover the node
   ansible.builtin.include_tasks: recover.yml

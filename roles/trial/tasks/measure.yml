@@ -15,5 +15,5 @@
   changed_when: true
   failed_when: false
   # Run on an active node. In a multi-AZ cluster, use the first of __trial_homes, the nodes that have clients.
-  # In a single-AZ cluster, use the node that the cluster status (__trial_said) reports as active (`holder`).
-  delegate_to: "{{ __trial_homes | first | default(__trial_said.holder) }}"
+  # In a single-AZ cluster, use the node that the cluster status (__trial_cluster_report) reports as active (`holder`).
+  delegate_to: "{{ __trial_homes | first | default(__trial_cluster_report.holder) }}"

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Recover the node (__trial_from) that the failover test has rebooted, crashed or stopped. Included by fault.yml.
+# Recover the node (__trial_active_node) that the failover test has rebooted, crashed or stopped. Included by fault.yml.
 # __trial_step[0] is the name of the fault, and __trial_wanted holds the validated role variables.
 - name: Start the stopped instance
   ansible.builtin.include_tasks: start_stopped.yml
@@ -14,4 +14,4 @@
 - name: Wait until the node is reachable
   ansible.builtin.wait_for_connection:
     timeout: "{{ __trial_wanted.timeout }}"
-  delegate_to: "{{ __trial_from }}"
+  delegate_to: "{{ __trial_active_node }}"

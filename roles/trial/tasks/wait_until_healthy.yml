@@ -3,7 +3,7 @@
 ---
 # Wait until the cluster is healthy and each egress IP is on its preferred node. fault.yml and measure.yml include this before each measurement.
 # __trial_hosts lists the nodes, and __trial_wanted holds the validated role variables. vars/main.yml derives these from the first task's result:
-#   __trial_said       the parsed cluster status; its key `served` is true if NAT works
+#   __trial_cluster_report       the parsed cluster status; its key `served` is true if NAT works
 #   __trial_troubles   the cluster's problems that matter for a failover test
 #   __trial_is_away    true if an egress IP is not on its preferred node
 - name: Wait until the cluster is healthy
@@ -17,7 +17,8 @@
   delegate_to: "{{ __trial_hosts[0] }}"
   vars:
     __trial_healthy: >-
-      {{ __trial_said.served | default(false, true) and __trial_troubles | length == 0 and __trial_said.hosts | rejectattr('ready') | length == 0 }}
+      {{ __trial_cluster_report.served | default(false, true) and __trial_troubles | length == 0
+         and __trial_cluster_report.hosts | rejectattr('ready') | length == 0 }}
 
 # In multi-AZ, all nodes must be active before the next fault is injected.
 - name: Fail back to the preferred nodes

@@ -4,7 +4,7 @@
 # Internal variables of the trial role (the failover test). Ansible evaluates each one on use, so many refer to results that tasks register later:
 #   __trial_wanted  the validated role variables; `pair` is the cluster's name
 #   __trial_found   the cluster's AWS resources
-#   __trial_from    the node into which the fault is injected
+#   __trial_active_node    the node into which the fault is injected
 __trial_tags: {evernat:trial: "{{ __trial_wanted.pair }}"}
 __trial_group_name: "{{ __trial_wanted.pair }}-trial"
 __trial_minutes: 240 # the test instances terminate themselves after this time
@@ -20,28 +20,30 @@ __trial_faults: "{{ __trial_wanted.faults | reject('in', ['stop'] if __trial_has
 __trial_has_spot: >-
   {{ provision_spot | default(false) | bool or 'spot' in __trial_instances.instances | default([]) | map(attribute='instance_lifecycle', default='') | list }}
 # The instance ID of the node that gets the fault.
-__trial_from_id: "{{ __trial_found.hosts | selectattr('name', 'equalto', __trial_from) | map(attribute='instance_id') | first }}"
+__trial_active_instance_id: "{{ __trial_found.hosts | selectattr('name', 'equalto', __trial_active_node) | map(attribute='instance_id') | first }}"
 __trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"  # one [fault name, run number] per round
 __trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
 # Estimated durations, for the confirmation prompt.
 __trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | sum + 1) }}"
 # Multi-AZ: a "service" is an egress IP with its routes. It is named after its "home", the node that normally has it.
-# The rounds take turns among the services that have client route tables. __provision_shown is the provision role's description of the cluster.
+# The rounds take turns among the services that have client route tables. __provision_result is the provision role's description of the cluster.
 __trial_services: "{{ __trial_all_services | selectattr('route_table_ids') | list }}"
 __trial_all_services: >-
   {{ __trial_terraform_services if __trial_is_terraform else
-     (__provision_shown.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}
+     (__provision_result.hosts | default([]) | first | default({})).variables.cluster_services | default([]) }}
 __trial_homes: "{{ __trial_services | map(attribute='name') | list }}"
 __trial_service: "{{ __trial_homes[__trial_turn % __trial_homes | length] if __trial_homes else '' }}"  # the egress IP under test in round __trial_turn
-# __trial_said is the parsed output of `evernat status --json`. __trial_kept is the part of it that describes the egress IP or floating ENI under test.
-__trial_said: "{{ __trial_status.stdout | default('', true) | from_json if __trial_status.stdout | default('', true) else {} }}"
-__trial_kept: "{{ (__trial_said.services | default([], true) | selectattr('name', 'equalto', __trial_service) | list + [__trial_said]) | first }}"
+# __trial_cluster_report is the parsed output of `evernat status --json`.
+# __trial_service_status is the part of it that describes the egress IP or floating ENI under test.
+__trial_cluster_report: "{{ __trial_status.stdout | default('', true) | from_json if __trial_status.stdout | default('', true) else {} }}"
+__trial_service_status: >-
+  {{ (__trial_cluster_report.services | default([], true) | selectattr('name', 'equalto', __trial_service) | list + [__trial_cluster_report]) | first }}
 # Whether any egress IP has failed over: its active node (`holder`) is not its home. __trial_served lists those that have an active node.
 __trial_is_away: "{{ __trial_served | map(attribute='holder') | list != __trial_served | map(attribute='home') | list }}"
-__trial_served: "{{ __trial_said.services | default([], true) | selectattr('holder') | list }}"
+__trial_served: "{{ __trial_cluster_report.services | default([], true) | selectattr('holder') | list }}"
 # The problems that `evernat status` reports, without the kinds that the test ignores.
-__trial_troubles: "{{ __trial_said.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights']) | list }}"
+__trial_troubles: "{{ __trial_cluster_report.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights']) | list }}"
 __trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop}
 __trial_type: "{{ __trial_wanted.instance_type or __trial_instances.instances[0].instance_type }}"
 __trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # excludes images of configured nodes
@@ -58,17 +60,17 @@ __trial_causes: >-
   {{ (__trial_troubles | map(attribute='text') | zip(__trial_troubles | map(attribute='remedy')) | map('join', '. Fix: ') | list)
      + (__trial_found.troubles | map(attribute='text') | map('regex_replace', '$', '. Fix: ' ~ __trial_untracked_fix) | list)
      + (['Connections are not replicated. Fix: set router_replication to true, and ' ~ __trial_apply ~ '.']
-        if (__trial_said.replicated | default(0)) is none else []) }}
+        if (__trial_cluster_report.replicated | default(0)) is none else []) }}
 __trial_apply: "{{ 'run terraform apply' if __trial_is_terraform else 'run the playbook site' }}"
 __trial_untracked_fix: "set {{ '' if __trial_is_terraform else 'provision_' }}untracked_flows to true if it is false, and {{ __trial_apply }}."
 # The connection error, if a node was unreachable.
 __trial_unreached: >-
-  {{ ([__trial_status | default({}), __trial_made | default({}), __cluster_move | default({})]
+  {{ ([__trial_status | default({}), __trial_fault_result | default({}), __cluster_move | default({})]
       + __trial_before.results | default([]) + __trial_after.results | default([]))
      | selectattr('unreachable', 'defined') | selectattr('unreachable') | map(attribute='msg') | first | default('') }}
 # The instance attribute with the address that the control node connects to.
 __trial_address_of: >-
-  {{ 'private_ip_address' if hostvars[__trial_from].ansible_host in __trial_found.hosts | map(attribute='private_ip') else 'public_ip_address' }}
+  {{ 'private_ip_address' if hostvars[__trial_active_node].ansible_host in __trial_found.hosts | map(attribute='private_ip') else 'public_ip_address' }}
 # Observations of undocumented AWS behavior, for the report.
 __trial_answers: "{{ [__trial_icmp] + __trial_api_probes.answers | default([]) }}"
 __trial_icmp:

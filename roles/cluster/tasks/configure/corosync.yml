@@ -3,7 +3,7 @@
 ---
 # Install Corosync and Pacemaker on a node, write their configuration and the related systemd units, and start them. Imported by setup.yml.
 # __cluster_wanted holds the validated role variables; its `hosts_replaced` is true if Auto Scaling replaces failed instances.
-# __cluster_ours is the node's current state, one finding per line, from read_state.yml. vars/main.yml defines the other __cluster_* names.
+# __cluster_initial_state is the node's current state, one finding per line, from read_state.yml. vars/main.yml defines the other __cluster_* names.
 - name: Configure and start Corosync and Pacemaker
   evernat.aws.host_state:
     packages: "{{ __cluster_packages }}"
@@ -38,7 +38,7 @@
       - path: /usr/sbin/policy-rc.d
         content: "{{ lookup('ansible.builtin.template', 'policy-rc.d.j2') }}"
         mode: "0755"
-        when: "{{ 'has its own policy-rc.d' not in __cluster_ours.stdout_lines }}"
+        when: "{{ 'has its own policy-rc.d' not in __cluster_initial_state.stdout_lines }}"
       # Ubuntu's images have needrestart. Debian's don't, but the user may install it.
       - path: /etc/needrestart/conf.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'needrestart.conf.j2') }}"

@@ -59,9 +59,9 @@
       ansible.builtin.command: "{{ __cluster_end_maintenance }}"
       changed_when: true
 
-# __cluster_speaks is true on the one node that runs cluster-wide tasks. __cluster_waits is false under Terraform, which waits for the cluster itself.
+# __cluster_is_coordinator is true on the one node that runs cluster-wide tasks. __cluster_waits is false under Terraform, which waits for the cluster itself.
 - name: Wait until a node is active
   evernat.aws.nat_cluster:
     status: "{{ __cluster_command }}"
     timeout: "{{ cluster_timeout }}"
-  when: __cluster_speaks and __cluster_waits | bool
+  when: __cluster_is_coordinator and __cluster_waits | bool

@@ -7,7 +7,7 @@
 #   __cluster_is_new         this node is not configured for the NAT cluster yet
 #   __cluster_has_key        all nodes already have the right Corosync key
 #   __cluster_grows          nodes are joining a running cluster, which then has three or more
-#   __cluster_speaks         this is the one node that runs cluster-wide tasks
+#   __cluster_is_coordinator         this is the one node that runs cluster-wide tasks
 #   __cluster_old_addresses  outdated entries in the running Corosync's node list
 
 # Preinstalled packages run Debian's default one-node cluster, whose CIB contains a node with a different name.
@@ -38,7 +38,7 @@
   evernat.aws.nat_cluster:
     patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') }}"
     timeout: "{{ cluster_timeout }}"
-  when: __cluster_grows and __cluster_speaks
+  when: __cluster_grows and __cluster_is_coordinator
 
 - name: Remove the old addresses from Corosync
   ansible.builtin.include_tasks: configure/replaced_host.yml

@@ -36,7 +36,7 @@
     )"
     systemctl --quiet is-enabled corosync.service && systemctl --quiet is-enabled pacemaker.service && echo started
     exit 0
-  register: __cluster_ours
+  register: __cluster_initial_state
   changed_when: false
   check_mode: false
   no_log: true

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Wait for the cluster members, update Pacemaker's configuration (the CIB) and wait until a node is active. Imported by setup.yml.
-# Only one node per cluster, the one where __cluster_speaks is true, updates the CIB.
+# Only one node per cluster, the one where __cluster_is_coordinator is true, updates the CIB.
 # vars/main.yml defines the __cluster_* variables. __cluster_waits is false under Terraform, which waits for the cluster itself.
 - name: Configure and start the cluster resources
   evernat.aws.nat_cluster:
@@ -11,10 +11,10 @@
     # The nodes to wait for, unless all were members at the start of the run.
     members: "{{ [] if not __cluster_waits | bool or __cluster_had_members == __cluster_node_names | sort else __cluster_node_names }}"
     # The nodes to remove from Pacemaker, because cluster_nodes no longer lists them.
-    forget: "{{ __cluster_gone }}"
+    forget: "{{ __cluster_removed_nodes }}"
     # The shell script that updates the CIB.
-    patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') if __cluster_speaks else omit }}"
+    patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') if __cluster_is_coordinator else omit }}"
     # The path of the evernat CLI, whose status is polled until a node is active. If the Corosync key is about to change, new_key.yml waits instead.
-    status: "{{ __cluster_command if __cluster_waits | bool and __cluster_speaks and not __cluster_runs_with_old_key else omit }}"
+    status: "{{ __cluster_command if __cluster_waits | bool and __cluster_is_coordinator and not __cluster_runs_with_old_key else omit }}"
     timeout: "{{ cluster_timeout }}"
   when: not (ansible_check_mode and __cluster_is_new)

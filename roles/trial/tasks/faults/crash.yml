@@ -3,10 +3,10 @@
 ---
 # Fault `crash` of the failover test, included by fault.yml: reset the active node without stopping its services.
 # To the standby, this is the same as a kernel panic.
-# fault.yml sets __trial_from to the active node.
+# fault.yml sets __trial_active_node to the active node.
 - name: Reset the active node
   ansible.builtin.command: systemd-run --on-active=1 systemctl reboot --force --force
   # vars/main.yml checks this result for a connection error.
-  register: __trial_made
+  register: __trial_fault_result
   changed_when: true
-  delegate_to: "{{ __trial_from }}"
+  delegate_to: "{{ __trial_active_node }}"

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Fault `stop` of the failover test, included by fault.yml: stop the active node through the EC2 API, from the control node.
-# __trial_from_id (vars/main.yml) is that node's instance ID.
+# __trial_active_instance_id (vars/main.yml) is that node's instance ID.
 - name: Stop the active instance
   amazon.aws.ec2_instance:
-    instance_ids: ["{{ __trial_from_id }}"]
+    instance_ids: ["{{ __trial_active_instance_id }}"]
     state: stopped
     wait: false
   vars:
