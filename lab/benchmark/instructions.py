@@ -141,7 +141,11 @@ class Way:
             address, *service = path["link"]
             agents = importlib.import_module("evernat.kernel.netconfig")
             link = (self._mac, address, ("10.0.1.0", 24), GATEWAY, 100, 100)
-            config = agents.OwnLink(*link, mark=service[0], nat_ip=service[1]) if service else agents.LinkConfig(*link)
+            config = (
+                agents.PermanentLinkConfig(*link, mark=service[0], nat_ip=service[1])
+                if service
+                else agents.LinkConfig(*link)
+            )
             netns.enter(host, lambda: agents.configure(config))
 
     def _send_both(self, count: int) -> tuple[float, float]:

@@ -208,7 +208,7 @@
 
 - mutant: status reports a hung watcher as healthy
   file: agent/evernat/health/snapshot.py
-  old: abs(beat.age()) > BEAT_MAX_AGE
+  old: abs(beat.age()) > MAX_AGE_SECONDS
   new: abs(beat.age()) < 0
   test: tests/unit/agent/health/test_snapshot.py::test_a_watcher_that_does_not_work
 
@@ -246,8 +246,8 @@
 
 - mutant: a failed switchover leaves the service address on the target node too
   file: agent/evernat/resources/eip/migrate.py
-  old: "            netconfig.tear_down(config)\n            _want_no_more("
-  new: "            _want_no_more("
+  old: "            netconfig.tear_down(config)\n            _withdraw_request("
+  new: "            _withdraw_request("
   test: tests/unit/agent/resources/eip/test_migrate.py::test_a_planned_move_that_fails_leaves_nothing_on_the_new_host
 
 - mutant: after a switchover, the old node fetches connections instead of sending them

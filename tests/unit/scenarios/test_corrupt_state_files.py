@@ -50,8 +50,8 @@ def test_a_file_is_read_or_ignored(name: str, tmp_path: Path, data: Any) -> None
     module, read, sound = FILES[name]
     (tmp_path / "file").write_bytes(data.draw(broken(sound)))
     with pytest.MonkeyPatch.context() as patch:
-        [constant] = [each for each in vars(module) if each.endswith("_FILE")]
-        patch.setattr(module, constant, str(tmp_path / "file"))
+        for constant in [each for each in vars(module) if each.endswith("_FILE")]:
+            patch.setattr(module, constant, str(tmp_path / "file"))
         read()
 
 

@@ -308,8 +308,8 @@ def test_it_ends_in_time(pacemaker: Path) -> None:
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
 def test_whatever_ends_it_ends_the_request(pacemaker: Path, number: signal.Signals) -> None:
-    requests = "from evernat.cli import move; from evernat.pacemaker.names import INTERFACE; import time; "
-    requests += "request = move.Request(INTERFACE, 'nat-b'); print(flush=True); time.sleep(60)"
+    requests = "from evernat.cli import move; from evernat.pacemaker.names import FLOATING_ENI; import time; "
+    requests += "request = move.Request(FLOATING_ENI, 'nat-b'); print(flush=True); time.sleep(60)"
     library = Path(move.__file__).parents[2]
     paths = os.pathsep.join([str(library), str(library.parent / "plugins" / "module_utils")])
     with subprocess.Popen(
