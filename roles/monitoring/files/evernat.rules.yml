@@ -36,7 +36,8 @@ groups:
           severity: info
         annotations:
           summary: "NAT cluster {{ $labels.pair }}: {{ with $labels.home }}the clients of {{ . }} have{{ else }}the floating ENI has{{ end }} moved"
-          description: "Another instance has been active for {{ or $labels.home $labels.pair }} for less than five minutes. `sudo evernat status` there shows why."
+          description: >-
+            Another instance has been active for {{ or $labels.home $labels.pair }} for less than five minutes. `sudo evernat status` there shows why.
 
       # A node with stale metrics raises none of the alerts above. A node that fails completely is reported by its peer.
       - alert: EvernatSilent

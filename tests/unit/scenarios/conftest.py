@@ -4,10 +4,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import (  # noqa: F401
+from ansible_collections.evernat.aws.tests.unit.agent.conftest import (
     _keep_off_this_machine,
     _keep_signals,
     environ,
     log,
     settings,
 )
+
+__all__ = ["_keep_off_this_machine", "_keep_signals", "environ", "log", "settings"]
