@@ -76,6 +76,8 @@ releases:
   0.4.0:
     changes:
       breaking_changes:
+      - Messages, task names and alert texts are reworded. Match on JSON keys, problem
+        kinds, metrics and exit codes, which are unchanged.
       - Terraform - During the upgrade, ``evernat status`` may warn about ``ec2:CreateRoute``
         for a few minutes.
       - Terraform - Existing instances get the tag ``evernat:owner`` only when replaced.
@@ -98,6 +100,8 @@ releases:
         and connection replication across three or more AZs.
       - Terraform - The input ``zones`` lets you add an Availability Zone (AZ) under
         traffic. ``subnet_ids`` and ``route_table_ids`` still work.
+      - Terraform - You can remove any entry of ``zones`` without downtime in the
+        other zones.
       - Terraform - ``apply`` waits until NAT works, and ``plan`` rejects unknown
         ``settings``. After a failed change, instances keep the last working configuration.
         New warnings are ``change-failed`` and ``not-syncing``.
@@ -121,9 +125,16 @@ releases:
     fragments:
     - 0.4.0.yml
     - owner.yml
+    - wording.yml
     modules:
     - description: Get the role variables of a node that the playbook site did not
         create
       name: nat_host_settings
       namespace: ''
+    plugins:
+      filter:
+      - description: Collect the source files of the program that runs on the NAT
+          instances
+        name: agent_files
+        namespace: null
     release_date: '2026-12-27'
