@@ -41,7 +41,7 @@ def test_five_mistakes_are_told_at_once(site: Site, tmp_path: Path) -> None:
         "There is no variable provision_route_table_id. Did you mean provision_route_table_ids?",
         "There is no route table rtb-0123456789abcdef0 (provision_route_table_ids)",
         "There is no instance type t3.smal (provision_instance_type) in eu-west-1.",
-        "provision_admin_cidrs: 10.0.0.1/33 is not a CIDR",
+        "provision_admin_cidrs: 10.0.0.1/33 is not an IPv4 CIDR",
     )
     assert_refused(site, run, mark, *said)
     (error,) = [line for line in run.output.splitlines() if "fatal: " in line]
