@@ -87,6 +87,7 @@ def test_clients_have_nat_after_every_step(tmp_path):
 
         reused = addresses_through(cluster, migration.REUSED)
         assert [{*seen} for seen in reused] == [{own_first, first}, {own_second, second}]
-        assert cluster.tofu.changes() == ""
+        changes = cluster.tofu.changes()
+        assert not changes, changes
         remaining = {each["PublicIp"] for each in cluster.lab.ec2.describe_addresses()["Addresses"]}
         assert remaining.isdisjoint({own_first, own_second})
