@@ -52,7 +52,10 @@ class World:
         self._later.tasks = []
         try:
             with self.lock:
-                return action()
+                try:
+                    return action()
+                finally:
+                    self.is_dry_run = False  # must not apply to what Auto Scaling does next
         finally:
             tasks, self._later.tasks = self._later.tasks, None
             for delay, task in tasks:
