@@ -56,7 +56,7 @@ def links(host: Host) -> dict[str, str]:
 
 def test_an_interface_comes_as_eth0_and_is_renamed_by_its_slot(lab: Lab, host: Host) -> None:
     made = lab.ec2.create_network_interface(SubnetId=lab.account.public_subnet_id)["NetworkInterface"]
-    watch = ["ip", "netns", "exec", host.netns, "ip", "-oneline", "monitor", "link"]
+    watch = ["timeout", str(2 * SECONDS), "ip", "netns", "exec", host.netns, "ip", "-oneline", "monitor", "link"]
     with subprocess.Popen(watch, stdout=subprocess.PIPE, text=True) as monitor:
         assert monitor.stdout is not None
         lab.ec2.attach_network_interface(
@@ -64,8 +64,12 @@ def test_an_interface_comes_as_eth0_and_is_renamed_by_its_slot(lab: Lab, host: H
         )
         mac = made["MacAddress"]
         wait_until("udev has named it", lambda: links(host).get(mac) == "ens6", SECONDS, lambda: str(links(host)))
+        names = []
+        for line in monitor.stdout:  # on a busy machine, the monitor lags behind the rename
+            names += [re.split("[:@ ]+", line)[1]] if mac in line else []
+            if link_name(1) in names:
+                break
         monitor.terminate()
-        names = [re.split("[:@ ]+", line)[1] for line in monitor.stdout if mac in line]
     assert list(dict.fromkeys(names)) == ["eth0", link_name(1)]
 
 
