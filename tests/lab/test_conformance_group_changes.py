@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from conformance import Account, until
+from conformance import Account, refused, until
 from scaling_group import NAME, Group, restored_settings
 
 
@@ -36,6 +36,17 @@ def test_force_delete_returns_before_the_instance_ends(group: Group) -> None:
     assert group.aws.state(instance) == "running"
     assert group.client.describe_auto_scaling_groups()["AutoScalingGroups"][0]["Status"] == "Delete in progress"
     until(lambda: not group.aws.aws.groups(), "the group is deleted")
+    assert group.aws.state(instance) == "terminated"
+
+
+def test_a_dry_run_does_not_affect_the_groups_own_termination(group: Group) -> None:
+    group.create()
+    instance = group.wait_for("InService")
+    group.aws.aws.settings.force_delete_delay = 1.5
+    group.call("delete_auto_scaling_group", ForceDelete=True)
+    with refused("DryRunOperation"):
+        group.aws.ec2.terminate_instances(InstanceIds=[instance], DryRun=True)
+    until(lambda: not group.aws.aws.groups(), "the group is deleted", timeout=30)  # without another API call
     assert group.aws.state(instance) == "terminated"
 
 
