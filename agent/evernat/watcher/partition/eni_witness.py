@@ -39,7 +39,7 @@ PEER_STOPPED = "a stopped or terminated instance has the floating ENI"
 
 
 class Observation:
-    """What EC2 reported about the ENI.
+    """The state of the ENI, as EC2 reported it.
 
     who: which instance has the ENI, as one of the states above.
     since: the monotonic time at which the ENI was attached, or None if unknown.
