@@ -7,6 +7,8 @@
 # On any error, the playbook stops and leaves a node active. Fix the error and run the same command again.
 - name: Verify the cluster before starting
   ansible.builtin.import_playbook: verify.yml
+  vars:
+    __verify_replacement: false  # the last play updates the images
 
 - name: Check for upgrades
   hosts: evernat_hosts
@@ -31,7 +33,7 @@
       ansible.builtin.debug:
         msg: >-
           {{ inventory_hostname }} {{ ['has packages to upgrade' if __cluster_has_upgrades else '', 'needs a reboot' if __cluster_wants_boot else '']
-          | select | join(' and ') or 'has nothing to upgrade' }}.
+          | select | join(' and ') or 'has nothing to upgrade' }}{{ ' (check mode does not refresh the package lists)' if ansible_check_mode else '' }}.
 
     - name: Group the nodes that need an upgrade
       ansible.builtin.group_by:
@@ -128,6 +130,7 @@
 - name: Verify the cluster afterwards
   ansible.builtin.import_playbook: verify.yml
   vars:
+    __verify_replacement: false
     __verify_is_needed: "{{ 'evernat_upgrades' in groups }}"
 
 - name: Update the images for automatic replacement

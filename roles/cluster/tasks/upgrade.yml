@@ -17,16 +17,17 @@
   failed_when: not __cluster_report.served | default(false) or inventory_hostname in __cluster_serving
   check_mode: false
 
+- name: Refresh the package lists
+  ansible.builtin.import_tasks: refresh_package_lists.yml
+
 - name: Upgrade Debian's packages
   ansible.builtin.apt:
     upgrade: dist
-    update_cache: true
-    cache_valid_time: 3600
     lock_timeout: 300
 
 # Afterwards, __cluster_wants_boot is true if a reboot is needed, and __cluster_restarts lists the systemd services that need a restart.
 - name: Check whether a reboot is needed
-  ansible.builtin.import_tasks: look_for_upgrades.yml
+  ansible.builtin.import_tasks: read_upgrades.yml
 
 # Use a single command: if Pacemaker starts twice within a few seconds, the node is out of the cluster for a minute.
 - name: Run deferred service restarts # noqa: command-instead-of-module
