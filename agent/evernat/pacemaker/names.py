@@ -13,6 +13,7 @@ REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
 PATH = "path"  # 1: the node can reach the internet
 WANTED = "wanted"  # 1: a switchover to this node has been requested
 TAKEN_BACK = "taken-back"  # when AWS will reclaim this Spot Instance (seconds since the epoch)
+REVISION = "revision"  # of the node's NAT settings (watcher/revisions.py); private, so it is not in the CIB
 
 # Stored in the cluster's resource defaults, not per node.
 HOLDER = "holder"  # the node that most recently became active

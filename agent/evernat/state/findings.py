@@ -11,6 +11,8 @@ CLOCK_SKEW: this node's clock differs from EC2's.
 PERMISSIONS: IAM permissions for a check are missing, so some drift would go unnoticed.
 NOT_FORWARDING: clients get no replies. The file has two lines: the cause and the fix. The cause starts with the name of
     this kind, for use by the monitor action.
+NO_NAT: subnets are routed to the cluster but are not clients. subnets.py defines the format.
+OUTDATED: the names of the nodes that have outdated settings.
 """
 
 from __future__ import annotations
@@ -26,6 +28,7 @@ if TYPE_CHECKING:
 FINDINGS_FILE = "/run/evernat-{}.{}"  # filled with `service_id` (the ID of the ENI or Elastic IP) and the kind
 DRIFT, EC2_ERROR, CLOCK_SKEW, PERMISSIONS = "drift", "ec2", "clock", "rights"
 NOT_FORWARDING = "not-forwarding"
+NO_NAT, OUTDATED = "no-nat", "outdated"
 
 
 def read(service_id: str, kind: str = DRIFT) -> list[str]:

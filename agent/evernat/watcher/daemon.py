@@ -13,7 +13,7 @@ import os
 import signal
 
 from evernat.aws.endpoint import address_of, ec2_endpoint
-from evernat.pacemaker.names import HOLDER, PATH, REPLICA, WANTED
+from evernat.pacemaker.names import HOLDER, PATH, REPLICA, WANTED, Service
 from evernat.pacemaker.ocf import Call
 from evernat.util.lock import is_locked, last_action
 from evernat.watcher.attributes import Attribute, Replica
@@ -101,6 +101,7 @@ def _run_daemon(call: Call, path: str) -> None:
         holder=_build_holder_recorder(call),
         forwarding=_build_forwarding_check(call, check) if settings.data_path and settings.service_id else None,
         dual_active=dual_active,
+        outdated=_build_outdated_check(call),
         throttling=_build_throttling_check(),
         hold_off=_build_hold_off(call, last) if claims is None and settings.interface_id else None,
         fast_path=_build_fast_path_check(call, shares_link=claims is not None)
@@ -155,7 +156,7 @@ def _build_forwarding_check(call: Call, check: Any) -> Any:
 
     settings = call.settings
     path = DataPath(settings.data_path, settings.service_id)
-    service = settings.attribute_like("")[1:]  # the service name is the suffix of its attribute names
+    service = _service_name(call)
     return forwarding.Forwarding(
         settings.service_id,
         lambda: "".join(path.query("counters")),
@@ -209,6 +210,21 @@ def _build_failback(call: Call) -> Any:
     from evernat.watcher.failback import Failback
 
     return Failback(call.settings.home_after, Attribute(call.settings.attribute_like(WANTED), call.log))
+
+
+def _build_outdated_check(call: Call) -> Any:
+    from evernat.watcher.checks import outdated
+
+    settings, host = call.settings, call.environ.get("OCF_RESKEY_CRM_meta_on_node")
+    if not host or not settings.service_id:
+        return None
+    node = outdated.Node(host, Service(_service_name(call)), settings.public_ip or "", settings.replication)
+    return outdated.OutdatedCheck(settings.service_id, node, call.log)
+
+
+def _service_name(call: Call) -> str:
+    """Return the service's name, which is the suffix of its attribute names."""
+    return str(call.settings.attribute_like("")[1:])
 
 
 def _build_holder_recorder(call: Call) -> Any:

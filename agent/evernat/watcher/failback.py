@@ -41,7 +41,7 @@ class Failback:
 
         here: this node is active.
         served: the peer is active.
-        ready: this node has replicated all connections and could take over.
+        ready: this node has replicated all connections, has the current settings and could take over.
         """
         now = self._now()
         if here or not served or not ready:

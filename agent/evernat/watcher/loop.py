@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from evernat.watcher.checks.drift import DriftCheck
     from evernat.watcher.checks.fast_path import FastPath
     from evernat.watcher.checks.forwarding import Forwarding
+    from evernat.watcher.checks.outdated import OutdatedCheck
     from evernat.watcher.checks.throttling import Throttling
     from evernat.watcher.checks.uplink import UplinkCheck
     from evernat.watcher.failback import Failback
@@ -78,6 +79,7 @@ class Watcher:
         dual_active: DualActive | None = None,
         throttling: Throttling | None = None,
         hold_off: HoldOff | None = None,
+        outdated: OutdatedCheck | None = None,
     ) -> None:
         self.probes = probes
         self.interval = interval
@@ -98,6 +100,7 @@ class Watcher:
         self.dual_active = dual_active
         self.throttling = throttling
         self.hold_off = hold_off
+        self.outdated = outdated
         self.stopping = False
         self._silent = 0
         self._seemed_free = False
@@ -117,7 +120,7 @@ class Watcher:
                 attribute.close()
         if self.failback is not None:
             self.failback.attribute.close()
-        for component in (self.check, self.forwarding):
+        for component in (self.check, self.forwarding, self.outdated):
             if component is not None:
                 component.close()
 
@@ -181,8 +184,10 @@ class Watcher:
             self.replica.tick(here, served)
         if self.failback is not None:
             whole = self.replica is None or self.replica.attribute.written == 1
-            self.failback.tick(here, served, whole and not (self.check is not None and self.check.has_trouble()))
-        for component in (self.check, self.forwarding, self.throttling, self.fast_path):
+            is_current = self.outdated is None or self.outdated.is_current
+            is_refused = self.check is not None and self.check.has_trouble()
+            self.failback.tick(here, served, whole and is_current and not is_refused)
+        for component in (self.check, self.forwarding, self.throttling, self.fast_path, self.outdated):
             if component is not None:
                 component.tick(here)
 

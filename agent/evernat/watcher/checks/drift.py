@@ -14,7 +14,7 @@ import random
 import time
 
 from _evernat_core import drift
-from evernat.state import findings
+from evernat.state import findings, subnets
 from evernat.util.background import Background
 from evernat.watcher.checks.drift_scan import Outcome
 
@@ -89,6 +89,7 @@ class DriftCheck:
         self._kinds: frozenset[str] = frozenset()
         self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
         self._warnings = ("", "", "")
+        self._accepted_at = subnets.accepted_at()
 
     def tick(self, here: bool) -> None:
         """Start a scan if one is due, or collect its outcome. `here` is whether this node is active."""
@@ -98,6 +99,10 @@ class DriftCheck:
             self._record = LatestFindings(self._interval)
             self._kinds = frozenset()
             self._due = now + self._delay(ACTIVE_DELAY if here else FIRST_STANDBY_DELAY)
+            self._publish_unserved(())
+        if self._background.thread is None and (accepted_at := subnets.accepted_at()) != self._accepted_at:
+            # A playbook has run. The delay lets Pacemaker replace this daemon first if its parameters have changed.
+            self._accepted_at, self._due = accepted_at, min(self._due, now + MIN_DELAY_SECONDS) if here else self._due
         outcome = self._background.take(here)
         if outcome is not None:
             self._handle_outcome(outcome, now)
@@ -129,6 +134,7 @@ class DriftCheck:
     def close(self) -> None:
         """Clear the stored findings and warnings."""
         self._publish([])
+        self._publish_unserved(())
         self._publish_warnings(Outcome([]))
 
     def _run(self, scan: Callable[[], Outcome]) -> Outcome:
@@ -144,6 +150,7 @@ class DriftCheck:
         for reason in outcome.repaired:
             self._log("notice", action="check", repaired=reason)
         if outcome.found is not None:
+            self._publish_unserved(outcome.unserved)
             self._kinds = frozenset(finding.kind for finding in outcome.found)
             new, gone = self._record.take(outcome.found, now)
             for reason in new:
@@ -164,6 +171,10 @@ class DriftCheck:
         except OSError as error:
             self._log("warning", action="check", reason=f"could not store the findings: {error}")
         self._published = list(reasons)
+
+    def _publish_unserved(self, unserved: Iterable[subnets.Unserved]) -> None:
+        with contextlib.suppress(OSError):  # the next scan retries
+            subnets.write_unserved(self._interface_id, unserved)
 
     def _publish_warnings(self, outcome: Outcome) -> None:
         """Log the problems that are not drift (errors, clock skew, permissions) and store them for `evernat status`."""

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from typing import Any
 
     from evernat.aws.ec2 import Ec2
+    from evernat.state.subnets import Unserved
     from evernat.watcher.settings import Settings
 
 
@@ -44,6 +45,7 @@ class Outcome:
     repaired: for each repair that EC2 accepted, a description of what was wrong.
     clock: a warning about this node's clock skew, or "".
     lacking: a warning about missing IAM permissions that left part of the scan undone, or "".
+    unserved: the subnets that are routed to the cluster but get no NAT.
     """
 
     def __init__(
@@ -53,12 +55,14 @@ class Outcome:
         repaired: Sequence[str] = (),
         clock: str = "",
         lacking: str = "",
+        unserved: Sequence[Unserved] = (),
     ) -> None:
         self.found = found
         self.trouble = trouble
         self.repaired = repaired
         self.clock = clock
         self.lacking = lacking
+        self.unserved = unserved
 
 
 class DriftScanner:
@@ -106,7 +110,8 @@ class DriftScanner:
                 found = self._find_drift(client, end, own_id)
             except ApiError as error:
                 errors.append(str(error))
-        return Outcome(found, "; ".join(errors), repaired, _clock_warning(client.clock_error), self._path_check.lacking)
+        clock, path = _clock_warning(client.clock_error), self._path_check
+        return Outcome(found, "; ".join(errors), repaired, clock, path.lacking, path.unserved)
 
     def find(self) -> list[Finding]:
         """Return the current findings without repairing anything. Raises ApiError."""
@@ -239,9 +244,10 @@ def build_scanner(settings: Settings) -> DriftScanner:
 
     path = DataPath(settings.data_path, settings.service_id)
 
-    def clients() -> list[str]:
+    def clients() -> list[str] | None:
         """Return the client CIDRs of all services that can run on this node, since its ENI must admit them all."""
-        return sorted({line.split()[0] for line in path.query("clients") if line.strip()})
+        lines = path.answer("clients")
+        return None if lines is None else sorted({line.split()[0] for line in lines if line.strip()})
 
     def count() -> tuple[int, int] | None:
         found = COUNTERS_PATTERN.search("".join(path.query("counters")))
@@ -250,7 +256,7 @@ def build_scanner(settings: Settings) -> DriftScanner:
     def sample_clients() -> list[str]:
         from evernat.kernel.conntrack_sample import client_addresses
 
-        return client_addresses(clients(), silent_clients.SAMPLE_SIZE)
+        return client_addresses(clients() or [], silent_clients.SAMPLE_SIZE)
 
     def host() -> PrimaryInterface:
         from _evernat_core.api import ApiError

@@ -34,8 +34,7 @@ class SubnetBaseline:
         tables, acls: all route tables and network ACLs of the VPC.
         clients: the IDs of the route tables that point to the cluster.
         """
-        subnets = sorted({subnet for each in (*tables, *acls) for subnet in _subnets(each)})
-        table_by_subnet = {subnet: routes.table_of(subnet, tables) for subnet in subnets}
+        table_by_subnet = tables_by_subnet(tables, acls)
         client_subnets = [subnet for subnet, table in table_by_subnet.items() if table.get("RouteTableId") in clients]
         blocked = {subnet: gaps for subnet in client_subnets if (gaps := firewalls.acl_of_clients(subnet, acls))}
         self._last_open.update({subnet: now for subnet in client_subnets if subnet not in blocked})
@@ -66,6 +65,12 @@ class SubnetBaseline:
                 where = f"leads to {target}, which is gone" if target else "has no route for 0.0.0.0/0"
                 text = f"{subnet}, whose clients used the cluster, is now associated with {name}, which {where}"
                 yield Finding(ROUTE, text, cuts_off=True)
+
+
+def tables_by_subnet(tables: Sequence[AwsObject], acls: Sequence[AwsObject]) -> dict[str, AwsObject]:
+    """Return each subnet's route table. The network ACLs also list the subnets that use the main table implicitly."""
+    subnets = sorted({subnet for each in (*tables, *acls) for subnet in _subnets(each)})
+    return {subnet: routes.table_of(subnet, tables) for subnet in subnets}
 
 
 def _subnets(raw: AwsObject) -> Iterator[str]:

@@ -16,9 +16,11 @@ from _evernat_core import routes as core_routes
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.drift import Finding
 from evernat.aws.boto_format import from_xml
+from evernat.state import managed, subnets
 from evernat.watcher.checks import silent_clients
+from evernat.watcher.checks.routed_subnets import SELF_UPDATE_SECONDS, RoutedSubnets
 from evernat.watcher.checks.silent_clients import ActiveClients
-from evernat.watcher.checks.subnet_baseline import SubnetBaseline
+from evernat.watcher.checks.subnet_baseline import SubnetBaseline, tables_by_subnet
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -81,23 +83,28 @@ class VpcPath:
 
     def __init__(
         self,
-        clients: Callable[[], Sequence[str]] = tuple,
+        clients: Callable[[], Sequence[str] | None] = lambda: None,
         host: Callable[[], PrimaryInterface] = PrimaryInterface,
         active_clients: ActiveClients | None = None,
     ) -> None:
-        """Set up the check. `clients` returns the client CIDRs; `host` reads instance metadata, not the EC2 API."""
+        """Set up the check. `clients` returns the client CIDRs, or None if unknown. `host` reads instance metadata."""
         self.clients = clients
         self.host = host
         self.active_clients = active_clients or ActiveClients(lambda: None, tuple)
         self.lacking = ""  # warning about the IAM permissions that the last scan lacked
-        self._baseline = SubnetBaseline()
+        self.unserved: list[subnets.Unserved] = []  # the routed subnets without NAT that the last scan found
+        self._baseline, self._routed, self._accepted_at = SubnetBaseline(), RoutedSubnets(), 0
 
     def evaluate(self, reader: Reader, expected: Expected, seen: Observed, now: float) -> list[Finding]:
         """Read the VPC's configuration and return the findings. Raises ApiError."""
-        host, clients = self.host(), self.clients()
+        accepted_at = subnets.accepted_at()
+        if accepted_at != self._accepted_at:
+            self._baseline, self._routed, self._accepted_at = SubnetBaseline(), RoutedSubnets(), accepted_at
+        host = self.host()
         self.active_clients.poll()
         acls = reader.read("DescribeNetworkAcls", {"vpc-id": [seen.vpc_id]})
         groups = reader.read("DescribeSecurityGroups", {"group-id": sorted(seen.groups | host.groups)})
+        clients = self._check_clients(reader, expected, seen, acls, now)
         found = [
             *_group_findings([group for group in groups if group["GroupId"] in seen.groups], clients),
             *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
@@ -117,6 +124,28 @@ class VpcPath:
             f"this instance's IAM role may not call {denied}: blocked traffic may go undetected" if denied else ""
         )
         return found
+
+    def _check_clients(
+        self, reader: Reader, expected: Expected, seen: Observed, acls: Sequence[AwsObject], now: float
+    ) -> list[str]:
+        """Update `unserved`, and return the client networks that are in use."""
+        clients, auto_tables = self.clients(), subnets.auto_tables()
+        if clients is None:
+            return []
+        tables = tables_by_subnet(seen.tables, acls)
+        self._routed.update(tables, lambda: reader.read("DescribeSubnets", {"vpc-id": [seen.vpc_id]}), now)
+        grace = SELF_UPDATE_SECONDS if managed.read_tool() == managed.TERRAFORM else 0.0
+        self.unserved = [*self._routed.unserved(expected, clients, auto_tables, now, grace)]
+        return self._routed.clients_in_use(expected, clients, auto_tables, _vpc_cidrs(seen))
+
+
+def _vpc_cidrs(seen: Observed) -> list[ipaddress.IPv4Network]:
+    """Return the VPC's CIDR blocks, each of which has a local route."""
+    return [
+        ipaddress.IPv4Network(route["DestinationCidrBlock"])
+        for route in core_routes.table_of(seen.subnet_id, seen.tables).get("Routes") or ()
+        if route.get("GatewayId") == "local" and route.get("DestinationCidrBlock")
+    ]
 
 
 def _pair_interfaces(reader: Reader, expected: Expected, seen: Observed) -> list[str]:
@@ -150,17 +179,10 @@ def _group_findings(groups: Sequence[AwsObject], clients: Sequence[str]) -> list
 
 
 def _return_route_findings(seen: Observed, clients: Sequence[str]) -> Iterator[Finding]:
-    """Yield findings for clients outside the VPC, such as an office network, that lack a return route.
-
-    The VPC's own CIDRs are taken from its local routes.
-    """
+    """Yield findings for clients outside the VPC, such as an office network, that lack a return route."""
     table = core_routes.table_of(seen.subnet_id, seen.tables)
     routes = table.get("Routes") or ()
-    own = [
-        ipaddress.IPv4Network(route["DestinationCidrBlock"])
-        for route in routes
-        if route.get("GatewayId") == "local" and route.get("DestinationCidrBlock")
-    ]
+    own = _vpc_cidrs(seen)
     for client in map(ipaddress.IPv4Network, clients if own else ()):
         if not any(client.overlaps(cidr) for cidr in own):
             problem = core_routes.return_route_problem(

@@ -172,3 +172,12 @@ def test_a_watcher_without_further_parts_beats_and_ends() -> None:
     loop.round = lambda until: setattr(loop, "stopping", True)
     loop.run()
     loop.beat.assert_called_once_with(1, None, None)
+
+
+@pytest.mark.parametrize("is_current", [False, True])
+def test_only_a_node_with_current_settings_requests_a_failback(is_current: bool) -> None:
+    loop = watcher(failback=Mock(), outdated=Mock(is_current=is_current))
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
+    loop.round(0.0)
+    assert loop.failback.tick.call_args.args == (False, True, is_current)
+    assert loop.outdated.tick.call_args.args == (False,)

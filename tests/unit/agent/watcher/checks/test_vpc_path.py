@@ -68,6 +68,7 @@ def subnet(mode: str) -> str:
     state = f"<internetGatewayBlockMode>{mode}</internetGatewayBlockMode>"
     states = f"<blockPublicAccessStates>{state}</blockPublicAccessStates>"
     item = f"<item><subnetId>subnet-1</subnetId><vpcId>vpc-1</vpcId>{states}</item>"
+    item += f"<item><subnetId>subnet-2</subnetId><cidrBlock>{CLIENTS[0]}</cidrBlock></item>"
     return f"<R {SPACE}><subnetSet>{item}</subnetSet></R>"
 
 
