@@ -36,6 +36,9 @@ options:
     type: list
     elements: str
     default: []
+  touch:
+    description: A marker file to touch after O(patch). This does not count as a change.
+    type: path
   patch:
     description:
       - A C(sh) script that compares Pacemaker's configuration (the CIB) with the desired one.
@@ -64,6 +67,7 @@ patch:
   type: str
 """
 
+import re
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -77,6 +81,10 @@ POLL_SECONDS = 0.5  # between polls
 CIB_SAME_EXIT_CODE = 0
 CIB_DIFFERS_EXIT_CODE = 1
 DC_ELECTED_MARKER = " dc-uuid="  # appears in the CIB once a Designated Controller (DC) is elected
+MEMBERSHIP_HINT = (
+    "Check that Corosync runs on each node, that UDP port 5405 is open between them, and that they have the same key"
+    " in /etc/corosync/authkey. A run that includes all nodes repairs the key."
+)
 
 
 class CommandResult(NamedTuple):
@@ -107,7 +115,8 @@ class Cluster:
             ["crm_node", "--partition"], lambda result: sorted(result.output.split()) == sorted(members)
         )
         if sorted(result.output.split()) != sorted(members):
-            self._fail(f"This node did not see {' and '.join(members)} within {self._timeout} s", _output(result))
+            missing = f"This node did not see {' and '.join(members)} within {self._timeout} s"
+            self._fail(missing, f"{_output(result)}. {MEMBERSHIP_HINT}")
 
     def forget(self, host: str) -> None:
         """Remove a node. Pacemaker refuses while it is still a member, or if another node has just removed it."""
@@ -121,11 +130,26 @@ class Cluster:
         names = [name for line in result.output.splitlines() for name in line.split()[1:2]]
         return result.code == 0 and bool(names) and host not in names
 
-    def wait_for_election(self) -> None:
-        """Wait until the CIB names a DC. Until then, a node that joins still has its own CIB, not the cluster's."""
+    def wait_for_election(self) -> str:
+        """Return the CIB once it names a DC. Until then, a joining node still has its own CIB, not the cluster's."""
         result = self._wait(["cibadmin", "--query"], lambda result: DC_ELECTED_MARKER in result.output)
         if DC_ELECTED_MARKER not in result.output:
             self._fail(f"Pacemaker did not elect a DC within {self._timeout} s", "see crm_mon -1")
+        return result.output
+
+    def supersede(self, cib: str) -> None:
+        """Raise admin_epoch before a change, so that no CIB from an earlier image can replace the changed one.
+
+        When nodes join, the highest version wins, and a node that runs alone raises its ordinary epoch. A CIB without
+        resources is skipped: it may belong to a new node that has yet to join.
+        """
+        found = re.search(r' admin_epoch="(\d+)"', cib)
+        if not found or "<primitive " not in cib:
+            return
+        version = f'<cib admin_epoch="{int(found[1]) + 1}"/>'
+        code, output, errors = self._module.run_command(["cibadmin", "--modify", "--xml-text", version])
+        if code:
+            self._module.warn(f"The CIB's admin_epoch could not be raised: {(errors or output).strip()}")
 
     def compare(self, program: str) -> str:
         """Return the required patch. Retry, because Pacemaker may not respond during an election."""
@@ -195,6 +219,7 @@ def main() -> None:
             "reread": {"type": "path"},
             "members": {"type": "list", "elements": "str", "default": []},
             "forget": {"type": "list", "elements": "str", "default": []},
+            "touch": {"type": "path"},
             "patch": {"type": "str"},
             "status": {"type": "path"},
             "timeout": {"type": "int", "default": 240},
@@ -209,12 +234,14 @@ def main() -> None:
         cluster.wait_for(wanted["members"])
     for host in wanted["forget"] if acts else ():
         cluster.forget(host)
-    if wanted["patch"] and acts:
-        cluster.wait_for_election()
+    cib = cluster.wait_for_election() if wanted["patch"] and acts else ""
     patch = cluster.compare(wanted["patch"]) if wanted["patch"] else ""
     if patch and acts:
         cluster.upgrade_schema()
+        cluster.supersede(cib)
         cluster.change(wanted["patch"])
+    if wanted["touch"] and acts:
+        Path(wanted["touch"]).touch()
     if wanted["status"] and acts:
         cluster.wait_until_served(wanted["status"])
     more = {"diff": {"prepared": patch}} if patch and module._diff else {}

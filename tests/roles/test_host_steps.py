@@ -126,3 +126,12 @@ def test_a_host_that_cannot_be_reached_is_named_with_the_usual_causes(play: Play
     assert "nat-a could not be reached at 203.0.113.9 within 1 s. Does the host's security group allow" in words(run)
     assert "(ssh-keygen -R 203.0.113.9)? Last error:" in words(run)
     assert "no route to host" in run.output
+
+
+def test_a_changed_cib_outranks_those_in_earlier_images(play: Play, tmp_path: Path) -> None:
+    cibadmin = COMMANDS["cibadmin"].replace('"1">', '"1" admin_epoch="6"><primitive id="eni"/>')
+    options = {**wanted(tmp_path), "touch": f"{tmp_path}/accepted"}
+    run = play("nat_cluster", options, cibadmin=cibadmin.replace("--upgrade)", "--upgrade | --modify)"))
+    assert run.rc == 0, run.output
+    assert '--modify --xml-text <cib admin_epoch="7"/>\ncibadmin --patch' in (tmp_path / "calls").read_text()
+    assert (tmp_path / "accepted").exists()

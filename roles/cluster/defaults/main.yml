@@ -24,6 +24,7 @@ cluster_repair_drift: []  # kinds of drift that the nodes may repair in AWS, suc
 cluster_eip_allocation_id: ""
 cluster_security_group_ids: []
 cluster_route_table_ids: []
+cluster_auto_client_tables: []  # route tables whose subnets should all have NAT
 cluster_path_targets: []  # NAME:PORT of servers for testing internet access
 cluster_path_holddown: 600  # after taking the NAT ENI, a node keeps it this long even if it cannot reach those servers
 cluster_stickiness: 1000

@@ -286,6 +286,12 @@ argument_specs:
         default: []
         description: >-
           IDs of the route tables whose 0.0.0.0/0 leads to the NAT ENI. The instances check these routes. The role provision sets the IDs.
+      cluster_auto_client_tables:
+        type: list
+        elements: str
+        default: []
+        description: >-
+          IDs of the route tables whose subnets should all have NAT. C(evernat status) warns of one that has none. The role provision sets the IDs.
       cluster_path_targets:
         type: list
         elements: str

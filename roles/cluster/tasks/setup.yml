@@ -18,6 +18,10 @@
 - name: Configure and start Corosync and Pacemaker
   ansible.builtin.import_tasks: configure/corosync.yml
 
+- name: Rejoin nodes that have different keys
+  ansible.builtin.include_tasks: configure/rejoin.yml
+  when: __cluster_runs_with_old_key and __cluster_is_split and not ansible_check_mode
+
 - name: Configure and start the cluster resources
   ansible.builtin.import_tasks: configure/resources.yml
 
@@ -26,4 +30,4 @@
 # cause a few seconds of downtime.
 - name: Change the key of the running cluster
   ansible.builtin.include_tasks: configure/new_key.yml
-  when: __cluster_runs_with_old_key and not ansible_check_mode
+  when: __cluster_changes_key_last and not ansible_check_mode

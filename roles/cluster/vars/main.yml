@@ -11,7 +11,7 @@ __cluster_packages: >-
 # Debian 12 and Ubuntu 22.04 have all fence agents in one package.
 __cluster_fence_package: "{{ 'fence-agents' if ansible_facts.distribution_major_version | default('') in ['12', '22'] else 'fence-agents-aws' }}"
 # The node that runs cluster-wide tasks. run_once would not work, because a play may contain several clusters.
-__cluster_coordinator: "{{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | first }}"
+__cluster_coordinator: "{{ __cluster_play_nodes | first }}"
 __cluster_is_coordinator: "{{ inventory_hostname == __cluster_coordinator }}"  # whether this node is the coordinator
 __cluster_authkey_length: 256
 # Whether the role waits until all members have joined and NAT works. Pass -e __cluster_waits=false if each node configures itself and the caller waits.
@@ -28,20 +28,25 @@ __cluster_removed_nodes: >-
 # Whether nodes are joining a running cluster, which then has three or more (a "ring").
 __cluster_grows: >-
   {{ __cluster_is_ring and __cluster_had_members | length > 0 and cluster_nodes | rejectattr('name', 'in', __cluster_had_members) | list | length > 0 }}
+# The cluster's nodes that are in this run, and the initial state of each.
+__cluster_play_nodes: "{{ __cluster_node_names | select('in', ansible_play_hosts) | list }}"
+__cluster_states: "{{ __cluster_play_nodes | map('extract', hostvars, ['__cluster_initial_state', 'stdout']) | list }}"
 # True if all nodes have the same Corosync key, and it matches cluster_authkey if that is set.
 __cluster_has_key: >-
   {{ __cluster_hashes | length == 1 and __cluster_hashes[0] != '' and (cluster_authkey == '' or cluster_authkey | hash('sha256') in __cluster_hashes[0]) }}
 # The distinct hashes of the nodes' Corosync keys.
-__cluster_hashes: >-
-  {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts) | map('extract', hostvars, ['__cluster_initial_state', 'stdout'])
-     | map('regex_search', '(?m)^key .*') | map('default', '', true) | unique | list }}
-# The key to install: cluster_authkey, else a node's existing key, else the random key from read_state.yml.
+__cluster_hashes: "{{ __cluster_states | map('regex_search', '(?m)^key .*') | map('default', '', true) | unique | list }}"
+# The key to install: cluster_authkey, else the best existing key, else the random key from read_state.yml.
 __cluster_key: "{{ cluster_authkey or __cluster_keys | first | default('', true) or __cluster_new_key }}"
-# The valid keys that the nodes already have.
+# The nodes in this run, those with the best key first: active nodes, then by the key's age, because an instance from an old image has an old key.
+__cluster_key_sources: >-
+  {{ __cluster_states | map('regex_findall', '(?m)^serves$') | map('length')
+     | zip(__cluster_states | map('regex_search', '(?m)(?<=^written ).*') | map('default', 0, true) | map('int'), __cluster_play_nodes)
+     | sort(reverse=true) | map('last') | list }}
+# The valid keys that the nodes already have, in that order.
 # The lookahead in the regex rejects a trailing newline, which $ accepts. It avoids backslashes, because Ansible would double them.
 __cluster_keys: >-
-  {{ cluster_nodes | map(attribute='name') | select('in', ansible_play_hosts)
-     | map('extract', hostvars, ['__cluster_slurped', 'content']) | select('defined') | map('b64decode')
+  {{ __cluster_key_sources | map('extract', hostvars, ['__cluster_slurped', 'content']) | select('defined') | map('b64decode')
      | select('match', '^[!-~]{' ~ __cluster_authkey_length ~ '}$(?![^!-~])') | list }}
 __cluster_new_key: "{{ hostvars[__cluster_coordinator].__cluster_initial_state.stdout | regex_search('(?m)(?<=^new ).*') }}"
 # Whether Corosync has yet to load its key: this run changed the file, or the Corosync process is older than the file.
@@ -49,6 +54,10 @@ __cluster_new_key: "{{ hostvars[__cluster_coordinator].__cluster_initial_state.s
 __cluster_runs_with_old_key: >-
   {{ 'running' in __cluster_initial_state.stdout_lines
      and ('/etc/corosync/authkey' in __cluster_state.files or 'older than its key' in __cluster_initial_state.stdout_lines) }}
+# Whether this node was alone in its partition and had no clients, and whether it was that or lacked another node of this run.
+__cluster_is_isolated: "{{ __cluster_had_members == [inventory_hostname] and 'serves' not in __cluster_initial_state.stdout_lines }}"
+__cluster_is_split: "{{ __cluster_is_isolated or __cluster_play_nodes | difference(__cluster_had_members) | length > 0 }}"
+__cluster_changes_key_last: "{{ __cluster_runs_with_old_key and not __cluster_is_split }}"
 __cluster_has_unread_conf: >-
   {{ 'running' in __cluster_initial_state.stdout_lines
      and ('/etc/corosync/corosync.conf' in __cluster_state.files or 'older than its settings' in __cluster_initial_state.stdout_lines) }}

@@ -56,6 +56,10 @@
       - path: /etc/evernat/managed_by
         content: "{{ __cluster_wanted.managed_by }}\n"
         state: "{{ 'absent' if __cluster_wanted.managed_by == 'site' else 'file' }}"
+      # Read by agent/evernat/state/subnets.py.
+      - path: /etc/evernat/auto_client_tables
+        content: "{{ __cluster_wanted.auto_client_tables | sort | join(' ') }}\n"
+        state: "{{ 'file' if __cluster_wanted.auto_client_tables else 'absent' }}"
       # With Pacemaker's defaults, the first election would wait 20 s. The CIB of a running cluster replaces this one.
       - path: /var/lib/pacemaker/cib/cib.xml
         content: "{{ lookup('ansible.builtin.template', 'first_cib.xml.j2') }}"

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Activate a new Corosync authentication key on a running cluster. Included by setup.yml.
+# Activate a new Corosync authentication key on a running cluster. Included by setup.yml and rejoin.yml.
 # Corosync must restart to load the key. Pacemaker's maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
 # From vars/main.yml: __cluster_command is the evernat CLI, and __cluster_members lists the online nodes, parsed from the latest __cluster_status.
 - name: Wait until Pacemaker is idle
@@ -14,18 +14,8 @@
       ansible.builtin.command: crm_attribute --type crm_config --name maintenance-mode --update true
       changed_when: true
 
-    # Stop Pacemaker first so that it starts only once: a running Pacemaker restarts with Corosync. If it were stopped again right away, the peer
-    # would wait a minute for its replies and treat the ENI as lost.
     - name: Restart Corosync and Pacemaker
-      ansible.builtin.systemd_service:
-        name: "{{ item.name }}.service"
-        state: "{{ item.state }}"
-      loop:
-        - {name: pacemaker, state: stopped}
-        - {name: corosync, state: restarted}
-        - {name: pacemaker, state: started}
-      loop_control:
-        label: "{{ item.name }}: {{ item.state }}"
+      ansible.builtin.import_tasks: configure/restart.yml
 
     # Wait for the nodes to join Pacemaker, not only Corosync. The node attribute `barred` keeps a standby from taking over. It is missing until
     # the node has rejoined Pacemaker and a monitor action has restored it from the watcher (the daemon that probes the peer).

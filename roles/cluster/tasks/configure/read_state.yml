@@ -5,6 +5,8 @@
 # The script prints one line per fact, and stops at the first component that is not installed or not running. The less obvious lines are:
 #   new KEY                       a random Corosync key, in case the cluster has none yet (hence no_log)
 #   key HASH                      the hash of the current Corosync key
+#   written SECONDS               when that key was written
+#   serves                        this node is active for some clients
 #   older than its key/settings   the running Corosync has not loaded the current authkey or corosync.conf
 #   members NAMES, known NAMES    the nodes that are in the cluster now, and all nodes that Pacemaker lists
 #   started                       both services are running and enabled at boot
@@ -21,7 +23,7 @@
     echo installed
     [ -n "$marker" ] || exit 0
     [ "$(stat --format='%U %G %a' $key)" = 'root root 400' ] && LC_ALL=C grep -qzxE '[!-~]{{ '{' }}{{ __cluster_authkey_length }}}' $key &&
-        echo "key $(sha256sum <$key)"
+        echo "key $(sha256sum <$key)" && stat --format='written %Y' $key
     systemctl --quiet is-active corosync.service || exit 0
     echo running
     since=$(systemctl show --timestamp=us --property=ActiveEnterTimestamp --value corosync.service)
@@ -30,6 +32,7 @@
     [ {{ __cluster_conf_read }} -nt $conf ] || find $conf -newermt "$since" -printf 'older than its settings\n'
     systemctl --quiet is-active pacemaker.service || exit 0
     echo "members $(crm_node --partition)"
+    crm_mon -1 --output-as=xml | grep -A 2 -E '<resource id="(eni|eip-[^"]*)"' | grep -qF '<node name="{{ inventory_hostname }}"' && echo serves
     echo "known $(while read -r _number name _state; do printf '%s ' "$name"; done <<END
     $(crm_node --list)
     END

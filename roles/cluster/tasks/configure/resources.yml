@@ -12,9 +12,11 @@
     members: "{{ [] if not __cluster_waits | bool or __cluster_had_members == __cluster_node_names | sort else __cluster_node_names }}"
     # The nodes to remove from Pacemaker, because cluster_nodes no longer lists them.
     forget: "{{ __cluster_removed_nodes }}"
+    # Subnets that the user has cut off count as intended from here on (agent/evernat/state/subnets.py). Terraform's nodes also run this role unattended.
+    touch: "{{ omit if __cluster_wanted.managed_by == 'terraform' else '/run/evernat-subnets.accepted' }}"
     # The shell script that updates the CIB.
     patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') if __cluster_is_coordinator else omit }}"
     # The path of the evernat CLI, whose status is polled until a node is active. If the Corosync key is about to change, new_key.yml waits instead.
-    status: "{{ __cluster_command if __cluster_waits | bool and __cluster_is_coordinator and not __cluster_runs_with_old_key else omit }}"
+    status: "{{ __cluster_command if __cluster_waits | bool and __cluster_is_coordinator and not __cluster_changes_key_last else omit }}"
     timeout: "{{ cluster_timeout }}"
   when: not (ansible_check_mode and __cluster_is_new)
