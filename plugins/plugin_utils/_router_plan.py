@@ -12,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._router_digests import digests
+
 Settings = Mapping[str, Any]
 
 NODE_IDS = range(1, 33)  # the valid values of node_id in cluster_nodes
@@ -38,6 +40,7 @@ def plan(settings: Settings) -> dict[str, Any]:
     tunnel               the tunnel's addresses; empty with a floating ENI
     detours              the routes to other nodes through a third one: table, destination and gateway
     routing_rules        the policy routing rules: priority, selector and table
+    digests              a hash of each service's settings, which the nodes compare
     """
     has_tunnel = bool(settings["services"])
     hosts = settings["hosts"] or sorted([settings["sync_address"], settings["sync_peer"]])
@@ -65,7 +68,7 @@ def plan(settings: Settings) -> dict[str, Any]:
         "tunnel": tunnel if has_tunnel else {},
         "detours": _detours(_detour_table(settings), node_id, [*node_ids.values()]),
     }
-    return {**routing, "routing_rules": _routing_rules(settings, routing)}
+    return {**routing, "routing_rules": _routing_rules(settings, routing), "digests": digests(settings)}
 
 
 def _sync_ports(first: int, hosts: int) -> str:

@@ -121,6 +121,7 @@ argument_specs:
           - A full table takes about a tenth of the memory. During a failover it takes up to a fifth, if both caches of conntrackd are full as well.
           - By default, C(nf_conntrack_tcp_timeout_time_wait) is 120, and 55 while an instance tracks 16000 connections or more. So after a failover,
             connections that were closed before it do not keep too many ports.
+          - By default, C(nf_conntrack_udp_timeout) and C(nf_conntrack_udp_timeout_stream) are 350. For DNS (port 53), they are at most 30 and 120.
           - By default, C(nf_conntrack_tcp_be_liberal) is 1. So a connection survives although this instance did not see its last packets.
           - By default, C(nf_conntrack_acct) is 1. So C(evernat top) can show what each connection carries.
       router_replication:

@@ -7,9 +7,8 @@
 - name: Set up the data path
   evernat.aws.host_state:
     packages: >-
-      {{ [__router_firewall, 'iproute2', 'procps'] + (['nftables'] if __router_has_fast_path else [])
-      + (['conntrackd', 'conntrack'] if __router_replicates else []) }}
-    files: "{{ __router_other_tools + __router_data_path + __router_other_rules + __router_replication }}"
+      {{ [__router_firewall, 'iproute2', 'procps', 'nftables'] | unique + (['conntrackd', 'conntrack'] if __router_replicates else []) }}
+    files: "{{ __router_other_tools + __router_data_path + __router_other_rules + __router_replication + __router_digests }}"
     services:
       - name: evernat-router.service
         restart_for: "{{ __router_data_path | map(attribute='path') | list }}"
@@ -85,6 +84,10 @@
         content: "{{ lookup('ansible.builtin.template', 'other_rules.service.conf.j2', template_vars={'item': 'nftables'}) }}"
       - path: /etc/systemd/system/netfilter-persistent.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'other_rules.service.conf.j2', template_vars={'item': 'netfilter-persistent'}) }}"
+    # The nodes compare this file's content and modification time to detect one with outdated settings.
+    __router_digests:
+      - path: /etc/evernat/digests
+        content: "{% for address, digest in __router_plan.digests | dictsort %}{{ [digest, address] | select | join(' ') }}\n{% endfor %}"
     __router_replication:
       # For `evernat status`. With three or more nodes, each has its own port.
       - path: /etc/evernat/sync_ports

@@ -45,8 +45,10 @@ __router_memory_flows: "{{ (2 ** (((ansible_facts.memtotal_mb | int * 192) | log
 __router_flows: "{{ [[__router_memory_flows | int, 65536] | max, 1048576] | min }}"
 # tcp_be_liberal: after a failover, a connection is ahead of the TCP window that this kernel has recorded.
 # acct: `evernat top` needs counters, which a connection has only if accounting was on when it opened.
+# udp_timeout: RFC 4787 (REQ-5) recommends five minutes or more, and a NAT gateway allows 350 s. For DNS, see templates/dns-timeouts.sh.j2.
 __router_conntrack: >-
-  {{ {'nf_conntrack_max': __router_flows | int, 'nf_conntrack_buckets': __router_flows | int, 'nf_conntrack_tcp_be_liberal': 1, 'nf_conntrack_acct': 1}
+  {{ {'nf_conntrack_max': __router_flows | int, 'nf_conntrack_buckets': __router_flows | int, 'nf_conntrack_tcp_be_liberal': 1, 'nf_conntrack_acct': 1,
+      'nf_conntrack_udp_timeout': 350, 'nf_conntrack_udp_timeout_stream': 350}
      | combine(__router_wanted.conntrack) }}
 __router_ports_program: /usr/local/lib/evernat-ports.py
 __router_ports_unit: /etc/systemd/system/evernat-ports.service
