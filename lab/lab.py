@@ -99,6 +99,12 @@ class Delays:
         """What the bare calls of a move take: describe, detach, attach, and the link."""
         return round((3 * self.api + self.detach + self.attach + self.link) * 1000)
 
+    @property
+    def elastic_ip_injected_ms(self) -> int:
+        """The same for an Elastic IP: describe, disassociate, associate, replace a route, and the slower change."""
+        changes = (self.reassign if each is None else each for each in (self.association, self.route))
+        return round((4 * self.api + max(changes)) * 1000)
+
     def __str__(self) -> str:
         told = f"API {self.api * 1000:.0f} ms, detach {self.detach:g} s, attach {self.attach:g} s, link {self.link:g} s"
         own = {"association": self.association, "route": self.route}

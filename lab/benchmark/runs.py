@@ -114,3 +114,14 @@ def lost_flows(runs: Sequence[Run], contender: str) -> list[str]:
         for run in runs
         if run.contender == contender and run.outage_ms is not None and run.flows_survived < run.flows
     ]
+
+
+def missed_targets(runs: Sequence[Run], contender: str, power_cut_ms: int) -> list[str]:
+    """Report lost flows, switchovers that lost a packet, and a median downtime of power cuts above the limit."""
+    found = lost_flows(runs, contender)
+    lossy = [run for run in of(runs, contender, SWITCHOVER) if run.probes_lost]
+    found += [f"{contender}, {SWITCHOVER} {run.number}: {run.probes_lost} packets lost" for run in lossy]
+    median = _sum(of(runs, contender, POWER_CUT))["outage_ms"].get("median", 0)
+    if median > power_cut_ms:
+        found.append(f"{contender}, {POWER_CUT}: the median is {median:g} ms, above the target of {power_cut_ms} ms")
+    return found

@@ -22,6 +22,7 @@ from lab.benchmark import runs
 from lab.benchmark.chart import takeover_svg
 from lab.benchmark.contenders.clusterlabs import ClusterLabs, ClusterLabsSap
 from lab.benchmark.contenders.contender import FREEZE_SECONDS, Contender
+from lab.benchmark.contenders.elastic_ip import ElasticIp
 from lab.benchmark.contenders.fcknat import FckNat
 from lab.benchmark.contenders.floor import Floor
 from lab.benchmark.contenders.keepalived import Keepalived, KeepalivedRoute
@@ -34,6 +35,7 @@ from lab.benchmark.worker import Task, Worker, WorkerError, say
 from lab.lab import QUICK_DELAYS, Delays, LabError, LabSettings
 
 OURS, CLUSTERLABS, KEEPALIVED, FLOOR, RELEASED = "ours", "clusterlabs", "keepalived", "floor", "released"
+ELASTIC_IP = "elastic-ip"
 CONTENDERS: dict[str, type[Contender]] = {
     OURS: Ours,
     CLUSTERLABS: ClusterLabs,
@@ -45,8 +47,9 @@ CONTENDERS: dict[str, type[Contender]] = {
     "last-release": LastRelease,
     "zones": Zones,
     "keepalived-route": KeepalivedRoute,
+    ELASTIC_IP: ElasticIp,
 }
-ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route")
+ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", ELASTIC_IP)
 USUAL = tuple(name for name in CONTENDERS if name not in ON_DEMAND)
 PEERS = [name for name in USUAL if name not in (OURS, FLOOR)]
 QUICK_CONTENDERS = (OURS, KEEPALIVED)
@@ -56,6 +59,7 @@ BUILD_LIMIT = 900.0  # seconds
 BUILDERS = 2  # contenders that are built at the same time
 RUN_LIMIT = 600.0
 RESTORE_LIMIT = 300.0
+ELASTIC_IP_OVERHEAD_MS = 2100  # the target for a power cut: median downtime beyond the injected delays
 GIVE_UP_AFTER = 3  # failures of a contender in a row
 
 
@@ -109,6 +113,7 @@ class Takeover:
             "faults": faults,
             "freeze_s": FREEZE_SECONDS,
             "injected_ms": self.delays.injected_ms,
+            "elastic_ip_injected_ms": self.delays.elastic_ip_injected_ms,
             "contenders": self.told,
             "summary": summed,
             "ours_above": runs.above(summed, OURS, PEERS),
@@ -235,7 +240,7 @@ def told(run: Run) -> str:
 
 def table(record: dict[str, Any]) -> str:
     """The summary as aligned text."""
-    lines = [f"injected delays of a move: {record['injected_ms']} ms"]
+    lines = [f"injected delays: {record['injected_ms']} ms (ENI), {record['elastic_ip_injected_ms']} ms (Elastic IP)"]
     for fault in record["faults"]:
         lines.append(f"{fault:<22} {'median':>8} {'p95':>8} {'n':>4} {'failed':>7} {'flows survived':>16}")
         for name, sums in record["summary"].items():
@@ -266,4 +271,6 @@ def run(options: argparse.Namespace) -> dict[str, Any]:
     saved = json.loads(options.out.read_text())
     failures = runs.gaps(saved, benchmark.contenders, benchmark.faults, benchmark.wanted)
     failures += runs.unequal_timings(saved, OURS, CLUSTERLABS) + runs.lost_flows(benchmark.runs, OURS)
+    limit_ms = benchmark.delays.elastic_ip_injected_ms + ELASTIC_IP_OVERHEAD_MS
+    failures += runs.missed_targets(benchmark.runs, ELASTIC_IP, limit_ms)
     return {**record, "failures": failures}

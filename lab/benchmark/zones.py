@@ -28,7 +28,6 @@ from lab.services import Services
 from lab.takeover import service_phases
 from lab.vpc.traffic import TrafficError
 
-CALLS = 4  # of a takeover, one after the other: describe, disassociate, associate, replace a route
 DETECTION_MS = 1500  # Corosync's token and consensus
 MORE_AT_MOST = 500  # milliseconds beyond that and the injected delays, in the median
 PLANNED_AT_MOST = 100
@@ -85,8 +84,7 @@ def run(options: argparse.Namespace) -> dict[str, Any]:
             for each in labs:
                 runs.append(made[each.name].submit(play, fault, number).result(PLAY_LIMIT))
                 print(runs[-1], flush=True)
-    injected = CALLS * delays.api + max(delays.association or delays.reassign, delays.route or delays.reassign)
-    return told(runs, options.runs, DETECTION_MS + injected * 1000)
+    return told(runs, options.runs, DETECTION_MS + delays.elastic_ip_injected_ms)
 
 
 def _build(settings: LabSettings) -> None:

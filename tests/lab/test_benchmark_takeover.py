@@ -17,7 +17,19 @@ from lab.benchmark.chart import place, takeover_svg
 from lab.benchmark.contenders.contender import seen
 from lab.benchmark.contenders.totem import defaults_of_the_role
 from lab.benchmark.results import p95, summary
-from lab.benchmark.runs import FREEZE, POWER_CUT, Run, above, gaps, lost_flows, next_number, read, sums, unequal_timings
+from lab.benchmark.runs import (
+    FREEZE,
+    POWER_CUT,
+    Run,
+    above,
+    gaps,
+    lost_flows,
+    missed_targets,
+    next_number,
+    read,
+    sums,
+    unequal_timings,
+)
 from lab.benchmark.takeover import Takeover
 from lab.lab import Delays, LabError
 from plugins.module_utils._traffic.record import summarise
@@ -227,3 +239,14 @@ def test_the_injected_delays_are_those_of_the_bare_calls() -> None:
 
 def test_the_roles_timings_are_numbers() -> None:
     assert defaults_of_the_role().token > 0
+
+
+def test_the_targets_of_elastic_ip_failover() -> None:
+    assert Delays(api=0.1, association=2.0, reassign=1.0).elastic_ip_injected_ms == 2400
+    good = [Run("eip", POWER_CUT, n, "", ms, probes_lost=400) for n, ms in enumerate((4300, 4500, 9000))]
+    assert missed_targets([*good, Run("eip", "switchover", 1, "", 0)], "eip", 4500) == []
+    assert missed_targets([*good, Run("eip", "switchover", 1, "", 0, probes_lost=2, flows=3)], "eip", 4499) == [
+        "eip, switchover 1: 0 of 3 flows survived",
+        "eip, switchover 1: 2 packets lost",
+        "eip, power cut: the median is 4500 ms, above the target of 4499 ms",
+    ]

@@ -146,7 +146,7 @@ def seen(record: Record, fault: float) -> dict[str, Any]:
     return {
         "outage_ms": sum(end - start for start, end in spans),
         "outages": spans,
-        "probes_lost": sum(each.lost for each in outages),
+        "probes_lost": sum(1 for probe in record.probes if probe.answered is None and probe.sent >= fault),
         "flows_survived": survived,
         "flows": flows,
     }
