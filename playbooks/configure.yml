@@ -8,6 +8,21 @@
 #   --tags check        stop after the validation, without changes
 #   --tags router       run only the router role; likewise cluster and monitoring
 #   --skip-tags verify  run everything but the final verification
+- name: Check the inventory
+  # Ansible only warns about an inventory that it cannot read, and a play without hosts succeeds.
+  hosts: "{{ '!all' if groups.evernat_hosts | default([]) else 'localhost' }}"
+  strategy: ansible.builtin.linear
+  timeout: 0
+  gather_facts: false
+  vars:
+    ansible_connection: local
+    ansible_become: false
+  tasks:
+    - name: Fail without nodes
+      ansible.builtin.fail:
+        msg: The group evernat_hosts has no hosts. Pass an inventory that defines it with -i. If Ansible could not read the inventory, there is a warning above.
+      tags: [always, check]
+
 - name: Configure the nodes
   hosts: evernat_hosts
   strategy: ansible.builtin.linear

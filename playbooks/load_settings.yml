@@ -16,8 +16,8 @@
   vars:
     # True if the `site` playbook, which also creates the AWS resources, manages the cluster. Such a cluster has no settings to load,
     # but the user may still list its nodes in the inventory to set connection variables.
-    # __provision_groups_before is defined on nodes that the provision role has added to the inventory.
-    __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_groups_before is defined }}"
+    # __provision_is_node is defined on nodes that the provision role has added to the inventory.
+    __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_is_node is defined }}"
   tasks:
     # Only the Terraform module's inventory sets evernat_owner.
     - name: Read the node's settings

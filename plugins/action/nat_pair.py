@@ -12,9 +12,7 @@ from __future__ import annotations
 import contextlib
 import fnmatch
 import itertools
-import os
 import re
-import subprocess
 import time
 from collections.abc import Mapping
 from typing import Any
@@ -36,9 +34,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
+from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 
 IP_LOOKUP_TIMEOUT_SECONDS = 5.0  # timeout for finding the control node's public IP
-SSH_AGENT_TIMEOUT_SECONDS = 5.0  # the SSH agent may prompt its user first
 UNCONFIGURED_MESSAGE = "No route was changed, because this run configured none of the nodes of {0}. {1}"
 FAILURE_HINT = "Fix the errors above and run the same command again."
 LIMIT_HINT = "--limit {0} leaves them out: add them, as in --limit '{1},{2}-*'."
@@ -48,6 +46,7 @@ ARGUMENT_SPEC = {
     "routes": {"choices": ["with", "without", "only"]},  # whether to change the client routes too, or only those
     "is_served": {"type": "bool", "default": True},  # whether a node is ready for client traffic
     "egress_url": {"default": ""},  # a URL that returns the caller's public IP
+    # These override what the nodes' SSH settings show.
     "has_own_way": {"type": "bool", "default": False},  # whether SSH uses a bastion or a similar indirect route
     "public_key": {"default": ""},
     "key_files": {"type": "list", "elements": "str", "default": []},
@@ -71,8 +70,8 @@ class ActionModule(RoleSettings, AwsAction):
             made = self._make(wanted, options, variables, result["warnings"])
         except Refused as refused:
             return {**result, **failure([str(refused)])}
-        more = {"pair": variables.get("inventory_hostname"), "ssh_user": wanted["ssh_user"]}
-        return {**result, **made, "hosts": [{**host, **more} for host in made["hosts"]]}
+        hosts = SshAccess(self._task, self._templar, variables, wanted).entries(made["hosts"])
+        return {**result, **made, "hosts": hosts}
 
     def _validate(self, validated: Validated, options: Mapping[str, Any], variables: Mapping[str, Any]) -> None:
         """Raise Refused if the variables are invalid. Also list the problems that AWS reveals in the valid ones."""
@@ -88,7 +87,7 @@ class ActionModule(RoleSettings, AwsAction):
         elif problems and not only_routes and wanted["region"] is not None:
             known = variable_checks.without_invalid(wanted, _typos.invalid_variables(problems))
             try:
-                refused, _warned = self._preflight(self._account(known, options, attempts=1))
+                refused, _warned = self._preflight(*self._account(known, options, variables, attempts=1))
             except Refused as refusal:
                 refused = [str(refusal)]
             problems += _typos.additional_problems(problems, refused)
@@ -99,21 +98,27 @@ class ActionModule(RoleSettings, AwsAction):
         self._display.display(f"{pair}: {text}")
 
     def _account(
-        self, wanted: Mapping[str, Any], options: Mapping[str, Any], attempts: int = DISCOVERY_ATTEMPTS
-    ) -> Account:
-        """Collect the cluster's state in AWS and the control node's public IP and SSH key."""
+        self,
+        wanted: Mapping[str, Any],
+        options: Mapping[str, Any],
+        variables: Mapping[str, Any],
+        attempts: int = DISCOVERY_ATTEMPTS,
+    ) -> tuple[Account, Inspection]:
+        """Collect the cluster's state in AWS, and the control node's public IP and SSH settings."""
         pair = self._discover(wanted, attempts)
-        needs_address = options["routes"] != "only" and (not wanted["admin_cidrs"] or not pair.is_complete())
+        if options["routes"] == "only":
+            return Account(pair, ControlNode()), Inspection(pair.ssh_port)
+        needs_address = not wanted["admin_cidrs"] or not pair.is_complete()
         address = controller_public_ip(options["egress_url"]) if options["asks"] and needs_address else ""
-        key, files = options["public_key"], options["key_files"]
-        if os.environ.get("SSH_AUTH_SOCK") and not (key or pair.found["keys"] or wanted["public_key"]):
-            key, files = ssh_agent_key(), [*files, "the ssh agent"]
-        return Account(pair, ControlNode(address, options["egress_url"], options["has_own_way"], key, files))
+        ssh = SshAccess(self._task, self._templar, variables, wanted).inspect(pair)
+        key, files = options["public_key"] or ssh.public_key, options["key_files"] or ssh.key_files
+        controller = ControlNode(address, options["egress_url"], options["has_own_way"] or ssh.is_indirect, key, files)
+        return Account(build_pair({**wanted, "ssh_port": ssh.port}, pair.found), controller), ssh
 
-    def _preflight(self, account: Account) -> tuple[list[str], list[str]]:
+    def _preflight(self, account: Account, ssh: Inspection) -> tuple[list[str], list[str]]:
         """Return the problems that prevent provisioning, and the warnings."""
         refused, warned = preflight.problems(account)
-        return [*refused, *self._absent_tables(account.pair, account.region)], warned
+        return [*refused, *self._absent_tables(account.pair, account.region), *ssh.problems], [*warned, *ssh.warnings]
 
     def _absent_tables(self, pair: Pair, region: str) -> list[str]:
         """Return a message for each missing route table. If the VPC is known, the preflight checks cover this."""
@@ -133,7 +138,7 @@ class ActionModule(RoleSettings, AwsAction):
         self, wanted: Mapping[str, Any], options: Mapping[str, Any], variables: Mapping[str, Any], warnings: list[str]
     ) -> dict[str, Any]:
         """Run the preflight checks, apply the plan and return the task's result."""
-        account = self._account(wanted, options)
+        account, ssh = self._account(wanted, options, variables)
         pair, controller = account.pair, account.controller
         data = self._templar.template(variables.get("provision_user_data", ""))
         plan = build_plan(account, data)
@@ -142,7 +147,7 @@ class ActionModule(RoleSettings, AwsAction):
             if conflicts:
                 raise Refused("\n".join(conflicts))
             return self._put_routes(plan, warnings)
-        refused, warned = self._preflight(account)
+        refused, warned = self._preflight(account, ssh)
         warnings += warned
         if not refused and account.missing and not wanted["network"]:
             _steps, refused = execute(plan.hosts.dry_run(), self._apis)
@@ -242,16 +247,3 @@ def controller_public_ip(url: str) -> str:
 
     found = call_with_timeout(IP_LOOKUP_TIMEOUT_SECONDS, query) or ""
     return found if re.fullmatch(r"[0-9]{1,3}([.][0-9]{1,3}){3}", found) else ""
-
-
-def ssh_agent_key() -> str:
-    """Return the SSH agent's first public key of a type that EC2 accepts, or an empty string."""
-
-    def query() -> str:
-        listed = subprocess.run(
-            ["ssh-add", "-L"], capture_output=True, text=True, timeout=SSH_AGENT_TIMEOUT_SECONDS, check=False
-        )
-        return listed.stdout
-
-    lines = (call_with_timeout(SSH_AGENT_TIMEOUT_SECONDS, query) or "").splitlines()
-    return next((line for line in lines if re.match("(ssh-ed25519|ssh-rsa) AAAA", line)), "")

@@ -46,6 +46,8 @@ TERRAFORM_MESSAGE = (
     " and remove it with `terraform destroy`. The playbooks verify, switchover, trial and upgrade work with this"
     " inventory."
 )
+# Ansible's own error would quote the value. Scripts and passwords often contain Jinja delimiters by accident.
+INVALID_SECRET_MESSAGE = "it is an invalid template. To use the text literally, put the YAML tag !unsafe before it."
 ROLE_LIST_OPTION = {"type": "list", "elements": "str", "default": []}
 # The variables of `role` or `roles` are validated and returned. Those of the roles in `others` are only validated.
 ARGUMENT_SPEC = {"role": {"type": "str"}, "roles": ROLE_LIST_OPTION, "others": ROLE_LIST_OPTION}
@@ -117,7 +119,7 @@ class ActionModule(ActionBase):
         known.update({name: {} for name in (*_typos.PLAYBOOK_VARIABLES, *_typos.INVENTORY_GROUPS)} if others else {})
         typos, warnings = _typos.check_names(variables, known, _assigned_names(variables, role, others))
         corrected = {**variables, **{name: variables[typo] for typo, name in typos.items()}}
-        corrected.update(_defaults_for_blanks(corrected, roles))
+        corrected = _without_blanks(corrected, roles)
         problems = [_typos.typo_message(typo, name) for typo, name in typos.items()]
         whole = role if is_inside else ""  # the role whose variables are all defined
         found: dict[str, dict[str, Any]] = {}
@@ -173,7 +175,7 @@ class ActionModule(ActionBase):
                 try:
                     given[name] = templar.template(variables[name])
                 except AnsibleError as error:
-                    why = "it is an invalid template" if options[name].get("no_log") else error
+                    why = INVALID_SECRET_MESSAGE if options[name].get("no_log") else error
                     template_errors.append(f"{name} cannot be read: {why}")
             settings, problems = convert_all(given, options)
             known = {name: settings.get(name, fallback_value(value, options[name])) for name, value in given.items()}
@@ -251,17 +253,19 @@ def _options(role: str) -> Mapping[str, Any]:
     return {name: option for entry in specs["argument_specs"].values() for name, option in entry["options"].items()}
 
 
+@functools.cache
 def _role_defaults(role: str) -> dict[str, Any]:
     """Return the role's defaults/main.yml. Many of its values are templates that use other variables."""
     found = yaml_load((ROLES_DIR / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
     return {name: trust_as_template(value) if isinstance(value, str) else value for name, value in found.items()}
 
 
-def _defaults_for_blanks(variables: Mapping[str, Any], roles: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
-    """Return the role's default for each variable that is declared without a value."""
+def _without_blanks(variables: Mapping[str, Any], roles: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+    """Give each variable that is declared without a value the role's default, or drop it if that is blank too."""
     blank = [name for options in roles.values() for name in options if name in variables and variables[name] is None]
     defaults = {name: value for role in roles for name, value in _role_defaults(role).items()} if blank else {}
-    return {name: defaults[name] for name in blank if name in defaults}
+    known = {name: defaults[name] for name in blank if name in defaults}
+    return {name: value for name, value in {**variables, **known}.items() if value is not None or name not in known}
 
 
 def _assigned_names(variables: Mapping[str, Any], role: str, others: Sequence[str]) -> set[str]:

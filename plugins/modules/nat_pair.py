@@ -46,11 +46,11 @@ options:
     type: str
     default: ""
   has_own_way:
-    description: Whether SSH reaches the nodes through a bastion or a similar indirect route that you configured.
+    description: Whether SSH reaches the nodes through a bastion or a similar indirect route that its settings do not show.
     type: bool
     default: false
   public_key:
-    description: The control node's public key, used for new instances if no key pair is specified.
+    description: The public key for new instances if no key pair is specified. By default, the one that SSH offers.
     type: str
     default: ""
   key_files:

@@ -96,7 +96,7 @@ def client_subnet_problem(
     if table not in client_table_ids or not subnet.get("cidr_block"):
         return ""
     network, clients = ipaddress.IPv4Network(subnet["cidr_block"]), list(client_cidrs)
-    missing = _uncovered(network, map(ipaddress.IPv4Network, clients))
+    missing = uncovered(network, map(ipaddress.IPv4Network, clients))
     if not missing:
         return ""
     start = f"{subnet['subnet_id']} ({network}) gets its default route from {table}, and"
@@ -107,7 +107,7 @@ def client_subnet_problem(
     return f"{start} {named} leaves out {parts}: the machines there would have no internet."
 
 
-def _uncovered(network: Network, cidrs: Iterable[Network]) -> list[Network]:
+def uncovered(network: Network, cidrs: Iterable[Network]) -> list[Network]:
     """Return the parts of a network that none of the CIDRs cover."""
     missing = [network]
     for cidr in cidrs:

@@ -21,7 +21,7 @@ OptionSpec = Mapping[str, Any]
 # The variables and inventory groups that the playbooks use, in addition to the role variables.
 PLAYBOOK_VARIABLES = (
     "verify_egress_url", "teardown_wait", "switchover_from", "switchover_service", "evernat_instance_id",
-    "evernat_public_ip", "evernat_owner",
+    "evernat_public_ip", "evernat_private_ip", "evernat_owner",
 )  # fmt: skip
 INVENTORY_GROUPS = (
     "evernat_pairs",

@@ -100,7 +100,7 @@ def test_the_spec_says_what_the_defaults_do(role: str) -> None:
             assert defaults[name] == option["default"], name
         elif name not in required:
             # An empty one is none: the description says what holds then.
-            is_told = defaults[name] == "" or "{{" in defaults[name]
+            is_told = defaults[name] in ("", [], None) or "{{" in defaults[name]
             assert is_told, f"{name} has a fixed default that the spec does not tell"
 
 

@@ -238,11 +238,13 @@ EC2 would start no host:
 
 # --- SSH access
 the controller is not among the admins:
+  with: {admin_cidrs: [10.8.0.0/16, 198.51.100.0/24]}
+all admin networks are private:
   with: {admin_cidrs: [10.8.0.0/16]}
 the controller is among the admins:
   with: {admin_cidrs: [10.8.0.0/16, 192.0.2.0/24]}
 the controller is not among the admins, and has a bastion:
-  with: {admin_cidrs: [10.8.0.0/16]}
+  with: {admin_cidrs: [198.51.100.0/24]}
   options: {has_own_way: true}
 the controller has a bastion, and no admins are named:
   options: {has_own_way: true}

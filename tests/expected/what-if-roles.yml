@@ -111,14 +111,31 @@ the hosts have different keys, and only the second one's is whole:
   with: {__cluster_authkey_length: 4, __cluster_initial_state: {stdout: "new none\nkey 1234"}, __cluster_slurped: {content: b2xkMQo=}}
   peer: {__cluster_initial_state: {stdout: key 5678}, __cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_has_key, __cluster_key]
-the hosts have different keys, and both are whole:
+the nodes have different keys, none is active, and the first one's is newer:
   role: cluster
-  with: {__cluster_authkey_length: 4, __cluster_initial_state: {stdout: key 1234}, __cluster_slurped: {content: b2xkMQ==}}
-  peer: {__cluster_slurped: {content: b2xkMg==}}
+  with: &newer_key {__cluster_authkey_length: 4, __cluster_initial_state: {stdout: "key 1234\nwritten 100"}, __cluster_slurped: {content: b2xkMQ==}}
+  peer: {__cluster_initial_state: {stdout: "key 5678\nwritten 99"}, __cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_key]
+the nodes have different keys, and the second one is active:
+  role: cluster
+  with: *newer_key
+  peer: {__cluster_initial_state: {stdout: "key 5678\nwritten 99\nserves"}, __cluster_slurped: {content: b2xkMg==}}
+  shows: [__cluster_key]
+a node without clients is alone with an old key:
+  role: cluster
+  with: {__cluster_initial_state: {stdout: "running\nmembers nat-a"}, __cluster_state: {files: [/etc/corosync/authkey]}}
+  shows: &rejoin
+    - setup.yml: Rejoin nodes that have different keys
+    - configure/rejoin.yml: Restart an isolated node
+    - configure/rejoin.yml: Change the key of the other nodes
+    - setup.yml: Change the key of the running cluster
+an active node is alone with an old key:
+  role: cluster
+  with: {__cluster_initial_state: {stdout: "running\nmembers nat-a\nserves"}, __cluster_state: {files: [/etc/corosync/authkey]}}
+  shows: *rejoin
 an earlier run has written the key, and ended:
   role: cluster
-  with: {__cluster_initial_state: {stdout: "running\nolder than its key"}, __cluster_state: {files: []}}
+  with: {__cluster_initial_state: {stdout: "running\nolder than its key\nmembers nat-a nat-b"}, __cluster_state: {files: []}}
   shows: &unread [__cluster_runs_with_old_key, __cluster_has_unread_conf, setup.yml: Change the key of the running cluster]
 an earlier run has written the settings, and ended:
   role: cluster
@@ -126,7 +143,7 @@ an earlier run has written the settings, and ended:
   shows: *unread
 this run would write the key:
   role: cluster
-  with: {__cluster_initial_state: {stdout: running}, __cluster_state: {files: [/etc/corosync/authkey]}, ansible_check_mode: true}
+  with: {__cluster_initial_state: {stdout: "running\nmembers nat-a nat-b"}, __cluster_state: {files: [/etc/corosync/authkey]}, ansible_check_mode: true}
   shows: *unread
 this run has written the settings:
   role: cluster
@@ -260,8 +277,7 @@ the hosts' settings need rights:
     cluster_fencing: aws
     monitoring_topic_arn: arn:aws:sns:eu-west-1:123456789012:nat
     monitoring_cloudwatch_namespace: NAT
-    ansible_port: 2222
-  shows: [provision_drift_check, provision_repair_drift, provision_fencing, provision_topic_arn, provision_cloudwatch_namespace, provision_ssh_port]
+  shows: [provision_drift_check, provision_repair_drift, provision_fencing, provision_topic_arn, provision_cloudwatch_namespace]
 the hosts' settings are texts, as -e gives them:
   role: provision
   with: {cluster_check_interval: "0"}
@@ -270,75 +286,14 @@ the hosts have Ubuntu:
   role: provision
   with: {provision_system: ubuntu-22.04}
   shows: [__provision_systems, provision_image_owner, provision_image_name, provision_ssh_user]
-ssh has a bastion:
-  role: provision
-  with: {__provision_ssh_options: proxyjump bastion}
-  shows: [__provision_has_custom_ssh]
-ssh is given a bastion:
-  role: provision
-  with: {__provision_ssh_options: -J bastion}
-  shows: [__provision_has_custom_ssh]
-the inventory has arguments for ssh:
-  role: provision
-  with: {__provision_ssh_options: "", ansible_ssh_common_args: -F config}
-  shows: [__provision_has_custom_ssh]
-the inventory has further arguments for ssh:
-  role: provision
-  with: {__provision_ssh_options: "", ansible_ssh_extra_args: -F config}
-  shows: [__provision_has_custom_ssh]
-the inventory has all arguments for ssh:
-  role: provision
-  with: {__provision_ssh_options: "", ansible_ssh_args: -F config}
-  shows: [__provision_has_custom_ssh]
-nothing tells of another way to the hosts:
-  role: provision
-  with: {__provision_ssh_options: "", groups: {evernat_other: []}}
-  shows: [__provision_has_custom_ssh]
 the owner of the VPC was asked for the routes:
   role: provision
   with:
-    item: {name: nat-a, pair: nat-b, ansible_host: 203.0.113.8, variables: {cluster_name: my-nat}}
+    item: {name: nat-a, pair: nat-b, connection: {ansible_host: 203.0.113.8}, variables: {cluster_name: my-nat}}
     __provision_routed: {asked_route_table_ids: [rtb-a, rtb-b]}
     groups: {all: []}
   peer: {__provision_routed: {owners_part: Ask the owner.}}
   shows: [verify.yml: Verify the cluster in AWS, inventory.yml: Add the instances to the inventory]
-the inventory has a group for this pair:
-  role: provision
-  with: {__provision_ssh_options: "", provision_name: my-nat, groups: {evernat_my_nat: []}}
-  shows: [__provision_has_custom_ssh]
-the user's own group has got its hosts:
-  role: provision
-  with: {__provision_ssh_options: "", groups: {evernat_hosts: [nat-a, nat-b]}}
-  peer: {__provision_groups_before: [all, evernat_hosts]}
-  shows: [__provision_has_custom_ssh]
-ssh is told of a key that EC2 does not take:
-  role: provision
-  with: {__provision_private_key_file: mine, __provision_public_key_text: ecdsa-sha2-nistp256 AAAAE2}
-  shows: [__provision_key_files, __provision_usable_public_key]
-the controller has no key, and the inventory an empty port:
-  role: provision
-  with: {__provision_key_file: "", ansible_port: ""}
-  shows: [__provision_usable_public_key, provision_ssh_port]
-the controller has a key that EC2 takes:
-  role: provision
-  with: {__provision_public_key_text: ssh-rsa AAAAB3}
-  shows: [__provision_usable_public_key, create.yml: Create the AWS resources]
-the inventory names a user and a Python for all, and the hosts have another port:
-  role: provision
-  with:
-    item: &added {name: nat-a, pair: nat-b, ssh_user: admin, ssh_port: 2222}
-    ansible_user: me
-    ansible_python_interpreter: /opt/python
-  shows: &connection [inventory.yml: Set the connection variables that the inventory lacks]
-the inventory wants no further arguments for ssh:
-  role: provision
-  with: {item: *added, ansible_ssh_extra_args: ""}
-  shows: *connection
-the inventory has its own way to the hosts:
-  role: provision
-  with: {item: *added, ansible_user: ops, ansible_port: 2200, ansible_pipelining: false, ansible_ssh_extra_args: -v, ansible_python_interpreter: /opt/python}
-  peer: {ansible_user: me, ansible_python_interpreter: /usr/bin/python3.11}
-  shows: *connection
 a user's own playbook puts the routes:
   role: provision
   shows: [routes.yml: Point the client default routes to the cluster]

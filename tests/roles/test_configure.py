@@ -49,3 +49,12 @@ def test_is_refused_before_a_host_is_asked(installed: Path, tmp_path: Path, case
     assert sentence in printed
     assert "UNREACHABLE" not in printed
     assert run.changed == 0
+
+
+def test_an_unreadable_inventory_fails(installed: Path, tmp_path: Path) -> None:
+    inventory = tmp_path / "existing.yml"
+    inventory.write_text((INVENTORIES / "existing.yml").read_text().replace("    cluster_name", "\tcluster_name"))
+    operator = Operator([], {"PATH": os.environ["PATH"]}, installed, installed / "key", logs=installed / "logs")
+    run = operator.playbook("evernat.aws.configure", "-i", str(inventory), "--tags", "check", check=False, timeout=120)
+    assert run.rc != 0
+    assert "The group evernat_hosts has no hosts." in run.output

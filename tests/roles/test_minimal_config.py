@@ -11,7 +11,7 @@ import pytest
 from emulated_site import PROVISION, Site, groups_of, rules
 from test_bad_input import assert_refused
 
-from lab.account import PRIVATE_CIDR, PUBLIC_CIDR
+from lab.account import PUBLIC_CIDR, VPC_CIDR
 
 DERIVED = (
     "provision_vpc_id", "provision_eni_ip", "provision_client_cidrs", "provision_admin_cidrs", "provision_key_name",
@@ -77,7 +77,7 @@ def test_three_values_make_a_pair(site: Site) -> None:
     assert eni["VpcId"] == site.account.vpc_id
     assert "Association" in eni
     assert ssh_from(site) == {"192.0.2.50/32"}
-    assert ("-1", None, None, PRIVATE_CIDR) in rules(groups_of(site)["nat-nat"])
+    assert ("-1", None, None, VPC_CIDR) in rules(groups_of(site)["nat-nat"])
     assert {host["KeyName"] for host in site.hosts()} == {"nat"}
 
 

@@ -11,12 +11,13 @@ provision_subnet_tags: {}
 provision_route_table_ids: []
 provision_route_table_tags: {}
 provision_network: {}  # a VPC to create, instead of an existing one
+provision_failover:  # unset: floating_eni, unless provision_hosts has route_table_ids
 provision_eni_ip: ""
 provision_eni_ip_count: 1
 provision_elastic_ips: []
-provision_client_cidrs: "{{ provision_network.private_cidrs | default([]) }}"
+provision_client_cidrs: []
 provision_admin_cidrs: []
-provision_ssh_port: "{{ ansible_port | default(22, true) }}"
+provision_ssh_port:  # unset: the nodes' SSH settings determine it
 provision_open_ports: []
 provision_untracked_flows: true  # open the security group so that AWS does not track client connections
 provision_rules_per_group: 60  # the account's quota of rules per security group

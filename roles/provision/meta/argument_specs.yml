@@ -70,11 +70,18 @@ argument_specs:
             type: list
             elements: str
             description: CIDRs of the private subnets. Their default route leads to the NAT ENI.
+      provision_failover:
+        type: str
+        choices: [floating_eni, elastic_ip]
+        description:
+          - How a single-AZ cluster fails over. The default is V(floating_eni). It cannot be changed later.
+          - V(elastic_ip) moves the Elastic IP and the clients' routes. It is faster, and recommended.
+          - V(floating_eni) moves the NAT ENI. Choose it for a fixed private address, several Elastic IPs or a shared VPC.
+          - Instances with O(provision_hosts[].route_table_ids) always use V(elastic_ip).
       provision_eni_ip:
         type: str
         description: >-
-          Private IPv4 address of the NAT ENI, free in the public subnet. By default, EC2 chooses one. Not for instances with
-          O(provision_hosts[].route_table_ids).
+          Private IPv4 address of the NAT ENI, free in the public subnet. By default, EC2 chooses one. Only for O(provision_failover=floating_eni).
       provision_eni_ip_count:
         type: int
         default: 1
@@ -92,20 +99,20 @@ argument_specs:
       provision_client_cidrs:
         type: list
         elements: str
-        description: >-
-          CIDRs of the clients that may use the NAT. By default, those of the subnets that use the clients' route tables, or the private subnets of
-          O(provision_network).
+        description: CIDRs of the clients that may use the NAT. By default, those of the VPC, so that subnets that you add later have NAT.
       provision_admin_cidrs:
         type: list
         elements: str
         default: []
         description:
-          - CIDRs from which the instances accept SSH. They must include the control node's public address.
+          - CIDRs from which the instances accept SSH. They must include the control node, or its bastion.
+          - If all are private, Ansible connects to the instances' private addresses. An C(ansible_host) of the group C(evernat_hosts) takes precedence,
+            and can use C(evernat_private_ip) or C(evernat_instance_id).
           - When empty, the playbook C(evernat.aws.site) allows only the control node that runs it.
           - Needed with O(provision_public_addresses=false), and where SSH goes through a bastion.
       provision_ssh_port:
         type: int
-        description: TCP port of SSH on the instances. By default C(ansible_port), or 22. Set it if O(provision_image_id) has another one.
+        description: TCP port of SSH on the instances. By default, the one in your SSH settings, or 22. Set it if O(provision_image_id) has another one.
       provision_open_ports:
         type: list
         elements: dict
@@ -241,8 +248,8 @@ argument_specs:
         default: ""
         description: >-
           Public key for SSH. If you set it, the key pair is created from it, and removed with the cluster. Without it, and without
-          O(provision_key_name), the control node's own public key is taken: that of Ansible's private key file, C(~/.ssh/id_ed25519.pub) or
-          C(~/.ssh/id_rsa.pub).
+          O(provision_key_name), the control node's own public key is taken: that of Ansible's private key for the instances, or of an identity
+          file of SSH, such as C(~/.ssh/id_ed25519).
       provision_ssh_user:
         type: str
         description: User for SSH on the instances. By default, that of the images of O(provision_system), V(admin) or V(ubuntu).
@@ -318,7 +325,7 @@ argument_specs:
         default: []
         description:
           - Instance types that Auto Scaling tries for a replacement, in this order, if O(provision_instance_type) has insufficient capacity.
-          - By default, the next larger type of the same family. To allow no other one, name O(provision_instance_type) here.
+          - By default there are none. Several types need a mixed instances policy, which AWS does not document for an existing ENI.
       provision_spot:
         type: bool
         default: false

@@ -2,15 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Create or update a NAT cluster's AWS resources and add its instances to the inventory. Imported by main.yml and remove_nodes.yml.
-# The nat_pair action reads the provision_* variables itself. vars/main.yml derives the SSH options below from the control node's setup.
+# The nat_pair action reads the provision_* variables and the nodes' SSH settings itself.
 - name: Create the AWS resources
   evernat.aws.nat_pair:
     # The `site` playbook sets the next two variables. It skips the client routes here ("without") and changes them once the nodes are configured.
     routes: "{{ 'without' if __provision_routes_come_last | default(false) else omit }}"
     egress_url: "{{ __provision_egress_url | default('') }}"  # a URL that returns the control node's public IP, to allow SSH from it
-    has_own_way: "{{ __provision_has_custom_ssh | bool }}"  # whether the user has a custom SSH path, such as a bastion
-    public_key: "{{ __provision_usable_public_key }}"  # the control node's SSH public key
-    key_files: "{{ __provision_key_files }}"  # the files that were searched for that key
   # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_result
 

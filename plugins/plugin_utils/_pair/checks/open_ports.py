@@ -16,7 +16,7 @@ SECURITY_GROUP_ID = re.compile("sg-[0-9a-f]{8,17}")
 
 def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
     """Yield an error for each invalid port or source. `wanted` holds the provision role's variables."""
-    ports_by_variable = {"provision_ssh_port": [wanted["ssh_port"]]}
+    ports_by_variable = {"provision_ssh_port": [] if wanted.get("ssh_port") is None else [wanted["ssh_port"]]}
     ports_by_variable["provision_open_ports"] = [entry["port"] for entry in wanted["open_ports"]]
     for name, ports in ports_by_variable.items():
         yield from (

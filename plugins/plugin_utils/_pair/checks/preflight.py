@@ -19,7 +19,6 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, reachability
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import TOPOLOGY_CLASSES
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import format_tags, is_live, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import is_public
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -34,6 +33,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.accoun
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, public_subnet_problem
 
 MAX_LISTED_SUBNETS = 5  # in one message
+PRIVATE_SSH_HINT = (
+    "To connect to the private IPs, list only private networks, or set ansible_host to evernat_private_ip."
+)
 
 
 def problems(account: Account) -> tuple[list[str], list[str]]:
@@ -62,7 +64,16 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     warnings += instances.warnings(account)
     if account.missing:
         errors += key_pair.problems(account)
+        warnings += _check_dns(account)
     return errors, warnings
+
+
+def _check_dns(account: Account) -> Iterator[str]:
+    if account.pair.vpc_id in account.pair.found.get("vpcs_without_dns", ()):
+        yield (
+            f"DNS resolution (enableDnsSupport) is disabled in {account.pair.vpc_id}. New instances need DNS for their"
+            " packages and the EC2 API: enable it, unless the VPC's DHCP options name your own DNS servers."
+        )
 
 
 def _check_leaving(account: Account) -> Iterator[str]:
@@ -119,11 +130,8 @@ def _check_topology(account: Account) -> list[str]:
     mismatched = [
         each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.matches_topology(each)
     ]
-    other = next(kind for kind in TOPOLOGY_CLASSES if not isinstance(account.pair, kind))
-    return mismatched and [
-        f"The cluster {account.pair.name} exists, and {other.description} ({', '.join(mismatched)}). {other.advice}"
-        " provision_hosts, or run the teardown first."
-    ]
+    conflict = account.pair.topology_conflict(", ".join(mismatched))
+    return mismatched and [f"The cluster {account.pair.name} exists, and {conflict}, or run the teardown first."]
 
 
 def _check_placement(account: Account) -> Iterator[str]:
@@ -178,7 +186,7 @@ def _check_network(account: Account) -> tuple[list[str], list[str]]:
         *pair.placement_problems({subnet: zones[subnet] for subnet in pair.subnet_ids}),
         *account.zones.problems(),
     ]
-    if not pair.client_cidrs:
+    if not pair.required_cidrs:
         refused.append(
             f"No subnet uses {' or '.join(pair.route_table_ids)}, so the NAT would have no clients. Associate the"
             " clients' subnets with it, or name their networks in provision_client_cidrs."
@@ -190,7 +198,7 @@ def _check_network(account: Account) -> tuple[list[str], list[str]]:
     refused += [*private, *([_public_subnets(account)] if private else [])]
     own = (pair.interface_ids, account.served, pair.subnet_ids)
     network_problems = reachability.problems(
-        pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.client_cidrs, *own
+        pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.required_cidrs, *own
     )
     refused += network_problems["refused"]
     left = extra_routes.old_nat_warnings(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids)
@@ -247,6 +255,12 @@ def _check_ssh_access(account: Account) -> tuple[list[str], list[str]]:
             else f"{controller.url} (verify_egress_url) did not return the control node's public IP"
         )
         return [f"provision_admin_cidrs is empty, and {reason}. Set it to the networks that need SSH access."], []
+    if account.pair.is_reached_privately:
+        warning = (
+            f"provision_admin_cidrs ({', '.join(cidrs)}) has only private networks, so SSH uses the instances' private"
+            f" IPs. If the control node has no route to them, such as a VPN, add {controller.address}/32."
+        )
+        return [], [warning] if controller.address and not controller.has_bastion else []
     if not controller.address or not account.missing or controller.may_log_in(cidrs):
         return [], []
     problem = (
@@ -254,5 +268,5 @@ def _check_ssh_access(account: Account) -> tuple[list[str], list[str]]:
         " not let it log in to the hosts."
     )
     if controller.has_bastion:
-        return [], [f"{problem} Ignore this if you reach the hosts through a bastion or a VPN."]
-    return [f"{problem} Add {controller.address}/32 to it."], []
+        return [], [f"{problem} Ignore this if you reach the hosts through a bastion or a VPN. {PRIVATE_SSH_HINT}"]
+    return [f"{problem} Add {controller.address}/32 to it. {PRIVATE_SSH_HINT}"], []

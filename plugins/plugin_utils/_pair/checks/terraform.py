@@ -14,9 +14,9 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import LEGACY_OWNER, Resources
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import REVISION_TAG
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_live
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import REVISION_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import join_words
 
 AwsObject = Mapping[str, Any]

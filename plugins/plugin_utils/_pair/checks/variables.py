@@ -122,6 +122,7 @@ def contradictions(wanted: Settings) -> list[str]:
     """Return errors for variables that contradict each other."""
     homes = [host for host in wanted["hosts"] if host.get("route_table_ids")]
     found = [*_check_hosts(wanted["hosts"], MAX_HOSTS if homes else 2), *_check_counts(wanted, homes)]
+    found += _check_failover(wanted, homes)
     return [*found, *(_check_per_zone(wanted, homes) if homes else _check_placement(wanted)), *spot.problems(wanted)]
 
 
@@ -185,6 +186,24 @@ def _check_hosts(hosts: Sequence[Settings], limit: int) -> Iterator[str]:
         )
 
 
+def _check_failover(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
+    """Yield errors for variables that the chosen failover method does not support."""
+    if homes and wanted.get("failover") == "floating_eni":
+        yield (
+            "provision_failover is floating_eni, but hosts with their own route_table_ids fail over by moving Elastic"
+            " IPs. Remove provision_failover, or remove route_table_ids from provision_hosts."
+        )
+    if homes or wanted.get("failover") != "elastic_ip":
+        return
+    limit, fix = "but a cluster with provision_failover=elastic_ip has", "or set provision_failover to floating_eni."
+    if wanted.get("eni_ip"):
+        yield f"provision_eni_ip is {wanted['eni_ip']}, {limit} no fixed private address. Remove it, {fix}"
+    if wanted["eni_ip_count"] > 1:
+        yield f"provision_eni_ip_count is {wanted['eni_ip_count']}, {limit} one egress IP. Remove it, {fix}"
+    if len(wanted["elastic_ips"]) > 1:
+        yield f"provision_elastic_ips names {', '.join(wanted['elastic_ips'])}, {limit} one egress IP. Keep one, {fix}"
+
+
 def _check_per_zone(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
     """Yield the errors specific to the per-zone topology."""
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
@@ -236,7 +255,7 @@ def _check_required(wanted: Settings) -> Iterator[str]:
 
 
 def _check_placement(wanted: Settings) -> Iterator[str]:
-    """Yield errors if the location of a floating ENI cluster is specified twice."""
+    """Yield errors if the location of a single-AZ cluster is specified twice."""
     pairs = {key: [f"provision_{each}" for each in (key, tags) if wanted[each]] for key, tags in TAG_VARIABLES.items()}
     named = [name for names in pairs.values() for name in names]
     if not wanted["network"]:
@@ -272,9 +291,8 @@ def _check_networks(wanted: Settings) -> Iterator[str]:
     if network and missing:
         yield f"provision_network lacks {', '.join(missing)}."
     subnets = [network["public_cidr"], *network["private_cidrs"]] if network and not missing else []
-    clients = wanted.get("client_cidrs") or []
     named = {
-        "provision_client_cidrs": clients if clients != subnets[1:] else [],
+        "provision_client_cidrs": wanted.get("client_cidrs") or [],
         "provision_hosts, client_cidrs": [
             cidr for host in wanted.get("hosts", []) for cidr in host.get("client_cidrs") or []
         ],
@@ -305,6 +323,8 @@ def _check_addresses(wanted: Settings) -> Iterator[str]:
 
 def _check_counts(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
     """Yield errors if the numbers of private IPs and Elastic IPs do not fit the other variables."""
+    if wanted.get("failover") == "elastic_ip" and not homes:
+        return  # _check_failover has stricter limits
     count = wanted["eni_ip_count"]
     if count > 1 and not wanted.get("eni_ip") and not homes:
         yield f"provision_eni_ip_count is {count}: set provision_eni_ip to the first of these addresses."

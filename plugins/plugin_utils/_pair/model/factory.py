@@ -13,17 +13,18 @@ from collections.abc import Collection
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
-
-# Two nodes that share a floating ENI, or one node per Availability Zone.
-TOPOLOGY_CLASSES = (SharedEniPair, PerZonePair)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone_eip import SingleZoneEipPair
 
 
 def build_pair(wanted: JsonObject, found: JsonObject, asked: Collection[str] = ()) -> Pair:
-    """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise floating ENI.
+    """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise single-AZ.
 
     wanted: the provision role's variables.
     found: the resources discovered in AWS.
     asked: the IDs of route tables with a pending change, which only the account that owns the shared VPC can make.
     """
-    is_per_zone = any(host.get("route_table_ids") for host in wanted["hosts"])
-    return TOPOLOGY_CLASSES[is_per_zone](wanted, found, asked)
+    if any(host.get("route_table_ids") for host in wanted["hosts"]):
+        return PerZonePair(wanted, found, asked)
+    if wanted.get("failover") == "elastic_ip":
+        return SingleZoneEipPair(wanted, found, asked)
+    return SharedEniPair(wanted, found, asked)

@@ -70,6 +70,7 @@ def variables(pair: Settings, host: str) -> dict[str, Any]:
         "cluster_hosts_replaced": pair.get("hosts_replaced", False),
         "cluster_security_group_ids": pair.get("security_group_ids", []),
         "cluster_route_table_ids": pair.get("route_table_ids", []),
+        "cluster_auto_client_tables": pair.get("auto_client_tables", []),
         "cluster_eni_id": egress["interface_id"],
         "cluster_eni_mac": egress["mac_address"],
         "cluster_eni_ip": egress["private_ip"],

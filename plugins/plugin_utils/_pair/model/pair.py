@@ -10,7 +10,7 @@ inventory entries of its instances. No I/O. PRIVATE to the collection.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
@@ -21,19 +21,20 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     escape_filter,
     name_of,
 )
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, extra_routes, host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import (
     problems as reachability_problems,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidrs_behind
+from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem, cidrs_behind
 
 # Role variables, or an AWS resource in boto3's format.
 JsonObject = Mapping[str, Any]
 
 
 class Pair(ABC):
-    """Base class for both cluster topologies; shared_eni.py and per_zone.py have the subclasses.
+    """Base class for all cluster topologies; factory.py selects the subclass.
 
     wanted: the provision role's variables, without the prefix `provision_`.
     found: the EC2 responses for the cluster and its VPC, as nat_pair_info returns them.
@@ -54,8 +55,6 @@ class Pair(ABC):
     # --- defined by each topology
 
     interfaces_wanted: int
-    description: str  # of the topology; completes "The cluster nat exists, and ..."
-    advice: str  # the fix if the cluster has this topology but the variables describe the other
 
     @property
     @abstractmethod
@@ -74,7 +73,22 @@ class Pair(ABC):
 
     @property
     @abstractmethod
-    def client_cidrs(self) -> list[str]: ...
+    def client_cidrs(self) -> list[str]:
+        """The networks that may use the NAT."""
+
+    @property
+    @abstractmethod
+    def auto_client_tables(self) -> list[str]:
+        """The client route tables for which no client list is set. All their subnets should have NAT."""
+
+    @property
+    def required_cidrs(self) -> list[str]:
+        """The part of client_cidrs that is listed or in use, and so must reach the internet."""
+        return self.client_cidrs
+
+    def _clients_to_verify(self) -> list[str]:
+        """Return the networks that the security group of the forwarding ENIs should admit."""
+        return self.client_cidrs
 
     @property
     @abstractmethod
@@ -91,6 +105,10 @@ class Pair(ABC):
     @abstractmethod
     def matches_topology(self, interface: JsonObject) -> bool:
         """Return whether an existing ENI fits this topology."""
+
+    @abstractmethod
+    def topology_conflict(self, interface_ids: str) -> str:
+        """Complete "The cluster exists, and ..." with the fact and the fix, for ENIs that do not fit this topology."""
 
     @abstractmethod
     def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
@@ -124,7 +142,7 @@ class Pair(ABC):
             "hosts": self.host_names,
             "route_table_ids": self._tables_to_verify(),
             "elastic_ips": [self.elastic_ip(name).get("PublicIp", "") for name in self.elastic_ip_names],
-            "client_cidrs": self.client_cidrs,
+            "client_cidrs": self._clients_to_verify(),
             "untracked_flows": self.wanted["untracked_flows"],
         }
         found = (self.found[kind] for kind in ("instances", "tables", "groups"))
@@ -133,7 +151,7 @@ class Pair(ABC):
             self.network,
             list(dict.fromkeys(each["SubnetId"] for each in self.interfaces)),
             self.routed_table_ids,
-            self.client_cidrs,
+            self.required_cidrs,
             self.interface_ids,
         )
         refused = [
@@ -141,7 +159,22 @@ class Pair(ABC):
         ]
         warned = [*reachability["warned"], *extra_routes.blackhole_warnings(self.vpc["tables"], self.route_table_ids)]
         troubles = [*self.missing_resource_problems(), *(each["text"] for each in pair["troubles"]), *refused]
-        return troubles or self._unverifiable(), [*warned, *self.unreplaced()]
+        troubles += self._unserved_subnets()
+        return troubles or self._unverifiable(), warned
+
+    @cached_property
+    def _admitted_cidrs(self) -> list[str]:
+        """The networks from which the forwarding ENIs accept all protocols."""
+        used = {group["GroupId"] for each in self.interfaces for group in each["Groups"]}
+        rules = firewalls.rules(each for each in self.found["groups"] if each["GroupId"] in used)
+        return [str(rule.cidr) for rule in rules if rule.cidr and rule.protocol == firewalls.EVERY_PROTOCOL]
+
+    def _unserved_subnets(self) -> list[str]:
+        return [
+            f"the subnet {each} uses a client route table, but is not admitted as a client: run the playbook site"
+            for each in self.cidrs_using(self.auto_client_tables)
+            if not cidrs.covers(self._admitted_cidrs, each)
+        ]
 
     def _unverifiable(self) -> list[str]:
         """Return the reasons why hosts() omits hosts, whose problems would otherwise go unnoticed."""
@@ -194,6 +227,17 @@ class Pair(ABC):
             for kind in kinds
         }
         return {**self.found, **inside}
+
+    @cached_property
+    def vpc_cidrs(self) -> list[str]:
+        """The VPC's IPv4 CIDR blocks, or that of the dedicated VPC that is yet to be created."""
+        blocks = [
+            each["CidrBlock"]
+            for vpc in self.vpc["vpcs"]
+            for each in vpc["CidrBlockAssociationSet"]
+            if each.get("CidrBlockState", {}).get("State", "associated") == "associated"
+        ]
+        return sorted(blocks) or [*filter(None, [self.wanted["network"].get("cidr")])]
 
     @cached_property
     def network(self) -> dict[str, Any]:
@@ -299,19 +343,6 @@ class Pair(ABC):
     def groups_by_host(self) -> dict[str, JsonObject]:
         """The existing Auto Scaling groups by host. A group relaunches its lost host with the same state."""
         return {each["AutoScalingGroupName"]: each for each in self.found.get("scaling_groups", [])}
-
-    def unreplaced(self) -> Iterator[str]:
-        """Yield a warning for each host that has lost its automatic replacement. A new cluster has no groups yet."""
-        for name in self.groups if self.groups_by_host else []:
-            group = self.groups_by_host.get(name, {})
-            members = [each["InstanceId"] for each in group.get("Instances", [])]
-            if "Instances" in group and group.get("SuspendedProcesses"):
-                why = f"somebody has suspended its Auto Scaling group {name}"
-            elif not group or ("Instances" in group and self.instances.get(name, {}).get("InstanceId") not in members):
-                why = "no Auto Scaling group has it"
-            else:
-                continue
-            yield f"{name} would not be replaced if it were lost, because {why}. Run the playbook site to fix this"
 
     def is_replaced(self, host: str) -> bool:
         """Return whether a host can be replaced automatically.
@@ -423,16 +454,28 @@ class Pair(ABC):
 
     # --- access to the hosts
 
+    @property
+    def ssh_port(self) -> int:
+        return int(self.wanted.get("ssh_port") or 22)
+
+    @cached_property
+    def is_reached_privately(self) -> bool:
+        """Whether SSH uses private IPs. A connection to a public IP never comes from a private network."""
+        wanted, private = self.wanted, [*map(str, firewalls.PRIVATE), *self.vpc_cidrs]
+        opened = [each for rule in wanted["open_ports"] if rule["port"] == self.ssh_port for each in rule["sources"]]
+        sources = [each for each in (*wanted["admin_cidrs"], *opened) if not cidr_problem(each)]
+        return not wanted["public_addresses"] or bool(wanted["admin_cidrs"] and not cidrs.without(sources, private))
+
     def address_of(self, host: str) -> str:
         """Return the address at which the control node reaches a host, or an empty string if EC2 lists none.
 
         The Elastic IP takes precedence, because DescribeInstances may still return the previous public IP.
         """
+        if self.is_reached_privately:
+            return pair_info.host(self.instances[host])["private_ip"] or ""
         if self._has_own_address(host):
             return str(self.elastic_ip(host + HOST_NAME_SUFFIX)["PublicIp"])
-        return (
-            pair_info.host(self.instances[host])["public_ip" if self.wanted["public_addresses"] else "private_ip"] or ""
-        )
+        return pair_info.host(self.instances[host])["public_ip"] or ""
 
     def is_settled(self, obtained: Collection[str] = ()) -> bool:
         """Return whether EC2's eventually consistent responses show the complete cluster with its final addresses.
@@ -455,7 +498,7 @@ class Pair(ABC):
         """Return advice to append to a problem report: how to restore missing hosts and log in to the others."""
         running = [name for name, each in self.instances.items() if each["State"]["Name"] == "running"]
         idle = [name for name in self.host_names if name not in running]
-        port = "" if self.wanted["ssh_port"] == 22 else f"-p {self.wanted['ssh_port']} "
+        port = "" if self.ssh_port == 22 else f"-p {self.ssh_port} "
         logins = [
             f"ssh {port}{self.wanted['ssh_user']}@{address}" for address in map(self.address_of, running) if address
         ]
@@ -486,6 +529,7 @@ class Pair(ABC):
             "region": self.found["region"],
             "hosts_replaced": all(map(self.is_replaced, self.host_names)),
             "client_cidrs": self.client_cidrs,
+            "auto_client_tables": self.auto_client_tables,
             "security_group_ids": [
                 group["GroupId"]
                 for group in self.found["groups"]
@@ -519,7 +563,6 @@ class Pair(ABC):
             {
                 "name": name,
                 "ansible_host": address,
-                "ssh_port": self.wanted["ssh_port"],
                 "variables": host_vars.variables(document, name),
             }
             for name in self.host_names

@@ -23,10 +23,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair impor
 class PerZonePair(Pair):
     """A cluster whose Elastic IPs and routes fail over between instances, usually one per Availability Zone."""
 
-    # If the settings ask for a different topology than the existing cluster has, these two strings complete the error:
-    # "The cluster NAME exists, and {description} (...). {advice} provision_hosts, or run the teardown first."
-    description = "has a host per zone"
-    advice = "Give its hosts their route_table_ids in"
     hosts_need_addresses = True  # EC2 assigns no public IP to an instance that starts with two ENIs
 
     @cached_property
@@ -56,7 +52,7 @@ class PerZonePair(Pair):
             for host in self._short_of_addresses()
             if host in self.instances
         ]
-        return [f"{each}: run the playbook site" for each in missing]
+        return [*super().missing_resource_problems(), *(f"{each}: run the playbook site" for each in missing)]
 
     @property
     def subnet_id(self) -> str:
@@ -80,6 +76,10 @@ class PerZonePair(Pair):
         return list(dict.fromkeys(cidr for each in self._clients for cidr in each))
 
     @cached_property
+    def auto_client_tables(self) -> list[str]:
+        return [table for home in self.homes if not home.get("client_cidrs") for table in home["route_table_ids"]]
+
+    @cached_property
     def elastic_ip_names(self) -> list[str]:
         """The names of the egress IPs. Each is named after its home."""
         return [self.full_name(home) for home in self.homes]
@@ -92,6 +92,9 @@ class PerZonePair(Pair):
     def matches_topology(self, interface: JsonObject) -> bool:
         """Return whether the ENI is named after a host, as all forwarding ENIs in this topology are."""
         return name_of(interface) in (*self.host_names, *self.absent_names)
+
+    def topology_conflict(self, interface_ids: str) -> str:
+        return f"has a floating ENI ({interface_ids}). Remove route_table_ids from provision_hosts"
 
     def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
         if not self.owner:

@@ -13,48 +13,19 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import (
-    JsonObject,
-    Pair,
-    consecutive_addresses,
-    tagged,
-)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, consecutive_addresses
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone import SingleZonePair
 
 
-class SharedEniPair(Pair):
+class SharedEniPair(SingleZonePair):
     """A cluster of two instances that share a floating ENI. `self.wanted` holds the provision role's variables."""
 
     interfaces_wanted = 1  # the number of ENIs that forward client traffic
-    # If the user requests a different topology for an existing cluster, these two strings complete the error:
-    # "The cluster NAME exists, and {description} (...). {advice} provision_hosts, or run the teardown first."
-    description = "has a floating ENI"
-    advice = "Remove route_table_ids from"
-
-    @cached_property
-    def subnet_id(self) -> str:
-        wanted = self.wanted
-        subnets = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.PAIR_TAG: self.name})
-        if wanted["network"]:
-            subnets = [each for each in subnets if each["CidrBlock"] == wanted["network"]["public_cidr"]]
-        return wanted["subnet_id"] or (str(subnets[0]["SubnetId"]) if len(subnets) == 1 else "")
 
     @property
     def forwarding_subnet_ids(self) -> list[str]:
         return [self.subnet_id]
-
-    @cached_property
-    def route_table_ids(self) -> list[str]:
-        """The client route tables: given by ID, found by tags, or created with the cluster's VPC."""
-        tags = self.wanted["route_table_tags"] or {pair_info.PAIR_TAG: self.name, "Name": f"{self.name}-private"}
-        tagged_ids = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
-        return list(self.wanted["route_table_ids"]) or tagged_ids
-
-    @cached_property
-    def client_cidrs(self) -> list[str]:
-        private_cidrs = self.wanted["network"].get("private_cidrs", [])
-        return self.wanted["client_cidrs"] or private_cidrs or self.cidrs_using(self.route_table_ids)
 
     @cached_property
     def private_ips(self) -> list[str]:  # type: ignore[override]
@@ -73,6 +44,11 @@ class SharedEniPair(Pair):
 
     def matches_topology(self, interface: JsonObject) -> bool:
         return name_of(interface) not in self.host_names
+
+    def topology_conflict(self, interface_ids: str) -> str:
+        if len({each["SubnetId"] for each in self.interfaces}) == 1:
+            return f"fails over by moving its Elastic IP ({interface_ids}). Set provision_failover to elastic_ip"
+        return f"has a host per zone ({interface_ids}). Give its hosts their route_table_ids in provision_hosts"
 
     def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
         if len({*zones.values()}) <= 1:

@@ -11,11 +11,12 @@ its existing AWS resources (`found`). No I/O. PRIVATE to the collection.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list, tags_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, managed_policies
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
@@ -26,6 +27,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 ALREADY_EXISTS_CODE = "EntityAlreadyExists"  # error from a retried call whose first response was lost
+MAX_POLICY_CHARACTERS = 10240  # IAM's limit for the inline policies of a role, without whitespace
+SAMPLE_ID = "0" * 17  # as long as the ID of a new EC2 resource
+
+
+def _iam_tags(tags: Mapping[str, str], existing_keys: Iterable[str] = ()) -> dict[str, str]:
+    """Merge tags whose keys differ only in case, which IAM treats as one. An existing key keeps its spelling."""
+    spelling = {key.lower(): key for key in (*tags, *existing_keys)}
+    return {spelling[key.lower()]: value for key, value in tags.items()}
 
 
 def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
@@ -36,7 +45,7 @@ def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
         managed_policies.plan(settings["managed_policies"], existing),
         iam_policy.trust_policy(account.partition),
     )
-    boundary, tags = settings["permissions_boundary"], {**tags, **managed.tags}
+    boundary, tags = settings["permissions_boundary"], _iam_tags({**tags, **managed.tags}, tags_of(role))
 
     def step(operation: str, **parameters: Any) -> Step:
         text = f"{'change' if role else 'create'} the IAM role {name}"
@@ -73,7 +82,7 @@ def ensure_profile(account: Account, tags: Mapping[str, str]) -> Plan:
             text,
             "iam",
             "create_instance_profile",
-            {**own, **path, "Tags": tag_list(tags)},
+            {**own, **path, "Tags": tag_list(_iam_tags(tags))},
             tolerates=[ALREADY_EXISTS_CODE],
         )
     for other in roles:  # a profile holds only one role
@@ -90,7 +99,28 @@ def ensure_policy(account: Account, name: str, document: iam_policy.PolicyDocume
         yield Step(f"let the hosts {name.replace('-', ' ')}", "iam", "put_role_policy", wanted)
 
 
+def _policy_size(account: Account) -> int:
+    """Return the length of the instances' inline policy, which can be computed before its resources exist."""
+    pair = account.pair
+    if isinstance(pair, PerZonePair):
+        build, enis, addresses = iam_policy.per_zone_policy, len(pair.host_names), len(pair.homes)
+    else:
+        build, enis, addresses = iam_policy.shared_eni_policy, 1, 1
+    resources = iam_policy.Resources(
+        [f"eni-{SAMPLE_ID}"] * enis, [f"eipalloc-{SAMPLE_ID}"] * addresses, pair.route_table_ids, pair.groups
+    )
+    prefix = f"arn:{account.partition}:ec2:{account.region}:{pair.found['account']['Account']}:"
+    return len(json.dumps(build(pair.wanted, resources.as_arns(prefix)), separators=(",", ":")))
+
+
 def problems(account: Account) -> Iterator[str]:
+    size = _policy_size(account)
+    if size > MAX_POLICY_CHARACTERS:
+        yield (
+            f"With {len(account.pair.route_table_ids)} route tables, the instances' IAM policy would have {size}"
+            f" characters, and IAM allows {MAX_POLICY_CHARACTERS}. Let subnets share route tables, or divide the tables"
+            " among several clusters."
+        )
     path = account.pair.found["role"]["role"].get("Path", "")
     if path and account.role_path not in ("", path):
         yield (

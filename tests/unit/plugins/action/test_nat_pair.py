@@ -1,18 +1,17 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the error messages of nat_pair, and its use of a key from the SSH agent."""
+"""Test the error messages of nat_pair, and its lookup of the control node's public IP."""
 
 from __future__ import annotations
 
 import io
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_pair
-from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, ssh_agent_key, unconfigured_message
+from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, unconfigured_message
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
@@ -21,7 +20,6 @@ from role_variables import inside, module
 
 PAIR = {"name": "nat", "hosts": [{"name": "a"}, {"name": "b"}]}
 ADMINS = ["10.8.0.0/16"]
-ED25519, RSA = "ssh-ed25519 AAAAC3Nz me@laptop", "ssh-rsa AAAAB3Nz me@laptop"
 
 
 @pytest.mark.parametrize(
@@ -48,34 +46,6 @@ def test_the_advice_is_about_the_limit_of_this_run() -> None:
     judged = action.pair_settings(inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
     with pytest.raises(Refused, match="--limit east leaves them out"):
         action._validate(judged, {"routes": "only", "asks": False, "is_served": False}, variables)
-
-
-@pytest.mark.parametrize(
-    ("keys", "taken"),
-    [
-        ([ED25519, RSA], ED25519),
-        (["sk-ssh-ed25519@openssh.com AAAAGnNr me@token", "ecdsa-sha2-nistp256 AAAAE2Vj me", RSA], RSA),
-        (["The agent has no identities."], ""),
-    ],
-)
-def test_the_agents_key_is_one_that_ec2_takes(
-    keys: list[str], taken: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    program = tmp_path / "ssh-add"
-    program.write_text('#!/bin/sh\n[ "$*" = -L ] && cat <<END\n' + "\n".join(keys) + "\nEND\n")
-    program.chmod(0o755)
-    monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
-    assert ssh_agent_key() == taken
-
-
-def test_without_ssh_add_there_is_no_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("PATH", str(tmp_path))
-    assert ssh_agent_key() == ""
-
-
-def test_an_agent_that_does_not_answer_leaves_no_ssh_add_behind(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(nat_pair.subprocess, "run", run := Mock(**{"return_value.stdout": RSA}))
-    assert (ssh_agent_key(), run.call_args.kwargs["timeout"]) == (RSA, 5.0)
 
 
 TABLES = ["rtb-1", "rtb-2"]
@@ -117,47 +87,22 @@ def test_the_controllers_address_is_asked_without_a_proxy(
 
 
 @pytest.mark.parametrize(
-    ("in_file", "in_aws", "typed", "taken"),
-    [("", [], "", ED25519), (RSA, [], "", RSA), ("", [{"KeyName": "nat"}], "", ""), ("", [], RSA, "")],
-)
-def test_the_ssh_agent_is_asked_only_if_there_is_no_other_key(
-    in_file: str, in_aws: list[Any], typed: str, taken: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("SSH_AUTH_SOCK", "there")
-    monkeypatch.setattr(nat_pair, "ssh_agent_key", lambda: ED25519)
-    monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
-    action = module(ActionModule)
-    action._discover = lambda wanted, looks: SimpleNamespace(found={"keys": in_aws})
-    options = {"routes": "only", "asks": False, "egress_url": "", "has_own_way": False}
-    controller = action._account({"public_key": typed}, {**options, "public_key": in_file, "key_files": ["id.pub"]})
-    assert controller.public_key == taken
-    assert controller.key_files == ["id.pub", *["the ssh agent"] * (taken == ED25519)]
-
-
-@pytest.mark.parametrize(
     ("asks", "admins", "is_complete", "is_asked"),
     [(True, [], True, True), (True, ADMINS, False, True), (True, ADMINS, True, False), (False, [], False, False)],
 )
 def test_the_controllers_address_is_asked_only_if_it_is_needed(
     asks: bool, admins: list[str], is_complete: bool, is_asked: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """And no ssh agent where there is none."""
-    monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
     monkeypatch.setattr(nat_pair, "controller_public_ip", lambda url: "192.0.2.50")
-    monkeypatch.setattr(nat_pair, "ssh_agent_key", lambda: ED25519)
+    monkeypatch.setattr(nat_pair, "SshAccess", Mock())
+    monkeypatch.setattr(nat_pair, "build_pair", Mock())
     monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
     action = module(ActionModule)
-    action._discover = lambda wanted, looks: SimpleNamespace(found={"keys": []}, is_complete=lambda: is_complete)
-    options = {
-        "routes": "with",
-        "asks": asks,
-        "egress_url": "",
-        "has_own_way": False,
-        "public_key": "",
-        "key_files": [],
-    }
-    controller = action._account({"admin_cidrs": admins, "public_key": ""}, options)
-    assert (controller.address, controller.public_key) == ("192.0.2.50" * is_asked, "")
+    action._task = None
+    action._discover = lambda wanted, looks: SimpleNamespace(found={}, is_complete=lambda: is_complete)
+    options = {**dict.fromkeys(nat_pair.ARGUMENT_SPEC), "routes": "with", "asks": asks}
+    controller, _ssh = action._account({"admin_cidrs": admins}, options, {})
+    assert controller.address == "192.0.2.50" * is_asked
 
 
 def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:

@@ -147,7 +147,10 @@ def test_no_secret_is_in_a_message(name: str, secret: Any) -> None:
 def test_a_secret_that_is_a_template_with_a_mistake_is_in_no_message() -> None:
     given = inside("monitoring", {"monitoring_webhook_token": trust_as_template("{{ SECRET }}")})
     problems = module().validate_role(given, "monitoring", (), is_inside=True).problems
-    assert problems == ["monitoring_webhook_token cannot be read: it is an invalid template"]
+    assert problems == [
+        "monitoring_webhook_token cannot be read: it is an invalid template. To use the text literally, put the YAML"
+        " tag !unsafe before it."
+    ]
 
 
 def test_a_task_for_several_roles_fails_with_all_mistakes_of_each() -> None:

@@ -1,0 +1,67 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Resolve the variables that describe a single-AZ cluster: its subnet, client route tables and client networks.
+
+Both failover methods use them (shared_eni.py and single_zone_eip.py). No I/O. PRIVATE to the collection.
+"""
+
+from __future__ import annotations
+
+from functools import cached_property
+from ipaddress import IPv4Network
+from typing import Any
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
+
+
+class SingleZonePair(Pair):
+    """A cluster of two instances in which one is active for all clients."""
+
+    @cached_property
+    def subnet_id(self) -> str:
+        wanted = self.wanted
+        subnets = tagged(self.vpc["subnets"], wanted["subnet_tags"] or {pair_info.PAIR_TAG: self.name})
+        if wanted["network"]:
+            subnets = [each for each in subnets if each["CidrBlock"] == wanted["network"]["public_cidr"]]
+        return wanted["subnet_id"] or (str(subnets[0]["SubnetId"]) if len(subnets) == 1 else "")
+
+    @cached_property
+    def route_table_ids(self) -> list[str]:
+        """The client route tables: given by ID, found by tags, or created with the cluster's VPC."""
+        tags = self.wanted["route_table_tags"] or {pair_info.PAIR_TAG: self.name, "Name": f"{self.name}-private"}
+        tagged_ids = sorted(table["RouteTableId"] for table in tagged(self.vpc["tables"], tags))
+        return list(self.wanted["route_table_ids"]) or tagged_ids
+
+    @cached_property
+    def client_cidrs(self) -> list[str]:
+        """The configured networks, or else the VPC's, so that a subnet that is created later has NAT at once."""
+        return self.wanted["client_cidrs"] or self._default_clients()
+
+    @property
+    def _clients_for_nodes(self) -> list[str]:
+        """The client networks, led by a routed subnet: `evernat trace` simulates a client of the first network."""
+        routed = sorted(self.cidrs_using(self.auto_client_tables), key=IPv4Network)
+        return list(dict.fromkeys([*routed[:1], *self.client_cidrs]))
+
+    def document(self) -> dict[str, Any]:
+        return {**super().document(), "client_cidrs": self._clients_for_nodes}
+
+    def _default_clients(self) -> list[str]:
+        return self.vpc_cidrs
+
+    @cached_property
+    def auto_client_tables(self) -> list[str]:
+        return [] if self.wanted["client_cidrs"] else self.route_table_ids
+
+    @property
+    def required_cidrs(self) -> list[str]:
+        return self.wanted["client_cidrs"] or self.cidrs_using(self.route_table_ids)
+
+    def _clients_to_verify(self) -> list[str]:
+        """Accept any part of the VPC by default: earlier releases admit only subnets, and a VPC can gain CIDRs."""
+        optional = [] if self.wanted["client_cidrs"] else self._admitted_cidrs
+        inside = [each for each in optional if cidrs.covers(self.vpc_cidrs, each)]
+        return list(dict.fromkeys([*self.required_cidrs, *inside]))

@@ -1,0 +1,61 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Model a single-AZ cluster with `provision_failover: elastic_ip`. No I/O. PRIVATE to the collection.
+
+It has the variables of a single-AZ cluster and the resources of the per-zone topology: the first instance is the home
+of the only egress IP, and the second is its standby.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cached_property
+
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone import SingleZonePair
+
+
+class SingleZoneEipPair(SingleZonePair, PerZonePair):
+    """Two instances that fail over by moving an Elastic IP and the client routes."""
+
+    @cached_property
+    def homes(self) -> list[JsonObject]:
+        return [{**self.present[0], "route_table_ids": self.route_table_ids, "client_cidrs": self._clients_for_nodes}]
+
+    def _default_clients(self) -> list[str]:
+        """Exclude the nodes' subnets: a switchover mirrors client packets, and must not mirror the tunnel's own."""
+        own = [each.get("CidrBlock") for each in self.vpc["subnets"] if each["SubnetId"] in self.subnet_ids]
+        return cidrs.without(self.vpc_cidrs, [*filter(None, [*own, self.wanted["network"].get("public_cidr")])])
+
+    def topology_conflict(self, interface_ids: str) -> str:
+        if all(name_of(each) != self.name for each in self.interfaces):
+            return f"has ENIs of other hosts ({interface_ids}). List these hosts in provision_hosts"
+        return (
+            f"has a floating ENI ({interface_ids}). provision_failover cannot be changed to elastic_ip in place: set it"
+            " to floating_eni, migrate to a new cluster with another provision_name"
+        )
+
+    def placement_problems(self, zones: Mapping[str, str]) -> list[str]:
+        problem = (
+            f"The VPC {self.vpc_id} belongs to account {self.owner}, and only that account may change the clients'"
+            " routes, as provision_failover=elastic_ip requires. Run this there, or set it to floating_eni."
+        )
+        return [problem] if self.owner else []
+
+    def immutable_setting_problems(self) -> list[str]:
+        moved = [
+            f"The ENI of {name} is in {each['SubnetId']} and cannot move to {subnet}: restore the cluster's subnets in"
+            " your variables, or run the teardown first."
+            for name, subnet in self.subnets_of_hosts.items()
+            if (each := self._own_interfaces.get(name)) and subnet not in ("", each["SubnetId"])
+        ]
+        return moved + [
+            f"{name} has the egress IP {self.elastic_ip(name)['PublicIp']}, which would be released, because only the"
+            " first host has one with provision_failover=elastic_ip. Restore provision_hosts."
+            for name in self.host_names[1:]
+            if self.elastic_ip(name)
+        ]
