@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import (
+    WARNING_KINDS,
     CommandResult,
     fatal_troubles,
     is_active_node,
@@ -23,9 +24,6 @@ from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify impo
 
 HOST_LOST_KIND = "host-lost"  # a trouble kind that the affected node may be unable to report itself
 TRACE_SKIPPED_EXIT_CODE = 3  # `evernat trace` could not test, or an earlier release lacks the subcommand
-# These problems mean that a node of a Terraform cluster could not apply a new configuration. They are only warnings,
-# because the run that fixes them includes these checks and must pass them.
-ROLLOUT_KINDS = ("change-failed", "not-syncing")
 # How to restore a missing file, by the tool that manages the cluster (cluster_managed_by).
 RESTORE_HINTS = {
     "site": "Run the playbook site to restore it.",
@@ -60,11 +58,9 @@ def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult],
     """Evaluate all checks. Skip the problems of `others`, the nodes that report their own in more detail."""
     verdict, pair = Verdict(), parse_status(answers.get("status", {}))
     for trouble in fatal_troubles(pair):
-        if trouble["kind"] not in ROLLOUT_KINDS and (
-            trouble["host"] not in others or trouble["kind"] == HOST_LOST_KIND
-        ):
+        if trouble["host"] not in others or trouble["kind"] == HOST_LOST_KIND:
             verdict.findings.append(_with_fix(trouble))
-    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in ROLLOUT_KINDS]
+    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in WARNING_KINDS]
     results = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
     for has_passed, success, trouble in results:
         (verdict.passed if has_passed else verdict.findings).append(success if has_passed else trouble)

@@ -18,6 +18,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import webhook
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import NODE_IDS
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
@@ -43,7 +44,6 @@ VALID_RANGES = {
 MAC = re.compile(r"([0-9a-fA-F]{2}:){5}[0-9a-fA-F]{2}\Z")
 INSTANCE_ID_PATTERN = re.compile(r"i-[0-9a-f]{8,17}\Z")
 HOST_PORT_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*:[1-9][0-9]{0,4}\Z")
-URL = re.compile(r"https?://[^\s/]+.*\Z", re.IGNORECASE)
 # A URL whose requests leave the node unencrypted.
 CLEAR_TEXT_URL_PATTERN = re.compile(r"http://(?!(localhost|127(\.[0-9]+){3}|\[::1\])([:/]|\Z))", re.IGNORECASE)
 # Free text, except for characters that are unsafe in corosync.conf or on a command line.
@@ -126,20 +126,33 @@ def check_across_roles(settings: Mapping[str, Settings]) -> Iterable[str]:
 
 
 def monitoring_warnings(settings: Settings) -> list[str]:
-    """Warn about a token sent in clear text. It is not an error, so clusters of earlier releases keep working."""
-    if settings.get("webhook_token") and CLEAR_TEXT_URL_PATTERN.match((settings.get("webhook") or "").strip()):
-        return [
-            "monitoring_webhook begins with http://, so anyone on the network path can read monitoring_webhook_token."
-            " Use https://, or leave the token out."
-        ]
-    return []
+    """Warn about exposed or unused credentials. They are not errors, so clusters of earlier releases keep working."""
+    try:
+        url, login = webhook.parse(settings.get("webhook") or "")
+    except webhook.InvalidWebhook:
+        return []  # check_monitoring reports it
+    warnings, token = [], (settings.get("webhook_token") or "").strip()
+    if (token or login) and CLEAR_TEXT_URL_PATTERN.match(url):
+        secret, noun = ("monitoring_webhook_token", "token") if token else ("its password", "password")
+        warnings.append(
+            f"monitoring_webhook begins with http://, so anyone on the network path can read {secret}."
+            f" Use https://, or leave the {noun} out."
+        )
+    if token and login:
+        warnings.append(
+            "monitoring_webhook has a user name or password, which is not sent because monitoring_webhook_token is set."
+            " Remove one of them."
+        )
+    return warnings
 
 
 def check_monitoring(settings: Settings, host: str, facts: Mapping[str, Any]) -> list[str]:
     problems = []
-    webhook = settings["webhook"].strip()  # often a secret, so never include it in a message
-    if webhook and not URL.match(webhook):
-        problems.append("monitoring_webhook is not a URL: it must begin with https://.")
+    if settings["webhook"].strip():
+        try:
+            webhook.parse(settings["webhook"], settings.get("webhook_token", ""))
+        except webhook.InvalidWebhook as error:
+            problems.append(f"{error}.")
     if settings["topic_arn"] and not SNS_TOPIC_PATTERN.match(settings["topic_arn"]):
         problems.append(f"monitoring_topic_arn: {settings['topic_arn']} is not the ARN of an SNS topic.")
     if settings["cloudwatch_namespace"] and not CLOUDWATCH_NAMESPACE_PATTERN.match(settings["cloudwatch_namespace"]):

@@ -17,6 +17,7 @@ from typing import Any
 
 import yaml
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.webhook import PASTED_CHARACTERS
 
 OptionSpec = Mapping[str, Any]
 
@@ -24,8 +25,6 @@ OptionSpec = Mapping[str, Any]
 LIST_SEPARATORS = re.compile(r"[\s,;]+")
 # An INI inventory includes a trailing comment in the value.
 TRAILING_COMMENT = re.compile(r"\s+#\s.*$")
-# Invisible characters and typographic quotes around text pasted from a web page or a word processor.
-PASTED_CHARACTERS = "\u200b\u200c\u200d\u2060\ufeff\u201c\u201d\u201e\u2018\u2019\u201a"
 
 EMPTY_VALUES: Mapping[str, Any] = {"str": "", "int": 0, "bool": False, "list": [], "dict": {}}
 

@@ -219,3 +219,19 @@ tests:
             exp_annotations:
               summary: "NAT cluster nat: a no longer updates its metrics"
               description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on a shows why."
+
+  - name: the fifth short outage of a node raises an alert
+    interval: 1m
+    input_series:
+      - {series: 'evernat_host_ready{pair="nat", instance="a", name="nat-a"}', values: 1x40}
+      - {series: 'evernat_host_ready{pair="nat", instance="a", name="nat-b"}', values: 1 0 1 0 1 0 1 0 1 0 1x30}
+    alert_rule_test:
+      - {alertname: EvernatFlapping, eval_time: 9m, exp_alerts: []}
+      - alertname: EvernatFlapping
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {pair: nat, name: nat-b, severity: warning}
+            exp_annotations:
+              summary: "NAT cluster nat: nat-b keeps failing and recovering"
+              description: "`sudo journalctl -t evernat` on the other instances shows when, and the journal of nat-b shows why."
+      - {alertname: EvernatFlapping, eval_time: 31m, exp_alerts: []}

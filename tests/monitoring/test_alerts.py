@@ -21,6 +21,7 @@ from scene import Scene
 from lab import ROOT
 from lab.aws import Fault
 from lab.cluster import wait_for
+from lab.hosts import disk
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.vpc.fabric import OPERATOR_ADDRESS
@@ -28,11 +29,12 @@ from lab.webhook import URL, Webhook
 
 FILES = ROOT / "roles" / "monitoring" / "files"
 PATIENCE = 120.0
-SHORTER = {"for: 30s": "for: 12s", "for: 2m": "for: 12s", "< 300": "< 30", "for: 1m": "for: 5s"}
+SHORTER = {"for: 30s": "for: 12s", "for: 2m": "for: 12s", "< 300": "< 30", "for: 1m": "for: 5s", "[30m]": "[30s]"}
 VARIABLES = {
     "monitoring_exporters": ["node"],
     "monitoring_interval": 5,
     "monitoring_webhook": f"{URL}hook?pair=1",
+    "monitoring_webhook_token": "a-token\n",  # as from `echo a-token | ansible-vault encrypt_string`
     "provision_monitoring_cidrs": [f"{OPERATOR_ADDRESS}/32"],
     "cluster_check_interval": 20,
 }
@@ -50,6 +52,10 @@ class Watched:
     def wait_for_alerts(self, wanted: set[tuple[str, str]]) -> None:
         wait_for(f"the alerts are {wanted}", lambda: self.prometheus.alerts() == wanted, PATIENCE,
                  lambda: str(self.prometheus.alerts()))  # fmt: skip
+
+    def wait_for_series(self, expression: str) -> None:
+        wait_for(expression, lambda: bool(self.prometheus.query(expression)), PATIENCE,
+                 lambda: str(self.prometheus.query("evernat_trouble == 1")))  # fmt: skip
 
 
 def rules() -> str:
@@ -76,25 +82,40 @@ def watched() -> Iterator[Watched]:
         webhook.close()
 
 
+@pytest.fixture(autouse=True)
+def _restore(watched: Watched) -> Iterator[None]:
+    """End the faults after each test, even a failed one, and require that all alerts resolve."""
+    watched.wait_for_alerts(set())
+    yield
+    watched.pair.restore()
+    watched.wait_for_alerts(set())
+
+
 @contextmanager
-def off(watched: Watched, which: str) -> Iterator[None]:
-    watched.pair.lab.power_cut(getattr(watched.pair, which))
-    yield  # it is switched on again when the pair is restored
+def stopped(watched: Watched) -> Iterator[None]:
+    """Stop the standby, which enters Auto Scaling's Standby state and so is not replaced."""
+    watched.pair.lab.ec2.stop_instances(InstanceIds=[watched.pair.standby])
+    yield
 
 
 @contextmanager
 def standby_runs(watched: Watched, broken: str, mended: str) -> Iterator[None]:
     standby = watched.pair.standby
     watched.pair.run(standby, "sh", "-c", broken)
-    yield
-    watched.pair.run(standby, "sh", "-c", mended)
+    try:
+        yield
+    finally:
+        watched.pair.run(standby, "sh", "-c", mended)
+
+
+def without_unit(watched: Watched, unit: str) -> AbstractContextManager[None]:
+    return standby_runs(watched, f"systemctl stop {unit}", f"systemctl start {unit}")
 
 
 @contextmanager
 def api_fails(watched: Watched) -> Iterator[None]:
-    fault = watched.pair.lab.aws.faults.add(Fault("internal"))
+    watched.pair.lab.aws.faults.add(Fault("internal"))
     yield
-    watched.pair.lab.aws.faults.remove(fault)
 
 
 def full_table(watched: Watched) -> AbstractContextManager[Any]:
@@ -104,8 +125,11 @@ def full_table(watched: Watched) -> AbstractContextManager[Any]:
 MOVED = ("EvernatMoved", "")
 FAULTS: dict[str, tuple[Injection, set[tuple[str, str]]]] = {
     "nothing": (lambda watched: nullcontext(), set()),
-    "the holder's power is cut": (lambda watched: off(watched, "holder"), {("EvernatWarning", "host-lost")}),
-    "the standby is dead": (lambda watched: off(watched, "standby"), {("EvernatWarning", "host-lost")}),
+    "the standby is stopped": (stopped, {("EvernatWarning", "host-lost")}),
+    "events are not sent": (
+        lambda watched: without_unit(watched, "evernat-events.path"),
+        {("EvernatWarning", "events")},
+    ),
     "the standby is barred": (
         lambda watched: standby_runs(
             watched, 'crm_resource -r eni --ban --node "$(crm_node --name)"', "crm_resource -r eni --clear"
@@ -115,28 +139,52 @@ FAULTS: dict[str, tuple[Injection, set[tuple[str, str]]]] = {
     "the table of connections is full": (full_table, {("EvernatWarning", "crowded")}),
     "the API fails": (api_fails, {("EvernatWarning", "ec2")}),
     "replication is stopped": (
-        lambda watched: standby_runs(watched, "systemctl stop conntrackd", "systemctl start conntrackd"),
+        lambda watched: without_unit(watched, "conntrackd"),
         {("EvernatWarning", "replication")},
     ),
 }
 
 
+@pytest.mark.parametrize("which", ["holder", "standby"])
+def test_a_node_that_awaits_replacement_raises_no_warning(watched: Watched, which: str) -> None:
+    """This test comes first, because a node that keeps leaving for ten minutes does raise one."""
+    moved_before = len(watched.pair.lab.moves_since(0))
+    watched.pair.lab.power_cut(getattr(watched.pair, which))
+    watched.wait_for_series("time() - evernat_host_gone_since_timestamp_seconds > 30")  # longer than an alert's delay
+    watched.wait_for_alerts(set())
+    assert len(watched.pair.lab.moves_since(0)) - moved_before == (1 if which == "holder" else 0)
+
+
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_raises_its_alert_and_its_end_clears_it(watched: Watched, name: str) -> None:
     inject, alerts = FAULTS[name]
-    watched.wait_for_alerts(set())  # also: the last move is no news any more
     moved_before = len(watched.pair.lab.moves_since(0))
     with inject(watched):
         watched.wait_for_alerts(alerts)
-    assert len(watched.pair.lab.moves_since(0)) - moved_before == (1 if "holder" in name else 0)
-    watched.pair.restore()
-    watched.wait_for_alerts(set())
+    assert len(watched.pair.lab.moves_since(0)) == moved_before
+
+
+def test_the_peer_warns_of_a_node_that_runs_without_pacemaker(watched: Watched) -> None:
+    with without_unit(watched, "pacemaker"):
+        watched.wait_for_series('ALERTS{alertname="EvernatWarning", alertstate="firing", kind="host-lost"}')
+        assert "AWS is replacing" not in watched.pair.run(watched.pair.holder, "evernat", "status", check=False)
+
+
+@pytest.mark.parametrize("state", ["full", "read-only"])
+def test_events_arrive_without_a_writable_disk(watched: Watched, state: str) -> None:
+    """The node has rebooted by now, so the queue in memory is the one that systemd-tmpfiles creates."""
+    pair, told, standby = watched.pair, watched.webhook.told, watched.pair.standby
+    before = len(told)
+    with disk.trouble(pair.lab.hosts[standby], state, ["/var/lib/evernat"]):
+        pair.run(standby, "evernat", "move", timeout=PATIENCE)
+        wait_for("the event arrives", lambda: "serves" in [each["event"] for each in told[before:]], PATIENCE,
+                 lambda: pair.run(standby, "evernat", "status", check=False))  # fmt: skip
+        assert f"/var/lib/evernat/events is {state}" in pair.run(standby, "evernat", "status", check=False)
 
 
 def test_a_move_is_told_for_a_while(watched: Watched) -> None:
     watched.pair.run(watched.pair.holder, "crm_resource", "--resource", "eni", "--move", "--lifetime", "PT5S")
     wait_for("the move is told", lambda: MOVED in watched.prometheus.alerts(), PATIENCE, lambda: "not so")
-    watched.wait_for_alerts(set())
 
 
 def test_every_panel_of_the_dashboard_has_numbers(watched: Watched) -> None:
@@ -157,3 +205,4 @@ def test_the_webhook_was_told_of_all_that(watched: Watched) -> None:
     events = [event["event"] for event in told]
     assert {"host-lost", "host-joined", "serves", "gave-up"} <= set(events)
     assert all(event["pair"] == "nat" for event in told)
+    assert set(watched.webhook.authorizations) == {"Bearer a-token"}

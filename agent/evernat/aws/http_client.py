@@ -74,7 +74,8 @@ class HttpClient:
         self.name = parts.hostname or ""
         self.port = parts.port or (443 if self.secure else 80)
         default = self.port == (443 if self.secure else 80)
-        self.host_header = self.name if default else f"{self.name}:{self.port}"
+        host = f"[{self.name}]" if ":" in self.name else self.name
+        self.host_header = host if default else f"{host}:{self.port}"
         self.path = parts.path or "/"
         self.target = f"{self.path}?{parts.query}" if parts.query else self.path
         self._connection: http.client.HTTPConnection | None = None

@@ -20,7 +20,7 @@ import threading
 import time
 from typing import TYPE_CHECKING
 
-from evernat.cli import status, usage
+from evernat.cli import option_parser, status, usage
 from evernat.health import catalog, fixes, snapshot, troubles
 from evernat.kernel import netconfig
 from evernat.pacemaker import cluster, commands
@@ -29,7 +29,6 @@ from evernat.replication import conntrackd
 from evernat.state import moves
 from evernat.util.deadline import Deadline
 from evernat.util.log import one_line
-from evernat.util.parsers import number, words
 from evernat.watcher.probes import Probes, pause
 
 if TYPE_CHECKING:
@@ -142,23 +141,9 @@ def exit_code(planned: Sequence[Move], checks: bool) -> int:
 def _options(arguments: Sequence[str]) -> Options | None:
     """Parse the arguments. Return None if they are invalid."""
     options = Options()
-    left = words(arguments)
-    while left:
-        name = left.pop(0)
-        if name == "--check":
-            options.checks = True
-        elif name == "--json":
-            options.as_json = True
-        elif name == "--from" and left:
-            options.old = left.pop(0)
-        elif name == "--service" and left:
-            options.service = left.pop(0)
-        elif name == "--timeout" and left:
-            options.seconds = number(left.pop(0)) or 0
-        elif not name.startswith("-") and not options.to:
-            options.to = name
-        else:
-            return None
+    names = {"--check": "checks", "--json": "as_json", "--from": "old", "--service": "service", "--timeout": "seconds"}
+    if not option_parser.parse_into(options, arguments, names, positional="to"):
+        return None
     return options if options.seconds > 0 and not (options.to and options.old) else None
 
 
@@ -167,7 +152,7 @@ def _choose(options: Options) -> list[Move]:
     if not _wait_until_idle():
         raise Refused(f"Pacemaker was still busy after {IDLE_TIMEOUT} s: crm_mon -1rf shows its pending actions.")
     planned = plan(snapshot.take(is_root=True), options)
-    found = dict.fromkeys(text for move in planned for text in find_blockers(move))
+    found = dict.fromkeys(text for move in planned for text in find_blockers(move, is_drain=bool(options.old)))
     if found:
         raise Refused(" ".join(f"{text}." for text in found))
     return planned
@@ -205,16 +190,18 @@ def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
     return planned
 
 
-def find_blockers(move: Move) -> list[str]:
+def find_blockers(move: Move, is_drain: bool = False) -> list[str]:
     """Return the problems that would block or revert a switchover, each with its fix. No I/O."""
     seen, new = move.seen, move.new
     is_ready = troubles.is_ready(seen, new)
     # In multi-AZ the old node keeps forwarding during the attempt. A failed start of the floating ENI is downtime.
-    blocking_kinds = ("by-hand",) if seen.service.overlaps else ("by-hand", "failed")
+    blocking_kinds = ["by-hand"] if seen.service.overlaps else ["by-hand", "failed"]
+    if not is_drain:  # for a node that is about to stop, a peer with outdated settings is better than none
+        blocking_kinds.append("outdated")
     found = [
         f"{trouble.text}. Fix: {trouble.remedy}"
         for trouble in troubles.find(seen)
-        if trouble.kind not in catalog.ROLLOUT_KINDS
+        if trouble.kind not in (*catalog.ROLLOUT_KINDS, catalog.EVENTS)
         if ((trouble.host or new) == new and (not is_ready or trouble.kind in blocking_kinds))
         or (trouble.host == move.old and trouble.kind == "by-hand")
     ]

@@ -15,10 +15,9 @@ import socket
 import sys
 import time
 
-from evernat.cli import usage
+from evernat.cli import option_parser, usage
 from evernat.health import snapshot
 from evernat.kernel import conntrack, data_path
-from evernat.util.parsers import number, words
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -177,19 +176,9 @@ def main(arguments: Sequence[str]) -> int:
 def _options(arguments: Sequence[str]) -> Options | None:
     """Parse the arguments. Return None if they are invalid."""
     options = Options()
-    left = words(arguments)
-    while left:
-        name = left.pop(0)
-        if name == "--json":
-            options.as_json = True
-        elif name == "--seconds" and left:
-            options.seconds = number(left.pop(0)) or 0
-        elif name == "--count" and left:
-            options.count = number(left.pop(0)) or 0
-        elif name == "--by" and left:
-            options.by = left.pop(0)
-        else:
-            return None
+    names = {"--json": "as_json", "--seconds": "seconds", "--count": "count", "--by": "by"}
+    if not option_parser.parse_into(options, arguments, names):
+        return None
     is_known = options.by in ("bytes", "packets", "connections")
     return options if 0 < options.seconds <= SECONDS_MAX and options.count > 0 and is_known else None
 

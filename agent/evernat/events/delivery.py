@@ -7,12 +7,12 @@ This is a separate systemd service (user hacluster), so an unreachable webhook o
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
+import re
 import time
 
-from evernat.events import alert, spool
+from evernat.events import alert, failures, spool
 from evernat.pacemaker import cluster, commands
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log
@@ -73,12 +73,22 @@ class Target:
         self._log = log
         self._pause = RETRY_SECONDS[0]
         self._last_error = ""
+        self._finished: set[str] = set()  # files that could not be removed, and must not be sent again
 
-    def tick(self, path: str, now: Callable[[], float]) -> None:
+    def tick(self, files: Sequence[str], now: Callable[[], float]) -> None:
+        """Try to send the oldest of the queued files, and set the time of the next attempt."""
+        path = next((each for each in files if each not in self._finished), None)
+        if path is None:  # exiting would make the path unit start another process, which would send them again
+            self._finished = {each for each in self._finished if not spool.remove(each)}
+            self.due = now() + RETRY_SECONDS[0]
+            return
         error = self._try(path)
         if not error:
+            if not spool.remove(path):
+                self._finished.add(path)
             self._pause, self._last_error = RETRY_SECONDS[0], ""
             return
+        failures.record(self.name, error, failures.RETRYING)
         if error != self._last_error:
             self._log("warning", action="deliver", target=self.name, reason=error)
         self._last_error = error
@@ -86,24 +96,39 @@ class Target:
         self._pause = min(self._pause * 2, RETRY_SECONDS[1])
 
     def _try(self, path: str) -> str:
-        """Send and remove one spool file. Return the error if the event needs a retry, otherwise ""."""
+        """Send one spool file. Return the error if the event needs a retry, otherwise ""."""
         from _evernat_core.api import ApiError
 
+        settings = spool.read_settings()
+        if settings and self.name not in spool.targets(settings):
+            return ""  # the user has removed this target
         try:
-            with open(path, encoding="utf-8") as file:
-                event = json.load(file)
-            self._send(explain(event), spool.read_settings())
+            event = _read_event(path)
+            if event is None:
+                failures.record(self.name, "its file was damaged", failures.DROPPED)
+                return ""
+            self._send(explain(event), settings)
         except FileNotFoundError:
             return ""  # dropped from a full spool in the meantime
         except Refused as error:  # drop the event, or it would block the queue forever
-            self._log("warning", action="deliver", target=self.name, dropped=event.get("text"), reason=str(error))
-        except ValueError:
-            pass  # the file was truncated by a power loss
-        except (ApiError, OSError) as error:
+            self._log(
+                "warning", action="deliver", target=self.name, dropped=event and event.get("text"), reason=str(error)
+            )
+            failures.record(self.name, str(error), failures.FAILED, failures.DROPPED)
+        except (ApiError, OSError, ValueError) as error:
             return str(error)
-        with contextlib.suppress(OSError):
-            os.unlink(path)
+        else:
+            failures.clear(self.name, failures.RETRYING, failures.FAILED)
         return ""
+
+
+def _read_event(path: str) -> dict[str, Any] | None:
+    """Return a queued event, or None if its file is damaged, as after a power loss. Raises OSError."""
+    try:
+        with open(path, encoding="utf-8") as file:
+            return dict(json.load(file))
+    except (TypeError, ValueError):
+        return None
 
 
 def deliver(
@@ -116,12 +141,12 @@ def deliver(
         log = Log("evernat", os.environ)
         targets = [Target(name, send, log) for name, send in SENDERS.items()]
     while True:
-        waiting = [(target, files[0]) for target in targets if (files := spool.waiting(target.name))]
+        waiting = [(target, files) for target in targets if (files := spool.waiting(target.name))]
         if not waiting:
             return 0
-        for target, oldest in waiting:
+        for target, files in waiting:
             if target.due <= now():
-                target.tick(oldest, now)
+                target.tick(files, now)
         pause = min(target.due for target, _unused in waiting) - now()
         if pause > 0:
             sleep(min(pause, RETRY_SECONDS[0]))  # another target may have new events
@@ -129,23 +154,24 @@ def deliver(
 
 def _post(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     """POST the event to the webhook as JSON. Raise ApiError or Refused, without the URL, which may be a secret."""
+    from _evernat_core import webhook
     from _evernat_core.api import ApiError
     from evernat.aws.http_client import HttpClient
 
     try:
-        client = HttpClient(str(settings[spool.WEBHOOK]), "the webhook")
-    except ValueError:
-        raise Refused("the webhook URL is invalid") from None
+        url, authorization = webhook.parse(str(settings[spool.WEBHOOK]), str(settings.get("token") or ""))
+    except webhook.InvalidWebhook as error:
+        raise Refused(str(error)) from None
+    client = HttpClient(url, "the webhook")
     headers = {"Host": client.host_header, "Content-Type": "application/json"}
-    token = settings.get("token")
-    if token:
-        headers["Authorization"] = f"Bearer {token}"
+    if authorization:
+        headers["Authorization"] = authorization
     try:
         response = client.request("POST", client.target, headers, json.dumps(event).encode(), SEND_SECONDS)
     except ApiError as error:
         if error.code != "BadAnswer":
             raise
-        raise ApiError(error.code, "the webhook URL or its response is not valid HTTP") from None
+        raise ApiError(error.code, "the webhook's response is not valid HTTP") from None
     if 300 <= response.status < 500 and response.status not in RETRYABLE_STATUSES:
         raise Refused(f"the webhook answered HTTP {response.status}")
     if not 200 <= response.status < 300:
@@ -157,7 +183,7 @@ def _publish(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     from _evernat_core.api import ApiError
     from evernat.aws import session
 
-    topic = str(settings[spool.TOPIC])
+    topic = str(settings[spool.TOPIC]).strip()
     region = region_of(topic) or str(settings["region"])
     try:
         session.service_client("sns", region).ask(message_of(event, topic), SEND_SECONDS)
@@ -182,13 +208,13 @@ def message_of(event: Mapping[str, Any], topic: str) -> dict[str, str]:
     parameters = {
         "Action": "Publish",
         "TopicArn": topic,
-        "Subject": subject[:100],  # the SNS limit
+        "Subject": re.sub(r"[^ -~]", "?", subject)[:100],  # within the limits of SNS, whatever the cluster's name
         "Message": message,
     }
     if topic.endswith(".fifo"):
         import hashlib
 
-        parameters["MessageGroupId"] = str(event.get("pair"))
+        parameters["MessageGroupId"] = re.sub(r"[^!-~]", "_", str(event.get("pair")))[:128] or "evernat"
         parameters["MessageDeduplicationId"] = hashlib.sha256(message.encode()).hexdigest()
     return parameters
 

@@ -13,6 +13,8 @@ import json
 import os
 import time
 
+from evernat.events import failures
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -21,8 +23,10 @@ if TYPE_CHECKING:
 
 SETTINGS_FILE = "/etc/evernat/events.json"  # written by the monitoring role; without it, nothing is sent
 SPOOL_DIR = "/var/lib/evernat/events"
+FALLBACK_DIR = "/run/evernat-events"  # the same layout in memory, used while the disk is full or read-only
 MAX_FILES = 1000  # per target; the oldest are dropped first
 WEBHOOK, TOPIC = "webhook", "topic"  # target names: keys in SETTINGS_FILE and subdirectories of SPOOL_DIR
+TARGET_LABELS = {WEBHOOK: "webhook", TOPIC: "SNS topic"}
 
 
 def read_settings() -> dict[str, Any]:
@@ -38,29 +42,56 @@ def read_settings() -> dict[str, Any]:
     return settings if isinstance(settings, dict) else {}
 
 
+def targets(settings: Mapping[str, Any]) -> list[str]:
+    """Return the names of the configured targets."""
+    return [target for target in TARGET_LABELS if settings.get(target)]
+
+
 def enqueue(event: Mapping[str, Any], target: str) -> None:
-    """Queue an event for one target. If the disk is full, the event appears only in the journal."""
-    with contextlib.suppress(OSError):
-        queued_files = waiting(target)
-        for old in queued_files[: max(0, len(queued_files) - MAX_FILES + 1)]:
-            os.unlink(old)
-        name = f"{time.time_ns()}-{os.getpid()}.json"
-        with open(f"{SPOOL_DIR}/{name}", "w", encoding="utf-8") as file:  # renamed into the queue once complete
+    """Queue an event for one target, on disk or else in memory. Record the loss if neither works."""
+    queued_files = waiting(target)
+    for old in queued_files[: max(0, len(queued_files) - MAX_FILES + 1)]:
+        remove(old)
+        failures.record(target, f"the queue reached its limit of {MAX_FILES} events", failures.DROPPED)
+    try:
+        _write(event, SPOOL_DIR, target)
+    except OSError as error:
+        try:
+            _write(event, FALLBACK_DIR, target)
+        except OSError:
+            failures.record(target, f"cannot write to {SPOOL_DIR}: {error.strerror}", failures.FAILED, failures.DROPPED)
+
+
+def _write(event: Mapping[str, Any], directory: str, target: str) -> None:
+    name = f"{time.time_ns()}-{os.getpid()}.json"
+    draft = f"{directory}/{name}"  # renamed into the queue once complete
+    try:
+        with open(draft, "x", encoding="utf-8") as file:
+            os.fchmod(file.fileno(), 0o644)  # hacluster must be able to read root's events, whatever the umask
             json.dump(event, file)
-        os.rename(f"{SPOOL_DIR}/{name}", f"{SPOOL_DIR}/{target}/{name}")
+        os.rename(draft, f"{directory}/{target}/{name}")
+    except OSError:
+        remove(draft)
+        raise
 
 
 def enqueue_for_all(event: Mapping[str, Any], settings: Mapping[str, Any]) -> None:
     """Queue an event for every configured target."""
-    for target in (WEBHOOK, TOPIC):
-        if settings.get(target):
-            enqueue(event, target)
+    for target in targets(settings):
+        enqueue(event, target)
+
+
+def remove(path: str) -> bool:
+    """Remove an event's file. Return False if it remains, as on a read-only disk."""
+    with contextlib.suppress(OSError):
+        os.unlink(path)
+    return not os.path.lexists(path)
 
 
 def waiting(target: str) -> list[str]:
-    """Return the paths of a target's undelivered events, oldest first."""
-    try:
-        names = sorted(os.listdir(f"{SPOOL_DIR}/{target}"))
-    except OSError:
-        return []
-    return [f"{SPOOL_DIR}/{target}/{name}" for name in names if name.endswith(".json")]
+    """Return the paths of a target's queued events, oldest first."""
+    paths = []
+    for directory in (f"{SPOOL_DIR}/{target}", f"{FALLBACK_DIR}/{target}"):
+        with contextlib.suppress(OSError):
+            paths += [f"{directory}/{name}" for name in os.listdir(directory) if name.endswith(".json")]
+    return sorted(paths, key=os.path.basename)

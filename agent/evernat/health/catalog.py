@@ -16,9 +16,10 @@ if TYPE_CHECKING:
 
 
 WARNING, CRITICAL = "warning", "critical"
-INFO = "info"  # the severity while AWS replaces an instance; it triggers no alert
+INFO = "info"  # for states that need no action, such as a replacement in progress; it triggers no alert
 UNSERVED = "unserved"  # the kind for a cluster without an active node
 ELSEWHERE = "elsewhere"  # the kind that summarizes a problem that another node reports about itself
+EVENTS = "events"  # the kind for undelivered events; it affects neither NAT nor failover
 # The traffic that security groups, network ACLs and local firewalls must allow between the nodes.
 ALLOW_PEER_TRAFFIC_FIX = (
     "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
@@ -27,6 +28,7 @@ ALLOW_PEER_TRAFFIC_FIX = (
 # In a fix, {host} is the node's name, {ports} the replication ports, and {port} the word "port" or "ports". The other
 # placeholders are attributes of `Service`, such as the Pacemaker resource ID. A suggested command must never break
 # connections or NAT, whatever the cluster's state (see tests/unit/agent/health/test_catalog_fixes.py).
+# {key} is fixes.OTHER_KEY.
 KINDS = {
     UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
     "broken": (
@@ -38,10 +40,13 @@ KINDS = {
     "cut-off": (CRITICAL, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
     "no-quorum": (
         CRITICAL,
-        "run evernat status on the other node; if it is not active, stop it in EC2, and this node takes over",
+        "run evernat status on the other node; if it is not active, stop it in EC2, and this node takes over{key}",
     ),
     "no-cluster": (WARNING, "run systemctl start pacemaker; if it fails, see journalctl -u corosync -u pacemaker"),
-    "host-lost": (WARNING, f"start {{host}} if EC2 shows it as stopped; if it is running, {ALLOW_PEER_TRAFFIC_FIX}"),
+    "host-lost": (
+        WARNING,
+        f"start {{host}} if EC2 shows it as stopped; if it is running, {ALLOW_PEER_TRAFFIC_FIX}{{key}}",
+    ),
     "host-standby": (WARNING, "once the work on it is done, run crm_standby --node {host} --delete"),
     "maintenance": (
         WARNING,
@@ -86,6 +91,9 @@ KINDS = {
         WARNING,
         "find the tool that changes firewall rules or sysctl settings; the log lists them (repaired=)",
     ),
+    "outdated": (WARNING, fixes.SITE_DEPLOY),
+    "no-nat": (WARNING, fixes.SITE_DEPLOY),
+    EVENTS: (WARNING, fixes.TEST_EVENTS),
     "change-failed": (
         WARNING,
         "fix the setting, then run terraform apply; journalctl -u evernat-apply on that instance has the output",
@@ -97,7 +105,7 @@ KINDS = {
 ROLLOUT_KINDS = {"change-failed", "not-syncing"}
 
 # Problems that may clear within moments, for example after a boot or a failover.
-TRANSIENT_KINDS = {"unserved", "watcher", "unguarded", "unready", "cut", "replication"}
+TRANSIENT_KINDS = {"unserved", "watcher", "unguarded", "unready", "cut", "replication", "outdated", "no-nat"}
 
 
 class Trouble:

@@ -11,7 +11,9 @@ TERRAFORM: the Terraform module.
 
 from __future__ import annotations
 
+from evernat.events import diagnosis
 from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
+from evernat.state.subnets import ACCEPTED_FILE
 
 # Phrases from which the fixes below are built.
 SITE_DEPLOY = "run ansible-playbook evernat.aws.site -e @pair.yml"
@@ -25,6 +27,9 @@ SWITCH_OVER = "run evernat move --from {host}"
 REVERT_IN_AWS = "revert the change in AWS with the tool that created the resource"
 TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 TOP_HINT = "evernat top --by connections shows which clients use it"
+TEST_EVENTS = "fix the receiver, its permissions or the settings, then run evernat events --test on that node"
+IF_ISOLATED = "if you isolated a client subnet on purpose"
+IF_KEYS_DIFFER = "if /etc/corosync/authkey differs between the nodes"
 SIZING_GUIDE = "docs/planning.md#instance-sizing"
 
 # The fixes by tool, then by kind of problem. They override the defaults in catalog.KINDS, which are written for SITE.
@@ -32,6 +37,8 @@ BY_KIND = {
     SITE: {},
     CONFIGURE: {
         "cut-off": REVERT_IN_AWS,
+        "outdated": RUN_CONFIGURE,
+        "no-nat": RUN_CONFIGURE,
         "drift": f"{REVERT_IN_AWS}; if the change is intended, update the inventory and {RUN_CONFIGURE}",
         "crowded": f"raise nf_conntrack_max in router_conntrack, then {RUN_CONFIGURE}; {TOP_HINT}",
         "throttled": f"change to a larger instance type, one instance at a time: see {SIZING_GUIDE}",
@@ -45,6 +52,8 @@ BY_KIND = {
     TERRAFORM: {
         "cut-off": TERRAFORM_APPLY,
         "drift": TERRAFORM_APPLY,
+        "outdated": "run terraform apply",
+        "no-nat": "run terraform apply",
         "crowded": (
             f"raise nf_conntrack_max in router_conntrack of the input settings, then run terraform apply; {TOP_HINT}"
         ),
@@ -60,10 +69,14 @@ BY_KIND = {
 }
 # For a change in AWS to a resource that the tool does not manage, such as a network ACL.
 NOT_MANAGED = {
-    SITE: "revert the change in AWS: the playbook site does not manage that resource",
-    CONFIGURE: REVERT_IN_AWS,
-    TERRAFORM: "revert the change in AWS: the Terraform module does not manage that resource",
+    SITE: "revert the change in AWS: the playbook site does not manage that resource;"
+    f" {IF_ISOLATED}, run site to accept that",
+    CONFIGURE: f"{REVERT_IN_AWS}; {IF_ISOLATED}, run configure to accept that",
+    TERRAFORM: "revert the change in AWS: the Terraform module does not manage that resource;"
+    f" {IF_ISOLATED}, run touch {ACCEPTED_FILE} on each instance",
 }
+# Ends the fix for a node that does not join, because another Corosync key looks like a network partition.
+OTHER_KEY = {SITE: f"; {IF_KEYS_DIFFER}, run site", CONFIGURE: f"; {IF_KEYS_DIFFER}, run configure", TERRAFORM: ""}
 # {} is the next larger instance type.
 LARGER_TYPE = {
     SITE: f"set provision_instance_type: {{}}, or another one of {SIZING_GUIDE}",
@@ -93,3 +106,21 @@ RESTART_LATER = {
     CONFIGURE: "Restart it after evernat move.",
     TERRAFORM: "The playbook upgrade does it.",
 }
+# For a node whose installed files were changed or removed.
+RESTORE_FILES = {
+    **RECONFIGURE,
+    TERRAFORM: "terminate that instance while it is a standby, and its Auto Scaling group replaces it",
+}
+# For an instance that was terminated in Auto Scaling's Standby state.
+EXIT_STANDBY = "run aws autoscaling exit-standby --auto-scaling-group-name {group} --instance-ids {instance}"
+REPLACE_FROM_STANDBY = {SITE: SITE_DEPLOY, CONFIGURE: EXIT_STANDBY, TERRAFORM: EXIT_STANDBY}
+
+
+def for_events(cause: str, tool: str) -> str:
+    """Return the fix for one of the causes in events/diagnosis.py."""
+    units = " ".join((*diagnosis.TRIGGER_UNITS, diagnosis.CHECK_UNIT))
+    return {
+        diagnosis.SETUP: f"run systemctl start {units}; if the problem remains, {RESTORE_FILES[tool]}",
+        diagnosis.STORAGE: "free up space or repair the file system; without a disk, a reboot loses the queued events",
+        diagnosis.DELIVERY: TEST_EVENTS,
+    }[cause]

@@ -8,6 +8,7 @@ The callers are `evernat metrics` and the periodic health check, `evernat look`.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import sys
 import time
@@ -43,6 +44,8 @@ def write(snapshots: Sequence[Snapshot], file: str) -> int:
         os.replace(temporary_file, file)
     except OSError as error:
         sys.stderr.write(f"evernat metrics: {file} could not be written: {error}\n")
+        with contextlib.suppress(OSError):  # on a full disk, each run would leave an empty file
+            os.unlink(temporary_file)
         return 1
     return 0
 

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
     # Maps each problem's name to a record with these keys:
     #   since, seen: when the problem was first and last detected, in monotonic seconds
+    #   missed: when a check last missed a pending warning; `since` is moved forward by such gaps
     #   told: whether its notification has been queued
     #   event: the content of that notification
     State = dict[str, dict[str, Any]]
@@ -86,7 +87,18 @@ def advance_state(
                         "remedy": "",
                     }
                 )
+        elif name not in present and _may_recur(known, now):
+            gap = now - max(known["seen"], known.get("missed", 0.0))
+            next_state[name] = {**known, "since": known["since"] + gap, "missed": now}
     return next_state, events
+
+
+def _may_recur(known: Mapping[str, Any], now: float) -> bool:
+    """Return whether an unreported problem keeps its duration during a gap, as it must for a node in a crash loop.
+
+    A critical problem does not, because the short outages of several switchovers would add up.
+    """
+    return bool(known["event"]["level"] == catalog.WARNING and now - known["seen"] < RESOLVE_AFTER_SECONDS)
 
 
 def _name(trouble: Trouble) -> str:

@@ -1,13 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find each node's current instance ID, and the time at which a lost node left the cluster.
+"""Find each node's current instance ID, when a lost node left the cluster, and whether AWS would replace it.
 
-`evernat status` needs both (through snapshot.py) if Auto Scaling replaces lost instances, because a node then keeps its
+`evernat status` needs this (through snapshot.py) if Auto Scaling replaces lost instances, because a node then keeps its
 name but gets a new instance.
 """
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 from xml.etree import ElementTree
@@ -18,11 +19,14 @@ from evernat.util.process import run
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Mapping, Sequence
 
 
-LAST_JOURNAL_ENTRY_COMMAND = ["journalctl", "--quiet", "--boot", "--output=json", "--lines=1"]
+JOURNAL_COMMAND = ["journalctl", "--quiet", "--boot", "--output=json", "--output-fields=EVERNAT_EVENT", "--lines=1000"]
 JOURNAL_SECONDS = 2.0  # timeout for journalctl
+AWS_SECONDS = 2.0  # time limit for the query to Auto Scaling, including the credentials
+STABLE_SECONDS = 300.0  # a node that leaves again within this time has not recovered
+STANDBY_STATES = ("EnteringStandby", "Standby")  # lifecycle states in which Auto Scaling does not replace an instance
 
 
 def uses_autoscaling() -> bool:
@@ -40,17 +44,53 @@ def instances(cib: str) -> dict[str, str]:
     return {name: attribute.get("value", "") for name, attribute in attributes.items() if attribute is not None}
 
 
-def gone_since(names: Iterable[str], now: float, booted: float) -> dict[str, float]:
-    """Return the Unix time at which each node left the cluster. `booted` is this node's boot time."""
-    return {name: _lost_at(name, now, booted) for name in names}
+def membership_events(name: str) -> list[tuple[float, str]]:
+    """Return the Unix time and type of each event in which a node left or joined since this node booted."""
+    matches = [f"EVERNAT_EVENT={LOST}", f"EVERNAT_EVENT={JOINED}", f"EVERNAT_HOST={name}"]
+    events = []
+    for line in run([*JOURNAL_COMMAND, *matches], JOURNAL_SECONDS).stdout.splitlines():
+        with contextlib.suppress(ValueError, LookupError, TypeError):
+            entry = json.loads(line)
+            events.append((float(entry["__REALTIME_TIMESTAMP"]) / 1e6, entry["EVERNAT_EVENT"]))
+    return events
 
 
-def _lost_at(name: str, now: float, booted: float) -> float:
-    """Return when the node left, from the journal. Pacemaker's alert agent logs the event with a slight delay."""
-    events = [f"EVERNAT_EVENT={event}" for event in (LOST, JOINED)]
-    output = run([*LAST_JOURNAL_ENTRY_COMMAND, *events, f"EVERNAT_HOST={name}"], JOURNAL_SECONDS).stdout
+def losses(events: Sequence[tuple[float, str]], booted: float) -> list[float]:
+    """Return the times at which a lost node has left since it was last a stable member. No I/O.
+
+    The list is empty if the last loss was not logged. A node without events has been gone since this one `booted`.
+    """
+    if not events:
+        return [booted]
+    times: list[float] = []
+    joined = None
+    for at, event in events:
+        if event == JOINED:
+            joined = at if joined is None else joined
+        elif joined is not None:
+            times, joined = [*times, at] if at - joined < STABLE_SECONDS else [at], None
+        elif not times:
+            times = [at]
+    return times if joined is None else []
+
+
+def in_standby(instance_ids: Mapping[str, str], region: str) -> dict[str, str]:
+    """Return the Auto Scaling group of each node that is in its Standby state. Empty if AWS does not answer."""
+    from _evernat_core.api import ApiError
+    from evernat.aws import session
+    from evernat.aws.http_client import call_with_timeout
+
+    names = {instance_id: name for name, instance_id in instance_ids.items()}
+    query = {f"InstanceIds.member.{place}": each for place, each in enumerate(names, 1)}
+    query["Action"] = "DescribeAutoScalingInstances"
+    client = session.service_client("autoscaling", region)
     try:
-        last = json.loads(output)
-        return float(last["__REALTIME_TIMESTAMP"]) / 1e6 if last["EVERNAT_EVENT"] == LOST else now
-    except (ValueError, LookupError, TypeError):
-        return booted  # the node has not been a member since this one booted
+        response = call_with_timeout(AWS_SECONDS, "Auto Scaling", lambda: client.ask(query, AWS_SECONDS))
+    except ApiError:
+        return {}
+    return {
+        name: member.findtext("{*}AutoScalingGroupName", "")
+        for member in response.iterfind(".//{*}AutoScalingInstances/{*}member")
+        if (name := names.get(member.findtext("{*}InstanceId", "")))
+        and member.findtext("{*}LifecycleState") in STANDBY_STATES
+    }

@@ -2,30 +2,30 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Collect the cluster's state as this node sees it, from Pacemaker, the kernel and local state files.
 
-The `evernat` subcommands call `take()`, which changes nothing and makes no AWS calls. If the caller is not root, values
-that require root are `None`, and `Snapshot.unseen` lists the skipped checks.
+The `evernat` subcommands call `take()`, which changes nothing. It calls AWS only about a node that awaits
+replacement. If the caller is not root, values that require root are `None`, and `Snapshot.unseen` lists the skipped
+checks.
 """
 
 from __future__ import annotations
 
 import contextlib
 import json
-import os
 import time
 from xml.etree import ElementTree
 
+from evernat.events import diagnosis
 from evernat.health import needs_restart, replacements
-from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
+from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig, uptime
 from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import cluster, commands, daemons
 from evernat.pacemaker.names import BARRED, FLOATING_ENI, Service
 from evernat.pacemaker.ocf import Failure
 from evernat.pacemaker.saved_cib import CIB_FILE, EMPTY_CRM_MON_XML, HOSTS_FILE
 from evernat.replication import conntrackd
-from evernat.state import api_errors, findings, managed, moves, restarts, terraform, throttling
+from evernat.state import api_errors, findings, managed, moves, restarts, subnets, terraform, throttling
 from evernat.util.deadline import Deadline
 from evernat.util.log import one_line
-from evernat.util.parsers import number
 from evernat.watcher import decision
 from evernat.watcher.checks import fast_path
 from evernat.watcher.heartbeat import HEARTBEAT_FILE, MAX_AGE_SECONDS, is_outdated, lock_holder, read_beat
@@ -67,6 +67,9 @@ class Snapshot:
     machines: address, zone and instance_id of each node, where known.
     uptime: seconds since this node booted.
     gone: with automatic replacement, the Unix time at which each lost node left the cluster.
+    flapping: for those that had rejoined only briefly, the Unix time of the first loss.
+    in_standby: for those in Auto Scaling's Standby state, the name of the group.
+    without_pacemaker: the lost nodes whose Corosync still runs. They are not `gone`.
     """
 
     def __init__(self, service: Service = FLOATING_ENI, is_root: bool = True) -> None:
@@ -83,6 +86,10 @@ class Snapshot:
         self.pair = self.name = self.elastic_ip = ""
         self.machines: dict[str, dict[str, str]] = {}
         self.gone: dict[str, float] = {}
+        self.flapping: dict[str, float] = {}
+        self.in_standby: dict[str, str] = {}
+        self.without_pacemaker: list[str] = []
+        self.undelivered: list[tuple[str, str]] = []  # why events do not arrive: causes and descriptions
         self.settings: Settings | None = None
         self.unseen: list[str] = []
         self.here = False  # the service is active on this node
@@ -98,6 +105,8 @@ class Snapshot:
         self.ec2: list[str] = []  # why EC2 is unreachable, or would refuse a failover
         self.clock: list[str] = []  # clock offset from EC2
         self.rights: list[str] = []  # IAM permissions that the drift check lacks
+        self.outdated_nodes: list[str] = []  # nodes whose settings are older than their peer's
+        self.unserved_subnets: list[subnets.Unserved] = []
         self.fast_path = ""  # why the fast path is off
         self.errors: dict[str, int] = {}
         self.connections: int | None = None
@@ -148,7 +157,10 @@ def take(is_root: bool) -> list[Snapshot]:
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()
     tool, ports = managed.read_tool(), _read(SYNC_PORTS_FILE)
     state = terraform.read() if tool == managed.TERRAFORM else terraform.State()
+    has_alert_agent = all(seen.cluster.has_alert_agent for seen in snapshots if seen.cluster)
+    undelivered = diagnosis.find(has_alert_agent) if is_root else []
     for snapshot in snapshots:
+        snapshot.undelivered = undelivered
         snapshot.tool, snapshot.terraform, snapshot.sync_ports = tool, state, ports or snapshot.sync_ports
         snapshot.missing_daemons, snapshot.machines, snapshot.outdated, snapshot.restarts = (
             missing,
@@ -163,10 +175,16 @@ def _read_replacements(snapshots: Sequence[Snapshot], machines: dict[str, dict[s
     """Record when lost nodes left, and update the instance IDs that replacements have changed since Ansible ran."""
     for name, instance_id in replacements.instances(cib).items():
         machines.get(name, {})["instance_id"] = instance_id
-    away = {each.name for seen in snapshots if seen.cluster for each in seen.cluster.hosts.values() if not each.online}
-    gone = replacements.gone_since(away, snapshots[0].at, snapshots[0].at - snapshots[0].uptime)
+    first = snapshots[0]
+    away = [name for name, host in hosts_of(snapshots).items() if not host.online and not host.in_corosync]
+    losses = {name: replacements.losses(replacements.membership_events(name), first.at - first.uptime) for name in away}
+    ids = {name: machines[name]["instance_id"] for name in away if machines.get(name, {}).get("instance_id")}
+    region = first.cluster.parameters.get("region") if first.cluster else None
+    in_standby = replacements.in_standby(ids, region) if ids and region else {}
     for snapshot in snapshots:
-        snapshot.gone = gone
+        snapshot.gone = {name: times[-1] for name, times in losses.items() if times}
+        snapshot.flapping = {name: times[0] for name, times in losses.items() if len(times) > 1}
+        snapshot.in_standby = in_standby
 
 
 def hosts_of(snapshots: Sequence[Snapshot]) -> dict[str, cluster.Host]:
@@ -182,10 +200,13 @@ def by_link(snapshots: Sequence[Snapshot]) -> list[Snapshot]:
 
 def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: bool, deadline: Deadline) -> Snapshot:
     snapshot = Snapshot(service, is_root)
-    snapshot.uptime = _uptime()
+    snapshot.uptime = uptime.seconds()
     parameters = _read_cluster(snapshot, results)
     if snapshot.cluster:
         _simulate_failovers(snapshot.cluster, results["cib"][1], deadline)
+        snapshot.without_pacemaker = [
+            each.name for each in snapshot.cluster.hosts.values() if each.in_corosync and not each.online
+        ]
         lost = cluster.lost_links(results["links"][1])
         snapshot.cut_from = [
             each.name for each in snapshot.cluster.hosts.values() if each.online and each.number in lost
@@ -203,6 +224,8 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
             snapshot.ec2 = findings.read(service_id, findings.EC2_ERROR)
             snapshot.clock = findings.read(service_id, findings.CLOCK_SKEW)
             snapshot.rights = findings.read(service_id, findings.PERMISSIONS)
+            snapshot.outdated_nodes = findings.read(service_id, findings.OUTDATED)
+            snapshot.unserved_subnets = subnets.read_unserved(service_id)
             snapshot.fast_path = fast_path.why_off()
             snapshot.fast_path_yields_to = fast_path.yields_to()
             _read_watcher(snapshot)
@@ -257,15 +280,6 @@ def _simulate_failovers(pair: cluster.Cluster, cib: str, deadline: Deadline) -> 
             with contextlib.suppress(ValueError):
                 if code == 0:
                     pair.takers[name] = cluster.would_start_on(answer, name, pair.service)
-
-
-def _uptime() -> float:
-    """Return the seconds since PID 1 started, or infinity if unknown."""
-    words = _read("/proc/1/stat").rpartition(")")[2].split()
-    began = number(words[19]) if len(words) > 19 else None
-    if began is None:
-        return float("inf")
-    return time.clock_gettime(time.CLOCK_BOOTTIME) - began / os.sysconf("SC_CLK_TCK")
 
 
 def _read(path: str) -> str:

@@ -11,11 +11,12 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import CUT_OFF, cuts_off, needs_manual_fix
-from evernat.health import fixes, outage
+from evernat.health import fixes, lost_nodes, outage, stale_settings
 from evernat.health.catalog import (
     ALLOW_PEER_TRAFFIC_FIX,
     CRITICAL,
     ELSEWHERE,
+    EVENTS,
     INFO,
     KINDS,
     UNSERVED,
@@ -24,7 +25,7 @@ from evernat.health.catalog import (
 from evernat.pacemaker.cluster import BAN_ID_PREFIX
 from evernat.pacemaker.names import BARRED, PATH
 from evernat.state.findings import NOT_FORWARDING
-from evernat.state.managed import SITE, TERRAFORM
+from evernat.state.managed import TERRAFORM
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -58,7 +59,6 @@ LINK_LOCAL_FIX = "find the program on that node that sends these requests: large
 
 GUARD_SECONDS = 5.0  # time for the watchers to detect a new active node
 JOINING_SECONDS = 30.0  # time for a rejoining node to start its watcher and receive all connections
-REPLACING_SECONDS = 600.0  # time for AWS to replace a lost instance
 BOOT_SECONDS = 60.0  # time for a node to join the cluster after a boot
 SYNC_SECONDS = 2400.0  # time without contact with Terraform's bucket that counts as a problem
 
@@ -81,6 +81,7 @@ def find(snapshot: Snapshot) -> list[Trouble]:
     else:  # Pacemaker responds only to root, which is not a problem
         known = [Trouble("no-cluster", snapshot.name, _no_cluster([snapshot]))] if snapshot.is_root else []
     found: dict[tuple[str, str], Trouble] = {}
+    known += stale_settings.find(snapshot)
     for trouble in (*_missing_daemons(snapshot), *_local_troubles(snapshot), *known, *_rollout_troubles(snapshot)):
         found.setdefault((trouble.kind, trouble.host), trouble)
     for trouble in _unready(snapshot, list(found.values())):
@@ -129,6 +130,7 @@ def _ports(snapshot: Snapshot) -> dict[str, str]:
 def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
     """Set the default fix for a problem's kind, or a better one if waiting suffices or the default would not help."""
     names = {**vars(snapshot.service), **_ports(snapshot), "host": trouble.host or "HOST"}
+    names["key"] = fixes.OTHER_KEY[snapshot.tool]
     trouble.remedy = trouble.remedy or _default_remedy(trouble.kind, snapshot.tool).format(**names)
     if trouble.kind in ("no-cluster", "no-quorum") and snapshot.uptime < BOOT_SECONDS:
         trouble.passes = True
@@ -272,33 +274,12 @@ def _lost(host: Host, pair: Cluster, snapshot: Snapshot) -> Trouble:
         trouble = Trouble("host-lost", name, f"{name} is shutting down")
     elif not pair.holder and snapshot.is_served_elsewhere:
         message = f"{name} serves {pair.service.whom}, but the nodes cannot reach each other"
-        trouble = Trouble(
-            "host-lost", name, message, f"leave {name} running; {ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot))}"
-        )
-    elif name in snapshot.gone:
-        trouble = _replaced(name, snapshot.gone[name], snapshot.at, _group_of(name, snapshot))
+        allow = ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot))
+        trouble = Trouble("host-lost", name, message, f"leave {name} running; {allow}{fixes.OTHER_KEY[snapshot.tool]}")
     else:
-        trouble = Trouble("host-lost", name, f"{name} is not in the cluster")
+        trouble = lost_nodes.describe(name, snapshot)
     if not host.joins and pair.holder not in ("", name):
         trouble.alone = [pair.service]
-    return trouble
-
-
-def _group_of(name: str, snapshot: Snapshot) -> str:
-    """Return the name of a node's Auto Scaling group, or a placeholder. Only the playbook `site` uses node names."""
-    return name if snapshot.tool == SITE else snapshot.terraform.groups.get(name, "GROUP")
-
-
-def _replaced(name: str, gone: float, now: float, group: str) -> Trouble:
-    """Describe a lost node that Auto Scaling should replace. The operator needs to act only if that fails."""
-    since = f"{name} has been gone since {time.strftime('%Y-%m-%d %H:%M:%S', time.localtime(gone))}"
-    if now - gone >= REPLACING_SECONDS:
-        why = f"aws autoscaling describe-scaling-activities --auto-scaling-group-name {group}"
-        remedy = f"start {name} if it was stopped manually; otherwise run {why}, which shows the cause"
-        return Trouble("host-lost", name, f"{since}, and AWS has not replaced it", remedy)
-    trouble = Trouble("host-lost", name, f"{since}. AWS is replacing it, unless it was stopped manually")
-    trouble.remedy = f"wait: a replacement takes a few minutes. Investigate after {REPLACING_SECONDS / 60:.0f} minutes"
-    trouble.level, trouble.passes = INFO, True
     return trouble
 
 
@@ -352,6 +333,14 @@ def _throttled(snapshot: Snapshot) -> Iterator[Trouble]:
     if snapshot.tool == TERRAFORM and "conntrack" in snapshot.limits:
         remedy = f"{fixes.UNTRACKED_FLOWS}, {remedy or _default_remedy('throttled', TERRAFORM)}"
     yield Trouble("throttled", snapshot.name, f"{text} its limit of {reached}", remedy)
+
+
+def _undelivered(snapshot: Snapshot) -> Iterator[Trouble]:
+    """Report why events may not arrive, with the fix for the first cause, which often explains the others."""
+    if snapshot.undelivered:
+        causes, texts = zip(*snapshot.undelivered)
+        message = f"events from {snapshot.name or 'this node'} may not arrive: {'; '.join(texts)}"
+        yield Trouble(EVENTS, snapshot.name, message, fixes.for_events(causes[0], snapshot.tool))
 
 
 def _rollout_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
@@ -431,3 +420,4 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
             in_aws = remedy_in_aws(texts, snapshot.tool) if kind == CUT_OFF else ""
             yield Trouble(kind, name, f"{name or 'this node'}: {'; '.join(texts)}", in_aws)
     yield from _throttled(snapshot)
+    yield from _undelivered(snapshot)

@@ -26,7 +26,7 @@ RELAYED_LINK_MARKER = "(169.254.70."
 BAN_ID_PREFIX, PREFER_ID_PREFIX = "cli-ban-", "cli-prefer-"  # ID prefixes of the constraints that crm_resource creates
 HOME_ID_SUFFIX = "at-home"  # ID suffix of the constraint that names a service's preferred (home) node
 # The IDs of evernat's own constraints start with the resource ID, followed by one of these strings.
-EVERNAT_CONSTRAINT_NAMES = ("not-where-", "planned-move")
+EVERNAT_CONSTRAINT_NAMES = ("where-", "not-where-", "planned-move")
 ACTIVE_ROLES = ("Started", "Migrating")  # resource roles that forward traffic; in a switchover both nodes do
 ACTIVATING_OPERATIONS = ("start", "migrate_from")  # operations that make a node active
 PENDING_STATUS = "-1"  # `op-status` of an unfinished operation in the CIB
@@ -39,6 +39,7 @@ class Host:
 
     attributes: the node attributes set by the watcher, each node's monitoring daemon. names.py explains them.
     online: whether the node is a cluster member.
+    in_corosync: whether the node is a member of Corosync, with or without Pacemaker.
     joins: whether the node is still joining the cluster.
     leaves: whether the node is shutting down.
     joined: when the node became a member, or None if unknown.
@@ -54,7 +55,7 @@ class Host:
         """Create an offline node. `number` is its Corosync node ID."""
         self.name = name
         self.number = number
-        self.online = self.standby = self.leaves = self.joins = False
+        self.online = self.standby = self.leaves = self.joins = self.in_corosync = False
         self.joined: float | None = None
         self.taken_back: float | None = None
         self.attributes: dict[str, str] = {}
@@ -92,6 +93,7 @@ class Cluster:
     fencing: the nodes with a pending fencing action.
     step: the start or stop in progress.
     accepts_move_requests: a constraint moves the service to the node that has the attribute `wanted`.
+    has_alert_agent: Pacemaker passes its events to `evernat`.
     takers: by node, whether Pacemaker would fail over to it. Nodes that were not simulated are absent.
     """
 
@@ -111,6 +113,7 @@ class Cluster:
         self.banned: dict[str, str] = {}
         self.preferred: list[str] = []
         self.accepts_move_requests = False
+        self.has_alert_agent = False
         self.parameters: dict[str, str] = {}
         self.step: Step | None = None
         self.takers: dict[str, bool] = {}
@@ -145,7 +148,10 @@ def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str
     _read_failures(cluster, status)
     for state in config.iterfind("./status/node_state"):
         if state.get("uname") in cluster.hosts:
-            cluster.hosts[state.get("uname", "")].joined = _joined(state)
+            host = cluster.hosts[state.get("uname", "")]
+            host.joined = _joined(state)
+            host.in_corosync = state.get("in_ccm", "0") not in ("0", "false")  # a time, or a boolean before 2.1.7
+    cluster.has_alert_agent = config.find("./configuration/alerts/alert[@id='evernat']") is not None
     _read_operations(cluster, config)
     # Read the bans from crm_mon, because the CIB also contains expired ones.
     ours = tuple(f"{service.resource}-{rule}" for rule in EVERNAT_CONSTRAINT_NAMES)

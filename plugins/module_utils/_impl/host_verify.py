@@ -29,9 +29,12 @@ TRACE_BLOCKED_EXIT_CODE = 2
 TRACE_ATTEMPTS = 4
 TRACE_RETRY_SECONDS = 2.0
 NOT_STARTED_EXIT_CODE = 127  # the exit code reported for a command that cannot be started
+# The kinds of problem that a verification reports as warnings: Terraform's configuration does not reach a node, or
+# events are not delivered. They affect neither NAT nor failover, and the run that fixes them must pass these checks.
+WARNING_KINDS = ("change-failed", "not-syncing", "events")
 # The kinds of problem in `evernat status` that do not fail a verification. Some are fixed by a switchover, which only
 # starts if the verification passes. "rights" means missing IAM permissions that the cluster can work without.
-NON_FATAL_KINDS = ("updates", "reboot", "throttled", "rights", "change-failed", "not-syncing")
+NON_FATAL_KINDS = ("updates", "reboot", "throttled", "rights", *WARNING_KINDS)
 
 
 def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, CommandResult]:
@@ -89,8 +92,12 @@ def parse_status(output: CommandResult) -> dict[str, Any]:
 
 
 def fatal_troubles(pair: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Return the problems in a status that fail a verification."""
-    return [each for each in pair.get("troubles") or [] if each["kind"] not in NON_FATAL_KINDS]
+    """Return the problems in a status that fail a verification. A subnet that the user's list omits does not."""
+    return [
+        each
+        for each in pair.get("troubles") or []
+        if each["kind"] not in NON_FATAL_KINDS and (each["kind"], each.get("level")) != ("no-nat", "info")
+    ]
 
 
 def is_active_node(pair: Mapping[str, Any], host: str) -> bool:

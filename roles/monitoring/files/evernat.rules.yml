@@ -39,6 +39,15 @@ groups:
           description: >-
             Another instance has been active for {{ or $labels.home $labels.pair }} for less than five minutes. `sudo evernat status` there shows why.
 
+      # A node that recovers briefly restarts the delay of EvernatWarning each time. Ten changes are five outages.
+      - alert: EvernatFlapping
+        expr: max by (pair, name) (changes(evernat_host_ready[30m])) >= 10
+        labels:
+          severity: warning
+        annotations:
+          summary: "NAT cluster {{ $labels.pair }}: {{ $labels.name }} keeps failing and recovering"
+          description: "`sudo journalctl -t evernat` on the other instances shows when, and the journal of {{ $labels.name }} shows why."
+
       # A node with stale metrics raises none of the alerts above. A node that fails completely is reported by its peer.
       - alert: EvernatSilent
         expr: time() - max by (pair, instance) (evernat_looked_timestamp_seconds) > 120

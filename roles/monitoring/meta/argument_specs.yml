@@ -32,6 +32,7 @@ argument_specs:
         default: ""
         description:
           - URL to which each event is sent as a POST of JSON, with the fields C(pair), C(at) (seconds since the epoch), C(event), C(host) and C(text).
+          - A user name and password in the URL are sent as HTTP Basic authentication, unless O(monitoring_webhook_token) is set.
           - If the URL does not answer, the instance keeps up to 1000 events, and sends them when it answers again. An event may arrive twice.
       monitoring_webhook_token:
         type: str

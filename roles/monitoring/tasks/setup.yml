@@ -21,6 +21,12 @@
       - {path: "{{ __monitoring_spool }}", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
       - {path: "{{ __monitoring_spool }}/webhook", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
       - {path: "{{ __monitoring_spool }}/topic", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
+      - {path: "{{ __monitoring_fallback }}", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
+      - {path: "{{ __monitoring_fallback }}/webhook", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
+      - {path: "{{ __monitoring_fallback }}/topic", state: "{{ __monitoring_spool_state }}", owner: hacluster, group: haclient, mode: "0750"}
+      - path: /etc/tmpfiles.d/evernat-events.conf
+        content: "{{ lookup('ansible.builtin.template', 'evernat-events.tmpfiles.j2') }}"
+        state: "{{ 'file' if __monitoring_has_events else 'absent' }}"
       - path: "{{ __monitoring_settings_file }}"
         secret: "{{ __monitoring_settings | to_json }}\n"
         state: "{{ 'file' if __monitoring_has_events else 'absent' }}"
@@ -29,15 +35,16 @@
       - path: /etc/systemd/system/evernat-events.service
         content: "{{ lookup('ansible.builtin.template', 'evernat-events.service.j2') }}"
         state: "{{ 'file' if __monitoring_has_events else 'absent' }}"
+        then: "{{ __monitoring_restart_sender if __monitoring_has_events else '' }}"
       - path: /etc/systemd/system/evernat-events.path
         content: "{{ lookup('ansible.builtin.template', 'evernat-events.path.j2') }}"
         state: "{{ 'file' if __monitoring_has_events else 'absent' }}"
       - path: "{{ __monitoring_cloudwatch_file }}"
         content: "{{ __monitoring_cloudwatch | to_json }}\n"
-        state: "{{ 'file' if monitoring_cloudwatch_namespace else 'absent' }}"
+        state: "{{ 'file' if __monitoring_wanted.cloudwatch_namespace else 'absent' }}"
       - path: /etc/systemd/system/evernat-cloudwatch.service
         content: "{{ lookup('ansible.builtin.template', 'evernat-cloudwatch.service.j2') }}"
-        state: "{{ 'file' if monitoring_cloudwatch_namespace else 'absent' }}"
+        state: "{{ 'file' if __monitoring_wanted.cloudwatch_namespace else 'absent' }}"
     services:
       - {name: prometheus-node-exporter.service, when: "{{ __monitoring_has_metrics }}"}
       - {name: ha_cluster_exporter.service, when: "{{ 'hacluster' in __monitoring_wanted.exporters }}"}
@@ -48,12 +55,12 @@
         started: "{{ __monitoring_has_events }}"
         restart_for: [/etc/systemd/system/evernat-events.path]
       - name: evernat-cloudwatch.service
-        started: "{{ monitoring_cloudwatch_namespace | length > 0 }}"
+        started: "{{ __monitoring_wanted.cloudwatch_namespace | length > 0 }}"
         restart_for: [/etc/systemd/system/evernat-cloudwatch.service, "{{ __monitoring_cloudwatch_file }}"]
       # evernat-events.path starts this service on demand.
       - {name: evernat-events.service, started: false, when: "{{ not __monitoring_has_events }}"}
   vars:
     __monitoring_has_metrics: "{{ 'node' in __monitoring_wanted.exporters }}"
-    __monitoring_has_events: "{{ [monitoring_webhook, monitoring_topic_arn] | select | length > 0 }}"
+    __monitoring_has_events: "{{ [__monitoring_settings.webhook, __monitoring_settings.topic] | select | length > 0 }}"
     __monitoring_collects: "{{ __monitoring_has_metrics or __monitoring_has_events }}"
     __monitoring_spool_state: "{{ 'directory' if __monitoring_has_events else 'absent' }}"

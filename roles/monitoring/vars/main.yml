@@ -8,18 +8,21 @@ __monitoring_packages:
 # Debian's directory for the node exporter's textfile collector.
 __monitoring_textfiles: /var/lib/prometheus/node-exporter
 __monitoring_spool: /var/lib/evernat/events  # queue of undelivered events
+__monitoring_fallback: /run/evernat-events  # the queue while the disk is full or read-only, and the records of failed deliveries
 __monitoring_settings_file: /etc/evernat/events.json
 __monitoring_cloudwatch_file: /etc/evernat/cloudwatch.json
+# The sender runs for as long as an event is undeliverable, and would keep its old code and sandbox.
+__monitoring_restart_sender: sh -c 'systemctl daemon-reload && systemctl try-restart evernat-events.service'
 # The contents of cloudwatch.json and events.json follow. `pair` is the cluster's name, and __monitoring_wanted holds the validated role variables.
 __monitoring_cloudwatch:
   pair: "{{ monitoring_pair }}"
   region: "{{ monitoring_region }}"
-  namespace: "{{ monitoring_cloudwatch_namespace }}"
+  namespace: "{{ __monitoring_wanted.cloudwatch_namespace }}"
   gateways: "{{ __monitoring_wanted.cloudwatch_gateways }}"  # values for the metric dimension NatGatewayId
 __monitoring_settings:
   pair: "{{ monitoring_pair }}"
   host: "{{ inventory_hostname }}"
   region: "{{ monitoring_region }}"
-  webhook: "{{ monitoring_webhook }}"
-  token: "{{ monitoring_webhook_token }}"
-  topic: "{{ monitoring_topic_arn }}"
+  webhook: "{{ monitoring_webhook | default('', true) | trim }}"
+  token: "{{ monitoring_webhook_token | default('', true) | trim }}"
+  topic: "{{ __monitoring_wanted.topic_arn }}"

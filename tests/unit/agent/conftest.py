@@ -60,12 +60,17 @@ def _keep_signals() -> Iterator[None]:
 def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """What the agents remember goes into the test's folder, and no metadata service answers."""
     from evernat.aws import imds
+    from evernat.events import diagnosis, failures, spool
     from evernat.health import snapshot
     from evernat.kernel import data_path
     from evernat.state import api_errors, directory, managed, moves, terraform, throttling
     from evernat.util import lock
 
     monkeypatch.setattr(imds, "METADATA_URL", "http://127.0.0.1:9")
+    monkeypatch.setattr(spool, "SETTINGS_FILE", f"{tmp_path}/events.json")
+    monkeypatch.setattr(spool, "FALLBACK_DIR", f"{tmp_path}/fallback")
+    monkeypatch.setattr(failures, "RECORD_FILE", f"{tmp_path}/{{target}}.{{kind}}")
+    monkeypatch.setattr(diagnosis, "PATH_UNIT_FILE", f"{tmp_path}/evernat-events.path")
     monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
     monkeypatch.setattr(managed, "MANAGED_BY_FILE", str(tmp_path / "managed_by"))
     monkeypatch.setattr(terraform, "STATUS_FILE", str(tmp_path / "terraform.json"))

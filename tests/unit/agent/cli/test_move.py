@@ -419,7 +419,7 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
     [
         (os, "geteuid", lambda: 1000, "Only root may start a switchover"),
         (move, "_wait_until_idle", lambda: False, "Pacemaker was still busy"),
-        (move, "find_blockers", lambda each: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
+        (move, "find_blockers", lambda each, is_drain: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
         (snapshot, "take", lambda is_root: [Snapshot()], "Pacemaker does not respond on this node"),
         (snapshot, "take", lambda is_root: [Snapshot()], "Try another node."),
     ],
@@ -476,3 +476,11 @@ def test_a_pacemaker_that_has_fallen_silent_names_no_holder(pacemaker: Path) -> 
     made = move.Move(seen(), "nat-a", "nat-b")
     move._switch_over(made, Deadline(0.0))
     assert move.exit_code([made], checks=False) == move.NO_ACTIVE_NODE
+
+
+def test_only_a_drain_may_switch_over_to_an_outdated_node() -> None:
+    found = seen()
+    found.outdated_nodes = ["nat-b"]
+    (blocker,) = against(found)
+    assert "outdated" in blocker
+    assert move.find_blockers(move.Move(found, "nat-a", "nat-b"), is_drain=True) == []

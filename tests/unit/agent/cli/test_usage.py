@@ -135,6 +135,7 @@ def settings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     monkeypatch.setattr(events.os, "geteuid", lambda: 0)
     monkeypatch.setattr(spool, "SETTINGS_FILE", str(tmp_path / "events.json"))
     monkeypatch.setattr(spool, "SPOOL_DIR", str(tmp_path))
+    monkeypatch.setattr(events.diagnosis, "find", list)
     return tmp_path / "events.json"
 
 
@@ -173,7 +174,7 @@ def test_a_test_event_tells_whether_it_came(
 
 
 @pytest.mark.parametrize(
-    "url", ["http://localhost/SECRET x", "https://localhost/SECRET\x01", "http://localhost:port/SECRET"]
+    "url", ["http://local host/SECRET", "https://localhost/SECRET\x01", "http://localhost:port/SECRET"]
 )
 def test_no_error_has_the_webhooks_url(url: str) -> None:
     """It often is the secret itself."""

@@ -448,3 +448,66 @@ def test_a_target_that_is_away_delays_no_event_of_another(spool: Path, log: Reco
         events_spool.enqueue({"number": 1}, target)
     delivery.deliver([delivery.Target(events_spool.WEBHOOK, clock.send, log), there], lambda: clock.now, clock.sleep)
     assert sent == [0, 0]
+
+
+@pytest.mark.parametrize(
+    ("url", "token", "sent"),
+    [
+        (" https://h.example/a\n", "word\r\n", ("h.example", "/a", "Bearer word")),
+        ("\ufeffhttps://h.example/a", "\n", ("h.example", "/a", None)),
+        ("https://user:p%23@\u00f6@h.example:8443", "", ("h.example:8443", "/", "Basic dXNlcjpwI0DDtg==")),
+        ("https://user:password@h.example/", "word", ("h.example", "/", "Bearer word")),
+        ("https://h.example/a b/\u00f6%20?q={x} y#z", "", ("h.example", "/a%20b/%C3%B6%20?q={x}%20y", None)),
+        ("HTTPS://B\u00fccher.example/", "", ("xn--bcher-kva.example", "/", None)),
+        ("http://[::1]:8080/", "", ("[::1]:8080", "/", None)),
+    ],
+)
+def test_a_webhooks_settings_become_valid_http(
+    monkeypatch: pytest.MonkeyPatch, url: str, token: str, sent: Any
+) -> None:
+    request = Mock(return_value=Response(200, b"", None))
+    monkeypatch.setattr(HttpClient, "request", request)
+    delivery._post({}, {"webhook": url, "token": token})
+    path, headers = request.call_args.args[1:3]
+    assert (headers["Host"], path, headers.get("Authorization")) == sent
+
+
+def test_any_cluster_name_is_valid_for_sns() -> None:
+    message = delivery.message_of({"pair": "K\u00f6ln 1", "event": "serves"}, "ops.fifo")
+    assert (message["Subject"], message["MessageGroupId"]) == ("K?ln 1: serves", "K_ln_1")
+
+
+def test_events_keep_their_order_across_a_disk_failure(spool: Path, log: Recorder) -> None:
+    (spool.parent / "fallback/webhook").mkdir(parents=True)
+    events_spool.enqueue({"number": 1}, events_spool.WEBHOOK)
+    (spool / "webhook").rename(spool / "away")
+    events_spool.enqueue({"number": 2}, events_spool.WEBHOOK)
+    (spool / "away").rename(spool / "webhook")
+    events_spool.enqueue({"number": 3}, events_spool.WEBHOOK)
+    receiver = Receiver()
+    delivery.deliver([delivery.Target(events_spool.WEBHOOK, receiver.send, log)])
+    assert (receiver.got, list(spool.parent.rglob("*.json"))) == ([1, 2, 3], [])
+
+
+def test_events_on_a_read_only_disk_are_sent_once(spool: Path, log: Recorder, monkeypatch: pytest.MonkeyPatch) -> None:
+    receiver, unlink = Receiver(), events_spool.os.unlink
+
+    def read_only_for_a_minute(path: str) -> None:
+        assert receiver.tries <= 2
+        if receiver.now < 60:
+            raise OSError("Read-only file system")
+        unlink(path)
+
+    for number in (1, 2):
+        events_spool.enqueue({"number": number}, events_spool.WEBHOOK)
+    with monkeypatch.context() as patch:
+        patch.setattr(events_spool.os, "unlink", read_only_for_a_minute)
+        delivery.deliver([delivery.Target("webhook", receiver.send, log)], lambda: receiver.now, receiver.sleep)
+    assert (receiver.got, events_spool.waiting(events_spool.WEBHOOK)) == ([1, 2], [])
+
+
+def test_the_events_of_a_removed_target_are_discarded(spool: Path, log: Recorder) -> None:
+    events_spool.enqueue({"number": 1}, events_spool.WEBHOOK)
+    settings(spool, webhook="", topic="arn:aws:sns:eu-west-1:1:nat")
+    send = Mock()
+    assert (delivery.deliver([delivery.Target(events_spool.WEBHOOK, send, log)]), send.called) == (0, False)

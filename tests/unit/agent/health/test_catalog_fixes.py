@@ -16,7 +16,7 @@ from evernat.cli import status
 from evernat.health import catalog, fixes, outage, snapshot, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker.cluster import Step
-from evernat.state import managed, terraform
+from evernat.state import managed, subnets, terraform
 from evernat.watcher.decision import ELSEWHERE, PARTITIONED
 
 RUNBOOK = Path(__file__).parents[4] / "docs" / "troubleshooting.md"
@@ -32,13 +32,13 @@ HARMLESS = (
     r"crm_simulate --live-check --show-scores",
     r"journalctl .*",
     r"evernat (status|trace|top).*",
-    r"aws autoscaling describe-scaling-activities .*",
+    r"aws autoscaling (describe-scaling-activities|exit-standby) .*",
     r"evernat-router (apply|check)",
     # These refuse what would leave the clients without NAT.
     r"ansible-playbook (-i \S+ )?evernat\.aws\.(site|configure|verify|upgrade).*",
     r"evernat move --from \S+",
     r"terraform (plan|apply)",
-    r"systemctl (start (conntrackd|pacemaker)|status .*).*",
+    r"systemctl (start (conntrackd|pacemaker|evernat-events\.path)|status .*).*",
     r"systemctl kill --signal KILL --kill-whom main pacemaker",  # nothing moves: its daemons go on
     r"crm_resource --resource \S+ --meta --delete-parameter (target-role|is-managed)",
     r"crm_resource --resource \S+ --clear",
@@ -107,6 +107,9 @@ def all_wrong(found: Snapshot) -> None:
     found.ec2, found.clock, found.fast_path = ["UnauthorizedOperation"], ["10 min behind"], "packets did not leave"
     found.restarts, found.rights = ["corosync.service"], ["ec2:DescribeNetworkAcls"]
     found.limits, found.updates, found.outdated = ["pps"], ["corosync"], ["its kernel is old"]
+    found.outdated_nodes = ["nat-b"]
+    found.unserved_subnets = [subnets.Unserved("subnet-1", "10.0.5.0/24", "rtb-1", subnets.NOT_LISTED, True)]
+    found.undelivered = [("setup", "evernat-events.path has failed")]
     if found.tool == managed.TERRAFORM:
         found.terraform = terraform.State({"checked": 0, "failed": {"host": "nat-b", "reason": "a bad value"}})
 

@@ -49,6 +49,12 @@ def test_what_lasts_is_told_once_and_so_is_its_end() -> None:
     assert pair.memory == {}
 
 
+def test_short_recoveries_delay_a_warning_without_hiding_it() -> None:
+    pair = Pair()
+    rounds = [pair.looks(30, "critical", "warning") + pair.looks(30) for _unused in range(7)]
+    assert rounds == [[], [], [], [], ["trouble warning"], [], []]
+
+
 def test_the_end_of_a_trouble_has_no_remedy() -> None:
     memory = {"broken": {"told": True, "seen": 0.0, "event": {"text": "broken", "remedy": "mend it"}}}
     assert [event["remedy"] for event in notify.advance_state(memory, {}, notify.RESOLVE_AFTER_SECONDS)[1]] == [""]

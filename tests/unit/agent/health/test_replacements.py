@@ -4,10 +4,6 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
-from unittest.mock import Mock
-
 import pytest
 from recorded import CIB, MONITOR, seen
 
@@ -59,17 +55,3 @@ def test_a_host_has_written_down_which_instance_it_is() -> None:
     cib = CIB.replace('uname="nat-b"/>', f'uname="nat-b">{NOTE}</node>', 1)
     assert replacements.instances(cib) == {"nat-b": "i-2"}
     assert replacements.instances("") == {}
-
-
-@pytest.mark.parametrize(
-    ("last", "since"), [("host-lost", 1797547314), ("host-joined", 1797547320), ("", 5)], ids=["lost", "just", "before"]
-)
-def test_the_journal_knows_since_when(monkeypatch: pytest.MonkeyPatch, last: str, since: float) -> None:
-    entry = json.dumps({"__REALTIME_TIMESTAMP": "1797547314000000", "EVERNAT_EVENT": last}) if last else ""
-    run = Mock(return_value=subprocess.CompletedProcess([], 0, entry))
-    monkeypatch.setattr(replacements, "run", run)
-    assert replacements.gone_since(["nat-b"], 1797547320.0, 5.0) == {"nat-b": since}
-    program, *asked = run.call_args.args[0]
-    events = {"EVERNAT_EVENT=host-lost", "EVERNAT_EVENT=host-joined"}
-    assert program == "journalctl"
-    assert {"--boot", "--output=json", "--lines=1", "EVERNAT_HOST=nat-b", *events} <= set(asked)

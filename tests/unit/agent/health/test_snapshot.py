@@ -149,7 +149,8 @@ def test_each_source_has_its_field(here: Host) -> None:
 
 def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     stat = f"1 (systemd) {'0 ' * 19}{100 * os.sysconf('SC_CLK_TCK')} 0 0"
-    monkeypatch.setattr(snapshot, "_read", lambda path: stat if path == "/proc/1/stat" else "")
+    here.write("stat", stat)
+    monkeypatch.setattr(snapshot.uptime, "INIT_STAT_FILE", str(here.folder / "stat"))
     monkeypatch.setattr(time, "clock_gettime", lambda which: 112.0)
     assert here.seen("uptime") == (12.0,)
 
@@ -309,11 +310,12 @@ def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, produc
 def test_hosts_that_aws_replaces(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(replacements, "uses_autoscaling", lambda: True)
     monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-new"})
-    monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, booted < now))
+    monkeypatch.setattr(replacements, "membership_events", lambda name: [(7.0, "host-lost")])
+    here.outputs[" ".join(commands.CIB)] = (0, CIB.replace('"nat-b" in_ccm="1797547314"', '"nat-b" in_ccm="0"'))
     here.write("HOSTS_FILE", json.dumps([{"name": "nat-a", "instance_id": "i-old"}]))
     lost = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
     here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (0, lost)
-    assert here.seen("machines", "gone") == ({"nat-a": {"name": "nat-a", "instance_id": "i-new"}}, {"nat-b": True})
+    assert here.seen("machines", "gone") == ({"nat-a": {"name": "nat-a", "instance_id": "i-new"}}, {"nat-b": 7.0})
 
 
 def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
@@ -321,8 +323,9 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
 ) -> None:
     monkeypatch.setattr(replacements, "uses_autoscaling", lambda: True)
     monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
-    monkeypatch.setattr(replacements, "gone_since", lambda away, now, booted: dict.fromkeys(away, (now, booted)))
-    monkeypatch.setattr(snapshot, "_uptime", lambda: 100.0)
+    monkeypatch.setattr(replacements, "membership_events", lambda name: [])
+    monkeypatch.setattr(replacements, "in_standby", lambda ids, region: {region: ids})
+    monkeypatch.setattr(snapshot.uptime, "seconds", lambda: 100.0)
     monkeypatch.setattr(time, "time", lambda: 5000.0)
     here.write("HOSTS_FILE", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
     here.outputs.update(ZONES)
@@ -330,8 +333,11 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
         0,
         ZONES_MONITOR.replace('id="2" online="true"', 'id="2" online="false"'),
     )
+    assert [(each.gone, each.without_pacemaker) for each in snapshot.take(True)] == [({}, ["nat-b"])] * 2
+    here.outputs[" ".join(commands.CIB)] = (0, ZONES_CIB.replace('"nat-b" in_ccm="1797720095"', '"nat-b" in_ccm="0"'))
+    assert [each.in_standby for each in snapshot.take(True)] == [{"eu-west-1": {"nat-b": "i-2"}}] * 2
     told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in snapshot.take(True)]
-    assert told == [("i-2", {"nat-b": (5000.0, 4900.0)})] * 2
+    assert told == [("i-2", {"nat-b": 4900.0})] * 2
     here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (102, "")  # then nobody knows who is there
     assert [each.gone for each in snapshot.take(True)] == [{}, {}]
 
@@ -360,7 +366,7 @@ def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
 
 
 def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(snapshot, "_read", lambda path: "")
+    monkeypatch.setattr(snapshot.uptime, "INIT_STAT_FILE", str(here.folder / "stat"))
     assert here.seen("uptime") == (float("inf"),)
 
 
@@ -369,3 +375,10 @@ def test_files_of_any_bytes_tell_nothing(here: Host) -> None:
     for name in ("ELASTIC_IP_FILE", "HOSTS_FILE", "CIB_FILE"):
         (here.folder / name).write_bytes(b"\xff\xfe")
     assert here.seen("elastic_ip", "machines", "settings") == ("", {}, None)
+
+
+def test_only_root_checks_the_events_including_pacemakers_alert(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(snapshot.diagnosis, "find", lambda has_alert_agent: [has_alert_agent])
+    assert [snapshot.take(is_root)[0].undelivered for is_root in (True, False)] == [[True], []]
+    here.outputs[" ".join(commands.CIB)] = (0, CIB.replace('<alert id="evernat"', '<alert id="other"'))
+    assert snapshot.take(True)[0].undelivered == [False]

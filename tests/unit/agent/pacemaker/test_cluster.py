@@ -101,6 +101,7 @@ FAILED = eni('role="Started" failed="true"')
         (eni('role="Migrating"'), "is_shared", True),
         (eni('role="Migrating"'), "holder", "nat-a"),
         ('<bans><ban resource="eni" id="eni-planned-move" node="nat-a"/></bans>', "banned", {}),
+        ('<bans><ban resource="eni" id="eni-where-starts-fail-less-than-3-rule" node="nat-a"/></bans>', "banned", {}),
         (f"<fence_history>{FENCINGS}</fence_history>", "fencing", ["nat-b"]),
         (f"<resources>{FENCES}</resources>", "idle_fences", ["idle"]),
         (FAILED + history(done='<operation_history call="6" task="monitor" rc="0"/>'), "holder", "nat-a"),

@@ -250,8 +250,8 @@ def test_who_serves_which_zone_is_told_and_what_another_account_has_to_do() -> N
     assert told.endswith(". Ask its owner.")
 
 
-@pytest.mark.parametrize("kind", ["change-failed", "not-syncing"])
-def test_a_problem_of_terraforms_rollout_is_only_a_warning(kind: str) -> None:
+@pytest.mark.parametrize("kind", ["change-failed", "not-syncing", "events"])
+def test_a_problem_of_terraforms_rollout_or_of_events_is_only_a_warning(kind: str) -> None:
     verdict = evaluate(QUESTIONS, {**SOUND, "status": status(trouble(kind, "nat-a"))}, [])
     assert (verdict.findings, verdict.unverified) == ([], [f"nat-a is {kind}. Fix: mend {kind}."])
 
@@ -262,3 +262,11 @@ def test_a_problem_of_terraforms_rollout_is_only_a_warning(kind: str) -> None:
 def test_the_fix_for_a_missing_data_path_applies_to_the_tool(tool: str, fix: str) -> None:
     verdict = evaluate({**QUESTIONS, "managed_by": tool}, {**SOUND, "data_path": answer(rc=127, stderr="missing")}, [])
     assert [fix in finding for finding in verdict.findings] == [True]
+
+
+@pytest.mark.parametrize(
+    ("kind", "level", "fails"), [("no-nat", "info", False), ("no-nat", "warning", True), ("host-lost", "info", True)]
+)
+def test_a_subnet_that_the_user_has_omitted_fails_nothing(kind: str, level: str, fails: bool) -> None:
+    verdict = evaluate(QUESTIONS, {**SOUND, "status": status({**trouble(kind, "nat-a"), "level": level})}, [])
+    assert bool(verdict.findings) is fails

@@ -257,3 +257,32 @@ def test_a_cluster_of_two(first: dict[str, str], second: dict[str, str] | None, 
     assert [said in each for each in found] == [True] * bool(said), found
     without_facts = check_cluster({**given, "region": "eu-west-1"}, "nat-a", {})
     assert without_facts == [each for each in found if "has no interface" not in each]
+
+
+@pytest.mark.parametrize(
+    ("url", "token", "text"),
+    [
+        ("https://hooks .example/SECRET", "", "no valid host name"),
+        ("https://hooks..example/SECRET", "", "no valid host name"),
+        ("https://stra\u00dfe.example/SECRET", "", "no valid host name"),
+        ("https://hooks.example:99999/SECRET", "", "no valid host name"),
+        ("https://hooks.example:0/SECRET", "", "no valid host name"),
+        ("https://[::1/SECRET", "", "no valid host name"),
+        ("https://SECRET@/", "", "no valid host name"),
+        ("https://user:SECRET#1@hooks.example/", "", "percent-encode"),
+        ("https://hooks.example/SECRET\tx", "", "invisible character"),
+        ("https://hooks.example/", "SECRET\nSECRET", "monitoring_webhook_token contains"),
+        ("https://hooks.example/", "SECRET\u20ac", "monitoring_webhook_token contains"),
+    ],
+)
+def test_an_unusable_webhook_is_refused_without_quoting_it(url: str, token: str, text: str) -> None:
+    (problem,) = check_monitoring({**MONITORING, "webhook": url, "webhook_token": token}, "nat-a", FACTS)
+    assert text in problem
+    assert "SECRET" not in problem
+
+
+@pytest.mark.parametrize(("scheme", "token", "text"), [("http", "", "read its password"), ("https", "t", "not sent")])
+def test_an_exposed_or_unused_password_is_a_warning(scheme: str, token: str, text: str) -> None:
+    (warning,) = monitoring_warnings({"webhook": f"{scheme}://user:SECRET@hooks.example", "webhook_token": token})
+    assert text in warning
+    assert "SECRET" not in warning

@@ -144,7 +144,7 @@ def test_under_nohup_it_goes_on_after_a_hangup(here: Host, monkeypatch: pytest.M
 
 
 def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: Host, capsys: Any) -> None:
-    here.troubles = [SimpleNamespace(text="nat-b is lost")]
+    here.troubles = [SimpleNamespace(kind="host-lost", text="nat-b is lost")]
     assert command.main(["--interrupt"]) == 1
     here.troubles = []
     here.model.set(0.0, attachment=here.model.interface.attachment._replace(instance_id="i-b"))
