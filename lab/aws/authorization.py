@@ -160,13 +160,18 @@ def _role_tags(role_arn: str) -> dict[str, str]:
 
 
 def _attributes(action: str, parameters: Parameters) -> dict[str, list[str]]:
-    """ec2:Attribute and ec2:Attribute/Name of the Modify...Attribute calls."""
+    """ec2:Attribute and ec2:Attribute/Name of the Modify...Attribute calls.
+
+    Only plain values and objects with the single member Value have these keys:
+    https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/iam-policies-for-amazon-ec2.html#attribute-key
+    """
     if not re.fullmatch(r"(Modify|Reset)\w+Attribute", action):
         return {}
     found = {
         name.split(".")[0]: value
         for name, value in parameters.items()
-        if name.split(".")[0] not in ("Action", "Version", "DryRun", "NetworkInterfaceId", "InstanceId")
+        if re.fullmatch(r"\w+(\.Value)?", name)
+        and name not in ("Action", "Version", "DryRun", "NetworkInterfaceId", "InstanceId")
     }
     keys = {f"ec2:attribute/{name}": [value] for name, value in found.items()}
     return {**keys, "ec2:attribute": list(found)} if found else {}
@@ -197,15 +202,18 @@ def demands(service: str, action: str, parameters: Parameters, backend: Any) -> 
 
 
 def _launches(parameters: Parameters, backend: Any) -> Iterator[tuple[str, Resource]]:
-    """Who gives a group its launch template needs the rights to launch it himself.
+    """Yield the permissions to launch a group's template: the one that the call names, or else its current one.
 
-    Source: user guide of Amazon EC2 Auto Scaling, "Launch template support".
+    Source: https://docs.aws.amazon.com/autoscaling/ec2/userguide/ec2-auto-scaling-launch-template-permissions.html
     """
-    asked = scaling.asked_of(parameters)
+    group = scaling.groups_of(backend).get(parameters.get("AutoScalingGroupName", ""))
+    current = group.asked if group else {}
+    asked = scaling.asked_of(parameters) or current
     if not asked:
         return
+    subnet = parameters.get("VPCZoneIdentifier") or current.get("VPCZoneIdentifier")
     for template, instance_type in scaling.candidates(asked):
-        wanted = scaling.parameters(backend, template, instance_type, parameters.get("VPCZoneIdentifier"))
+        wanted = scaling.parameters(backend, template, instance_type, subnet)
         launch = {key: str(value) for key, value in scaling.on_the_wire(wanted).items()}
         identifier = scaling.find_template(backend, template).id
         yield from demands("ec2", "RunInstances", {**launch, "LaunchTemplate.LaunchTemplateId": identifier}, backend)
@@ -294,7 +302,7 @@ def _groups(action: str, parameters: Parameters, backend: Any) -> Iterator[Resou
         for member in group.members
         if action == "TerminateInstanceInAutoScalingGroup" and member.instance.id == parameters.get("InstanceId")
     }
-    keys = _tag_keys(_member_tags(parameters))
+    keys = {**_tag_keys(_member_tags(parameters)), **_launch_keys(parameters)}
     for name in sorted(names):
         group = known.get(name)
         tags = {key: tag["Value"] for key, tag in group.tags.items()} if group else _member_tags(parameters)
@@ -304,6 +312,17 @@ def _groups(action: str, parameters: Parameters, backend: Any) -> Iterator[Resou
         place = f"{backend.region_name}:{ACCOUNT_ID}"
         arn = group.arn if group else f"arn:aws:autoscaling:{place}:autoScalingGroup:*:autoScalingGroupName/{name}"
         yield Resource(arn, of_group)
+
+
+def _launch_keys(parameters: Parameters) -> dict[str, list[str]]:
+    """Return the condition keys of the launch configuration or the launch templates that a call names."""
+    keys = {}
+    if "LaunchConfigurationName" in parameters:
+        keys["autoscaling:launchconfigurationname"] = [parameters["LaunchConfigurationName"]]
+    if asked := scaling.asked_of(parameters):
+        is_numbered = all(template.get("Version", "").isdigit() for template, _type in scaling.candidates(asked))
+        keys["autoscaling:launchtemplateversionspecified"] = [str(is_numbered).lower()]
+    return keys
 
 
 # --- CloudFormation --------------------------------------------------------------------------------------------------

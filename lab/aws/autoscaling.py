@@ -180,6 +180,10 @@ def _check_template(group: Group, template: Template, instance_type: str | None,
             "Incompatible launch template: With an existing network interface, specify the Availability Zone, "
             "but not the subnet.",
         ),
+        (
+            world().settings.mixed_policy_with_eni == "group-refused" and scaling.mixes_with_eni(group, data),
+            scaling.NO_MIXED_POLICY,
+        ),
         # The guide says that only one instance can be launched. That the group's size is checked is assumed.
         (
             existing and group.asked["MaxSize"] > 1,
@@ -206,12 +210,11 @@ def delete_group(call: Call) -> None:
             "You cannot delete an AutoScalingGroup while there are instances or pending Spot instance request(s) "
             "still in the group.",
         )
-    if not group.members:
+    if not group.members and not world().settings.group_delete_delay:
         del call.groups[group.name]
         return
-    group.is_leaving = True
+    group.deleted_at = time.monotonic()
     group.asked.update(MinSize=0, MaxSize=0, DesiredCapacity=0)
-    group.terminate_at = time.monotonic() + max(world().settings.force_delete_delay, scaling.LOOK_EVERY)
 
 
 def set_capacity(call: Call) -> None:
@@ -221,11 +224,13 @@ def set_capacity(call: Call) -> None:
 
 
 def suspend(call: Call) -> None:
-    call.group().suspended |= _processes(call)
+    call.group().suspended |= dict.fromkeys(_processes(call), "User suspended")
 
 
 def resume(call: Call) -> None:
-    call.group().suspended -= _processes(call)
+    group = call.group()
+    for process in _processes(call):
+        group.suspended.pop(process, None)
 
 
 def _processes(call: Call) -> set[str]:
@@ -403,7 +408,7 @@ def _matches(group: Group, name: str, values: list[str]) -> bool:
 
 
 def _told(group: Group) -> dict[str, Any]:
-    suspended = [{"ProcessName": name, "SuspensionReason": "User suspended"} for name in sorted(group.suspended)]
+    suspended = [{"ProcessName": name, "SuspensionReason": why} for name, why in sorted(group.suspended.items())]
     return {
         **group.asked,
         "AutoScalingGroupARN": group.arn,

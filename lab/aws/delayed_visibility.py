@@ -33,7 +33,6 @@ IAM_KINDS: dict[str, Shelves] = {
     "role": lambda iam: [iam.roles],
 }
 ELASTIC_IP = "elastic-ip"  # moto has a list of these
-NEW_SECONDS = 30.0  # after these, every read shows an object
 
 
 class Unseen:
@@ -62,7 +61,7 @@ class Unseen:
         ask: answers a read by what moto holds, or raises ServiceException.
         """
         true = ask()
-        oldest = time.monotonic() - NEW_SECONDS
+        oldest = time.monotonic() - self._settings.unseen_for
         self._new = {key: since for key, since in self._new.items() if since > oldest}
         if not self._new:
             return true
@@ -105,7 +104,10 @@ class Unseen:
         kept = list(addresses)
         addresses[:] = [address for address in kept if address.allocation_id not in self._new]
         taken = [
-            (shelf, key, shelf.pop(key)) for _unused, shelf in self._shelves() for key in self._new.keys() & set(shelf)
+            (shelf, key, shelf.pop(key))
+            for _unused, shelf in self._shelves()
+            for key in list(shelf)
+            if key in self._new
         ]
         try:
             yield

@@ -42,8 +42,10 @@ def prepare() -> None:
         autoscaling,
         balancers,
         bucket_lifecycle,
+        encryption,
         filters,
         guards,
+        iam_limits,
         images,
         instances,
         interfaces,
@@ -59,7 +61,7 @@ def prepare() -> None:
 
     parts = (
         filters, zones, addresses, interfaces, instances, nat_gateways, balancers, routes, network, images, guards,
-        launch_templates, autoscaling, lifecycle_api, s3, bucket_lifecycle, volumes,
+        launch_templates, autoscaling, lifecycle_api, s3, bucket_lifecycle, volumes, encryption, iam_limits,
     )  # fmt: skip
     for part in parts:
         part.apply()

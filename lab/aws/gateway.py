@@ -21,7 +21,7 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import cloudformation, emulation, guards, s3, signals, validation
+from lab.aws import cloudformation, emulation, guards, iam_limits, s3, signals, validation
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Origin, Policies, authorize
@@ -274,6 +274,8 @@ class Gateway:
             authorize(caller, documents, request.service, request.action, request.parameters, backend, origin)
         if request.service == "s3":
             s3.check(request.parameters, request.headers)
+        elif request.service == "iam":
+            iam_limits.check(request.action, request.parameters)
 
     def _serve(self, request: Request) -> Reply:
         if request.service == "cloudformation":

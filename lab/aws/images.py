@@ -16,6 +16,7 @@ from moto.ec2.models.amis import AmiBackend
 from moto.ec2.responses.amis import AmisResponse
 from moto.ec2.responses.elastic_block_store import ElasticBlockStore
 
+from lab.aws import encryption
 from lab.aws.errors import refusal
 from lab.aws.patching import replace
 from lab.aws.settings import (
@@ -110,6 +111,7 @@ def respond_create(self: Any) -> ActionResult:
     image.state = "pending"
     image.root_device_name, image.root_device_type = ROOT_DEVICE, "ebs"
     image.ebs_snapshot.volume.size = ROOT_GIB
+    image.root_key = encryption.key_of_instance(instance)
     image.add_tags(tags["image"])
     image.ebs_snapshot.add_tags(tags["snapshot"])
     if instance.state == "running" and not get("NoReboot"):
@@ -122,7 +124,7 @@ def respond_create(self: Any) -> ActionResult:
 def _finish(image: Any, instance_id: str, delay: float) -> None:
     here = world()
     here.hook(here.hooks.image_create, image.id, instance_id)
-    here.wait(delay)
+    here.wait_or_hold(delay, "image_delay")
     with here.lock:
         if image.state == "pending":
             image.state = "available"
@@ -148,7 +150,8 @@ def deregister(backend: Any, image_id: str) -> None:
 
 def block_devices(image: Any) -> list[dict[str, Any]]:
     disk = {"SnapshotId": image.ebs_snapshot.id, "VolumeSize": ROOT_GIB, "VolumeType": "gp3"}
-    return [{"DeviceName": image.root_device_name, "Ebs": {**disk, "DeleteOnTermination": True, "Encrypted": False}}]
+    disk.update(DeleteOnTermination=True, Encrypted=bool(encryption.key_of_image(image)))
+    return [{"DeviceName": image.root_device_name, "Ebs": disk}]
 
 
 def respond_snapshots(self: Any) -> ActionResult:

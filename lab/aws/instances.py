@@ -36,6 +36,7 @@ def set_state(instance: Any, name: str) -> None:
 def init_instance(self: Instance, *arguments: Any, **more: Any) -> None:
     self.booted = threading.Event()  # type: ignore[attr-defined]  # the hook instance_boot has returned
     self._groups = []  # type: ignore[attr-defined]
+    self.launch_failure = None  # type: ignore[attr-defined]  # the StateReason, if EC2 cancelled the launch
     self.nics = {}
     self.left = {}  # type: ignore[attr-defined]  # interfaces that were here, by device index
     _init_instance(self, *arguments, **more)
@@ -256,7 +257,7 @@ def _power_off(instance: Any, graceful: bool, terminate: bool, delay: float) -> 
     here = world()
     here.wait_for(instance.booted)
     here.hook(here.hooks.instance_power_off, instance.id, graceful, terminate)
-    here.wait(delay)
+    here.wait_or_hold(delay, "terminating_delay" if terminate else "stopping_delay")
     with here.lock:
         for eni in instance.nics.values():
             eni.linked = False
@@ -283,6 +284,7 @@ def _end(instance: Any) -> None:
             if goes:
                 interfaces.remove(instance.ec2_backend, eni)
         _terminate(instance)
+        instance.state_reason = instance.launch_failure or instance.state_reason
 
 
 def start_instances(backend: Any, instance_ids: list[str]) -> list[tuple[Any, Any]]:

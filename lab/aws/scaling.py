@@ -13,6 +13,7 @@ import functools
 import html
 import logging
 import re
+import threading
 import time
 import uuid
 from collections.abc import Iterable, Mapping
@@ -27,7 +28,7 @@ from moto.core.exceptions import ServiceException
 from moto.core.utils import utcnow
 from werkzeug.test import EnvironBuilder, run_wsgi_app
 
-from lab.aws import emulation, lifecycle, snapshot
+from lab.aws import emulation, encryption, lifecycle, snapshot
 from lab.aws.errors import refusal
 from lab.aws.settings import OPERATOR_ACCESS_KEY
 from lab.aws.spot import SPOT
@@ -36,6 +37,7 @@ from lab.aws.world import world
 log = logging.getLogger("lab.aws")
 
 LOOK_EVERY = 0.1  # seconds. What counts is the setting `scaling_delay`
+MOST_STEPS = 6  # enough for a replacement with a lifecycle hook; a group whose instances keep failing never settles
 KEPT = 200  # activities
 NAME_TAG = "aws:autoscaling:groupName"
 SERVING = ("Pending", "Pending:Wait", "Pending:Proceed", "InService")  # what counts for the desired capacity
@@ -43,6 +45,9 @@ PROCESSES = (
     "Launch", "Terminate", "AddToLoadBalancer", "AlarmNotification", "AZRebalance", "HealthCheck", "InstanceRefresh",
     "ReplaceUnhealthy", "ScheduledActions",
 )  # fmt: skip
+# AWS publishes neither text.
+ADMINISTRATIVE_SUSPENSION = "Administrative suspension after repeated launch failures"
+NO_MIXED_POLICY = "Incompatible launch template: A mixed instances policy cannot use an existing network interface."
 
 Template = Mapping[str, str]  # LaunchTemplateId, LaunchTemplateName, Version
 
@@ -78,13 +83,18 @@ class Group:
     id: str = field(default_factory=lambda: str(uuid.uuid4()))
     created: Any = field(default_factory=utcnow)
     members: list[Member] = field(default_factory=list)
-    suspended: set[str] = field(default_factory=set)
+    suspended: dict[str, str] = field(default_factory=dict)  # the reason, by process
     activities: list[dict[str, Any]] = field(default_factory=list)  # the newest first
-    next_launch: float = 0.0  # monotonic: after a launch that failed
+    first_failure: float | None = None  # monotonic, of the launches since the last successful one
+    last_failure: float | None = None
     launches: int = 0  # attempts, including failed ones
     hooks: dict[str, lifecycle.Hook] = field(default_factory=dict)  # by name
-    is_leaving: bool = False
-    terminate_at: float = 0.0  # monotonic: when a force-deleted group terminates its instances
+    deleted_at: float | None = None  # monotonic, of DeleteAutoScalingGroup
+    checking: threading.Lock = field(default_factory=threading.Lock)  # held for a check and the transitions it starts
+
+    @property
+    def is_leaving(self) -> bool:
+        return self.deleted_at is not None
 
     @property
     def arn(self) -> str:
@@ -95,7 +105,7 @@ class Group:
         return [member for member in self.members if member.state in SERVING]
 
     def may(self, *processes: str) -> bool:
-        return self.suspended.isdisjoint(processes)
+        return self.suspended.keys().isdisjoint(processes)
 
     def begin(self, description: str, cause: str) -> dict[str, Any]:
         """A new activity, in progress."""
@@ -132,10 +142,32 @@ def keep(group: Group) -> None:
     here = world()
     while groups_of(group.ec2).get(group.name) is group:
         try:
-            here.call(partial(look, group, _without_power(group)))
+            _check(group)
         except Exception:
             log.exception("group %s", group.name)
         here.wait(LOOK_EVERY)
+
+
+def catch_up(group: Group) -> None:
+    """Make the changes that are due, without waiting for the group's thread."""
+    if group.deleted_at is not None:
+        world().wait(group.deleted_at + LOOK_EVERY - time.monotonic())
+    for _unused in range(MOST_STEPS):
+        if not _check(group):
+            return
+
+
+def _check(group: Group) -> bool:
+    """Check a group once, and return whether its members changed."""
+
+    def step(dead: set[str]) -> bool:
+        before = [(member.instance.id, member.state) for member in group.members]
+        if groups_of(group.ec2).get(group.name) is group:
+            look(group, dead)
+        return before != [(member.instance.id, member.state) for member in group.members]
+
+    with group.checking:
+        return bool(world().call(partial(step, _without_power(group))))
 
 
 def _without_power(group: Group) -> set[str]:
@@ -152,8 +184,8 @@ def look(group: Group, dead: set[str]) -> None:
     now = time.monotonic()
     for member in list(group.members):
         _follow(group, member, now, member.instance.id in dead)
-    if group.is_leaving:
-        _empty(group, now)
+    if group.deleted_at is not None:
+        _empty(group, now - group.deleted_at)
         return
     serving = group.serving()
     if group.may("ReplaceUnhealthy", "Terminate"):
@@ -164,24 +196,25 @@ def look(group: Group, dead: set[str]) -> None:
         # Which one goes is up to termination policies. The oldest one does by most of them.
         for member in sorted(serving, key=lambda each: each.instance.launch_time)[: len(serving) - desired]:
             terminate(group, member, "a difference between desired and actual capacity shrank the group.")
-    # Guide, "Amazon EC2 Auto Scaling health checks": an instance that is replaced is terminated first. It may hold the
-    # network interface of the next one.
-    is_settled = all(member.state != "Terminating" for member in group.members)
     # The reference of InstancesDistribution: a changed share of On-Demand Instances "means a gradual replacement", for
     # which new instances are launched first.
     is_missing = len(serving) < desired or (
         len(serving) == desired and any(_is_other_kind(group, each) for each in serving)
     )
-    if is_missing and is_settled and group.may("Launch") and now >= group.next_launch:
+    is_due = group.last_failure is None or now - group.last_failure >= world().settings.scaling_delay
+    # Guide, "Amazon EC2 Auto Scaling health checks": the launch does not wait for a termination. It fails if the old
+    # instance still holds the network interface.
+    if is_missing and is_due and group.may("Launch"):
         _launch(group)
 
 
-def _empty(group: Group, now: float) -> None:
+def _empty(group: Group, elapsed: float) -> None:
     """Terminate the instances of a force-deleted group, even in Standby or with suspended processes, then remove it."""
-    if not group.members:
+    settings = world().settings
+    if not group.members and elapsed >= settings.group_delete_delay:
         del groups_of(group.ec2)[group.name]
     for member in group.members:
-        if member.state != "Terminating" and now >= group.terminate_at:
+        if member.state != "Terminating" and elapsed >= max(settings.force_delete_delay, LOOK_EVERY):
             terminate(group, member, "the group is being deleted.")
 
 
@@ -279,6 +312,8 @@ def _launch(group: Group) -> None:
     for template, instance_type in candidates(group.asked) if group.launches > settings.failed_first_launches else ():
         try:
             wanted = parameters(group.ec2, template, instance_type, _subnet(group))
+            if settings.mixed_policy_with_eni != "launches" and mixes_with_eni(group, wanted):
+                raise refusal("InvalidQueryParameter", NO_MIXED_POLICY)
             if wants_spot(group.asked):
                 wanted["InstanceMarketOptions"] = {"MarketType": SPOT}
             (instance,) = run_instances(group.ec2, wanted)
@@ -286,11 +321,38 @@ def _launch(group: Group) -> None:
             message = str(refused.message)
             continue
         activity["Description"] += f": {instance.id}"
-        join(group, Member(instance, resolved(group.ec2, template), activity=activity))
+        _admit(group, Member(instance, resolved(group.ec2, template), activity=activity))
         return
     end(activity, "Failed", f"{message} Launching EC2 instance failed.")
-    # How soon it tries again isn't published.
-    group.next_launch = time.monotonic() + max(settings.scaling_delay, LOOK_EVERY)
+    _record_failure(group)
+
+
+def _admit(group: Group, member: Member) -> None:
+    """Add a launched instance to the group. It ends before it boots if the group cannot use its KMS key."""
+    join(group, member)
+    failure = member.instance.launch_failure = encryption.auto_scaling_failure(member.instance)
+    if failure is None:
+        group.first_failure = group.last_failure = None
+        return
+    unhealthy = "Instance became unhealthy while waiting for instance to be in InService state."
+    end(member.activity, "Cancelled", f"{unhealthy} Termination Reason: {failure.message}")
+    terminate(group, member, "an instance was taken out of service in response to a launch failure.")
+    _record_failure(group)
+
+
+def _record_failure(group: Group) -> None:
+    """Record a failed launch, and suspend a group that has failed for too long (guide, "Suspend and resume")."""
+    group.last_failure = time.monotonic()
+    group.first_failure = group.first_failure or group.last_failure
+    if group.last_failure - group.first_failure >= world().settings.suspend_after:
+        group.suspended["Launch"] = ADMINISTRATIVE_SUSPENSION
+        group.first_failure = None
+
+
+def mixes_with_eni(group: Group, data: Mapping[str, Any]) -> bool:
+    """Return whether the group has a mixed instances policy and the launch template data names an existing ENI."""
+    nics = data.get("NetworkInterfaces") or []
+    return bool(group.asked.get("MixedInstancesPolicy")) and any(nic.get("NetworkInterfaceId") for nic in nics)
 
 
 def join(group: Group, member: Member) -> None:

@@ -138,6 +138,13 @@ class Aws:
         """Take a spot instance back, after its notice. ValueError if it is none."""
         self._world.call(lambda: spot.interrupt(self._backend().get_instance(instance_id)))
 
+    def settle_groups(self) -> None:
+        """Have the Auto Scaling groups make all changes that are due, whenever their threads get to run."""
+        with self._world.lock:
+            groups = list(scaling.groups_of(self._backend()).values())
+        for group in groups:
+            scaling.catch_up(group)
+
     def is_spot(self, instance_id: str) -> bool:
         with self._world.lock:
             return bool(self._backend().get_instance(instance_id).lifecycle == spot.SPOT)

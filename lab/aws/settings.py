@@ -22,6 +22,8 @@ OPERATOR_SECRET_KEY = "evernat-lab-operator-secret-key-000000000"
 
 DEAD_DETACH_MODES = ("completes", "stuck")
 STALE_ASSOCIATION_MODES = ("refused", "ignored")
+MIXED_POLICY_MODES = ("launches", "group-refused", "launch-fails")
+AWS_MANAGED_KEY = "alias/aws/ebs"
 KINDS = (
     "elastic-ip", "instance", "instance-profile", "internet-gateway", "network-interface", "role", "route-table",
     "security-group", "subnet", "vpc",
@@ -59,9 +61,13 @@ class AwsSettings:
     scaling_delay: float = 0.0
     failed_first_launches: int = 0  # the first N launches of each Auto Scaling group fail; later ones succeed
     failed_launch_message: str = "Authentication Failure."  # the start of their status message
-    force_delete_delay: float = (
-        0.0  # from DeleteAutoScalingGroup until the group terminates its instances (0.1 or more)
-    )
+    suspend_after: float = 24 * 3600.0  # of failed launches, until AWS suspends the group's process Launch
+    force_delete_delay: float = 0.0  # from DeleteAutoScalingGroup until it terminates the instances (0.1 or more)
+    group_delete_delay: float = 0.0  # the minimum time for which a deleted group is "Delete in progress"
+    # A mixed instances policy whose launch template names an existing ENI. AWS does not document the result.
+    mixed_policy_with_eni: str = "launches"  # one of MIXED_POLICY_MODES
+    ebs_default_key: str = AWS_MANAGED_KEY  # or the ARN of a customer managed KMS key
+    key_allows_auto_scaling: bool = False  # the policy of that customer managed key; those of other keys always do
     # Stand in for instances that boot no host: complete launch lifecycle hooks at once, and satisfy wait conditions as
     # soon as every Auto Scaling group has its desired InService instances.
     instances_report_ready: bool = True
@@ -72,6 +78,7 @@ class AwsSettings:
     # Out of KINDS: the first read that would show a new object of these does not. For the others amazon.aws's own
     # modules wait, 5 s and more each.
     unseen: Sequence[str] = ("elastic-ip", "instance-profile")
+    unseen_for: float = 30.0  # after this time, even the first read shows a new object
     dead_detach: str = "completes"  # a polite detach from a dead guest; or "stuck": `detaching` until Force
     # DisassociateAddress of an association that is over: "refused" with InvalidAssociationID.NotFound, as others have
     # seen it, or "ignored", as the reference has it ("if you perform the operation more than once ... no error").
@@ -84,11 +91,13 @@ class AwsSettings:
     stale_metadata: bool = False  # IMDS goes on to show the interfaces that have left an instance
 
     def __post_init__(self) -> None:
-        if self.dead_detach not in DEAD_DETACH_MODES:
-            raise ValueError(f"dead_detach is {self.dead_detach!r}, not one of {', '.join(DEAD_DETACH_MODES)}")
-        if self.stale_association not in STALE_ASSOCIATION_MODES:
-            modes = ", ".join(STALE_ASSOCIATION_MODES)
-            raise ValueError(f"stale_association is {self.stale_association!r}, not one of {modes}")
+        for name, modes in (
+            ("dead_detach", DEAD_DETACH_MODES),
+            ("stale_association", STALE_ASSOCIATION_MODES),
+            ("mixed_policy_with_eni", MIXED_POLICY_MODES),
+        ):
+            if getattr(self, name) not in modes:
+                raise ValueError(f"{name} is {getattr(self, name)!r}, not one of {', '.join(modes)}")
         if not set(self.unseen) <= set(KINDS):
             raise ValueError(f"unseen is {self.unseen!r}, not a list out of {', '.join(KINDS)}")
 

@@ -9,6 +9,7 @@ from typing import Any
 from moto.ec2.models.instances import Instance
 from moto.ec2.responses.instances import InstanceResponse
 
+from lab.aws import encryption
 from lab.aws.patching import replace
 from lab.aws.settings import ROOT_DEVICE, ROOT_GIB
 
@@ -23,6 +24,7 @@ def parse_devices(self: Any) -> Any:
     by_name = {mapping.get("DeviceName"): mapping for mapping in requested}
     root = by_name.pop(ROOT_DEVICE, {}).get("Ebs") or {}
     overrides = {key: value for key, value in root.items() if value is not None}
+    overrides |= encryption.of_new_volume(self.ec2_backend, get("ImageId") or template.get("ImageId", ""), root)
     mappings = [{"DeviceName": ROOT_DEVICE, "Ebs": {**ROOT_DEFAULTS, **overrides}}, *by_name.values()]
     self._get_param = lambda *_arguments: mappings
     try:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import logging
+import math
 import threading
 import time
 from collections.abc import Callable
@@ -88,6 +89,13 @@ class World:
         """Let time pass. Raises Closed when the emulator is closed meanwhile."""
         if seconds > 0 and self.closing.wait(seconds):
             raise Closed
+
+    def wait_or_hold(self, seconds: float, setting: str) -> None:
+        """Wait for a delay that was read from a setting. An infinite delay lasts until that setting changes."""
+        while seconds == math.inf:
+            self.wait(0.05)
+            seconds = getattr(self.settings, setting)
+        self.wait(seconds)
 
     def wait_for(self, event: threading.Event) -> None:
         """Wait for another transition of this emulator to end."""

@@ -10,9 +10,12 @@ from __future__ import annotations
 
 import contextlib
 import json
+import math
 import time
+import uuid
 from collections.abc import Callable, Iterator
 from typing import Any
+from unittest import mock
 
 import pytest
 from botocore.config import Config
@@ -32,12 +35,12 @@ TRUST = json.dumps(
 )
 
 
-def until(condition: Callable[[], Any], what: str, timeout: float = 5.0) -> Any:
+def until(condition: Callable[[], Any], what: str, timeout: float = 30.0, pause: float = 0.01) -> Any:
     """Poll until the condition holds and return its value. Fails with the last one seen."""
     deadline = time.monotonic() + timeout
     while not (seen := condition()):
         assert time.monotonic() < deadline, f"{what}: not within {timeout:g} s, last seen {seen!r}"
-        time.sleep(timeout / 500)
+        time.sleep(pause)
     return seen
 
 
@@ -51,8 +54,29 @@ def refused(code: str, message: str = "") -> Iterator[None]:
     assert message in error["Message"], error
 
 
+def succeeds(call: Callable[..., Any], **parameters: Any) -> Any:
+    """Return the response of a call, or None while a new role or policy is not in force yet."""
+    try:
+        return call(**parameters)
+    except ClientError as error:
+        if error.response["Error"]["Code"] not in ("AccessDenied", "UnauthorizedOperation", "AuthFailure"):
+            raise
+        return None
+
+
+def unique_name() -> str:
+    """Return a name that no other resource in a real account has."""
+    return f"evernat-conformance-{uuid.uuid4().hex[:12]}"
+
+
+def policy(*statements: dict[str, Any]) -> str:
+    return json.dumps({"Version": "2012-10-17", "Statement": list(statements)})
+
+
 class Account:
     """An account with a VPC, an internet gateway and a subnet; boto3 clients; and short forms of common calls."""
+
+    image = DEBIAN_13_AMI
 
     def __init__(self, aws: Aws) -> None:
         self.aws = aws
@@ -65,6 +89,30 @@ class Account:
         once = Config(retries={"total_max_attempts": 1}, **config)
         endpoint = f"http://{self.host}:{self.port}"
         return access.client(service, endpoint, self.aws.settings.region, credentials, once, is_observer=False)
+
+    def tracked_client(self, service: str, credentials: dict[str, str] | None = None) -> Any:
+        """Return a client for a test that may also create groups and roles in a real account."""
+        return self.client(service, credentials)
+
+    def role_client(self, service: str, *statements: dict[str, Any]) -> Any:
+        """Return a client with the credentials of a new role that has these statements."""
+        iam, sts, name = self.tracked_client("iam"), self.tracked_client("sts"), unique_name()
+        principal = {"AWS": f"arn:aws:iam::{sts.get_caller_identity()['Account']}:root"}
+        trust = policy({"Effect": "Allow", "Principal": principal, "Action": "sts:AssumeRole"})
+        arn = iam.create_role(RoleName=name, AssumeRolePolicyDocument=trust)["Role"]["Arn"]
+        iam.put_role_policy(RoleName=name, PolicyName="p", PolicyDocument=policy(*statements))
+        session = self.wait(lambda: succeeds(sts.assume_role, RoleArn=arn, RoleSessionName=name), "a role session")
+        return self.tracked_client(service, {**session["Credentials"], "Token": session["Credentials"]["SessionToken"]})
+
+    def wait(self, condition: Callable[[], Any], what: str) -> Any:
+        """Poll at a pace that suits the account."""
+        return until(condition, what)
+
+    @contextlib.contextmanager
+    def holding(self, delay: str) -> Iterator[None]:
+        """Keep the transitions that this setting delays from finishing until the block ends."""
+        with mock.patch.object(self.aws.settings, delay, math.inf):
+            yield
 
     def fill(self) -> None:
         """Begin again with an empty account and put the network into it."""
@@ -128,8 +176,7 @@ class Account:
 
     def allow(self, *statements: dict[str, Any], role: str = "node") -> None:
         """Give the role one inline policy with these statements."""
-        document = {"Version": "2012-10-17", "Statement": list(statements)}
-        self.iam.put_role_policy(RoleName=role, PolicyName="p", PolicyDocument=json.dumps(document))
+        self.iam.put_role_policy(RoleName=role, PolicyName="p", PolicyDocument=policy(*statements))
 
 
 @contextlib.contextmanager

@@ -12,6 +12,7 @@ from conformance import Account, account
 from real_account import RealAccount, note
 
 LAUNCHES = int(os.environ.get("CONFORMANCE_LAUNCHES") or 0)
+ON_AWS = ("account", "real")  # a test that starts its own emulator confirms nothing
 
 
 @pytest.fixture(scope="module")
@@ -28,11 +29,13 @@ def server() -> Iterator[Account]:
 
 
 @pytest.fixture
-def aws(server: Account) -> Account:
+def aws(server: Account, request: pytest.FixtureRequest) -> Account:
+    if isinstance(server, RealAccount):
+        request.node.user_properties.append(ON_AWS)
     server.fill()
     return server
 
 
 def pytest_runtest_logreport(report: pytest.TestReport) -> None:
-    if LAUNCHES and report.when == "call" and "test_conformance_" in report.nodeid and not report.skipped:
+    if ON_AWS in report.user_properties and report.when == "call" and not report.skipped:
         note([report.nodeid] * report.passed, [report.nodeid] * report.failed)

@@ -6,12 +6,18 @@
 credentials. It launches at most that many t3.micro instances and terminates them. Each costs 0.02 US cents per minute.
 Tests that modify the emulator or need a resource billed by the hour are skipped. Each test starts in a new VPC.
 
+Start with test_conformance_open_questions.py, which needs six launches. It also creates and removes Auto Scaling
+groups, launch templates, an AMI and IAM roles, all named evernat-conformance-*. Auto Scaling's service-linked role
+remains.
+
 tests/lab/confirmed.txt records the tests that have passed on AWS.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+import contextlib
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -27,7 +33,7 @@ from lab.aws.settings import DEBIAN_OWNER_ID
 REGION, ZONE = "eu-west-1", "eu-west-1a"  # the tests name them
 TAG = {"Key": "evernat:conformance", "Value": "test"}
 BY_THE_HOUR = ("CreateNatGateway", "CreateVpcEndpoint", "CreateTransitGateway")
-PATIENCE = 180.0  # seconds, for each state that an object is to reach
+PATIENCE = 900.0  # seconds, for each state that an object is to reach
 CONFIRMED = Path(__file__).with_name("confirmed.txt")
 
 
@@ -38,12 +44,13 @@ class RealAccount(Account):
         """launches: how many instances may be started in all. endpoint: of an emulated account, for its own test."""
         self.launches = launches
         self._endpoint = endpoint
+        self._removals = contextlib.ExitStack()  # the newest resource first, and all of them even if one fails
         self._addresses: list[str] = []
         self.vpc = ""
         self.ec2 = self.client("ec2")
         newest = {"Owners": [DEBIAN_OWNER_ID], "Filters": [{"Name": "name", "Values": ["debian-13-amd64-2*"]}]}
         images = self.ec2.describe_images(**newest)["Images"]
-        self._image = max(images, key=lambda image: image["CreationDate"])["ImageId"]
+        self.image = max(images, key=lambda image: image["CreationDate"])["ImageId"]
 
     def __getattr__(self, name: str) -> NoReturn:
         """Settings, hooks, sockets and roles are the emulator's."""
@@ -52,19 +59,57 @@ class RealAccount(Account):
     def client(self, service: str, credentials: Any = None, **config: Any) -> Any:
         if credentials or service != "ec2":
             pytest.skip("it needs a role's credentials, or another service")
-        once = Config(retries={"total_max_attempts": 1}, **config)
-        made = boto3.client(service, REGION, endpoint_url=self._endpoint, config=once)
+        return self.tracked_client(service, **config)
+
+    def tracked_client(self, service: str, credentials: dict[str, str] | None = None, **config: Any) -> Any:
+        once, keys = Config(retries={"total_max_attempts": 1}, **config), credentials or {}
+        made = boto3.client(
+            service, REGION, endpoint_url=self._endpoint, config=once, aws_access_key_id=keys.get("AccessKeyId"),
+            aws_secret_access_key=keys.get("SecretAccessKey"), aws_session_token=keys.get("Token"),
+        )  # fmt: skip
+        made.meta.events.register("after-call", partial(self._track, made))
+        made.meta.events.register("provide-client-params.auto-scaling.CreateAutoScalingGroup", self._count_group)
         made.meta.events.register("provide-client-params.ec2.RunInstances", self._count)
         made.meta.events.register("after-call.ec2.AllocateAddress", self._note_address)
         for operation in BY_THE_HOUR:
             made.meta.events.register(f"provide-client-params.ec2.{operation}", self._refuse)
         return made
 
-    def _count(self, params: dict[str, Any], **_unused: Any) -> dict[str, Any]:
-        self.launches -= params["MaxCount"]
+    def wait(self, condition: Callable[[], Any], what: str) -> Any:
+        return super().wait(condition, what) if self._endpoint else until(condition, what, PATIENCE, pause=1.0)
+
+    @contextlib.contextmanager
+    def holding(self, delay: str) -> Iterator[None]:
+        """Do nothing: AWS has its own delays."""
+        yield
+
+    def _spend(self, launches: int) -> None:
+        self.launches -= launches
         if self.launches < 0:
             pytest.skip("CONFORMANCE_LAUNCHES instances were launched")
-        image = self._image if params["ImageId"] == DEBIAN_13_AMI else params["ImageId"]
+
+    def _count_group(self, params: dict[str, Any], context: dict[str, Any], **_unused: Any) -> None:
+        self._spend(params.get("DesiredCapacity", params["MinSize"]))
+        context["group"] = params["AutoScalingGroupName"]  # the response lacks it
+
+    def _track(self, client: Any, model: Any, parsed: dict[str, Any], context: dict[str, Any], **_unused: Any) -> None:
+        """Schedule the removal of a new resource that belongs to no VPC."""
+        if "Error" in parsed:
+            return
+        later = self._removals.callback
+        if model.name == "CreateAutoScalingGroup":
+            later(self._remove_group, client, context["group"])
+        elif model.name == "CreateLaunchTemplate":
+            template = parsed["LaunchTemplate"]["LaunchTemplateId"]
+            later(self._drop, self.ec2.delete_launch_template, LaunchTemplateId=template)
+        elif model.name == "CreateImage":
+            later(self._remove_image, parsed["ImageId"])
+        elif model.name == "CreateRole":
+            later(_remove_role, client, parsed["Role"]["RoleName"])
+
+    def _count(self, params: dict[str, Any], **_unused: Any) -> dict[str, Any]:
+        self._spend(params["MaxCount"])
+        image = self.image if params["ImageId"] == DEBIAN_13_AMI else params["ImageId"]
         return {**params, "ImageId": image}
 
     def _note_address(self, parsed: dict[str, Any], **_unused: Any) -> None:
@@ -77,6 +122,7 @@ class RealAccount(Account):
         self.remove()
         named = [{"ResourceType": "vpc", "Tags": [TAG]}]
         self.vpc = self.ec2.create_vpc(CidrBlock="10.0.0.0/16", TagSpecifications=named)["Vpc"]["VpcId"]
+        self._removals.callback(self._remove_network)
         self.subnet = self.new_subnet("10.0.1.0/24")
         self.gateway = self.ec2.create_internet_gateway()["InternetGateway"]["InternetGatewayId"]
         self.ec2.attach_internet_gateway(InternetGatewayId=self.gateway, VpcId=self.vpc)
@@ -87,26 +133,47 @@ class RealAccount(Account):
 
     def launch(self, count: int = 1, **more: Any) -> list[str]:
         made = super().launch(count, **more)
-        until(lambda: all(self.state(each) == "running" for each in made), f"{made} run", PATIENCE)
+        self.wait(lambda: all(self.state(each) == "running" for each in made), f"{made} run")
         return made
 
     def attach(self, interface: str, instance: str, index: int = 1, **more: Any) -> str:
         made = super().attach(interface, instance, index, **more)
-        until(lambda: self.status(interface)[1] == "attached", f"{interface} is attached", PATIENCE)
+        self.wait(lambda: self.status(interface)[1] == "attached", f"{interface} is attached")
         return made
 
     def remove(self) -> None:
         """All that was made. What a test has removed already is gone."""
+        self._removals.close()
+
+    def _remove_group(self, client: Any, name: str) -> None:
+        def find() -> Any:
+            return client.describe_auto_scaling_groups(AutoScalingGroupNames=[name])["AutoScalingGroups"]
+
+        if any("Status" not in group for group in find()):
+            client.delete_auto_scaling_group(AutoScalingGroupName=name, ForceDelete=True)
+        self.wait(lambda: not find(), f"{name} is deleted")
+
+    def _remove_image(self, image_id: str) -> None:
+        def find() -> Any:
+            return self.ec2.describe_images(Filters=[{"Name": "image-id", "Values": [image_id]}])["Images"]
+
+        # A pending image may not list its snapshots yet.
+        self.wait(lambda: all(image["State"] != "pending" for image in find()), f"{image_id} is complete")
+        for image in find():
+            self.ec2.deregister_image(ImageId=image_id)
+            for mapping in image["BlockDeviceMappings"]:
+                if snapshot := mapping.get("Ebs", {}).get("SnapshotId"):
+                    self._drop(self.ec2.delete_snapshot, SnapshotId=snapshot)
+
+    def _remove_network(self) -> None:
         while self._addresses:
             self._drop(self.ec2.release_address, AllocationId=self._addresses.pop())
-        if not self.vpc:
-            return
         here = [{"Name": "vpc-id", "Values": [self.vpc]}]
         reservations = self.ec2.describe_instances(Filters=here)["Reservations"]
         instances = [each["InstanceId"] for found in reservations for each in found["Instances"]]
         if instances:
             self.ec2.terminate_instances(InstanceIds=instances)
-            until(lambda: all(self.state(each) == "terminated" for each in instances), "they are gone", PATIENCE)
+            self.wait(lambda: all(self.state(each) == "terminated" for each in instances), "they are gone")
         for each in self.ec2.describe_network_interfaces(Filters=here)["NetworkInterfaces"]:
             self._drop(self.ec2.delete_network_interface, NetworkInterfaceId=each["NetworkInterfaceId"])
         for each in self.ec2.describe_subnets(Filters=here)["Subnets"]:
@@ -135,7 +202,13 @@ class RealAccount(Account):
                 return "NotFound" in error.response["Error"]["Code"]
             return True
 
-        until(is_gone, f"{what} is removed", PATIENCE)
+        self.wait(is_gone, f"{what} is removed")
+
+
+def _remove_role(iam: Any, name: str) -> None:
+    for policy in iam.list_role_policies(RoleName=name)["PolicyNames"]:
+        iam.delete_role_policy(RoleName=name, PolicyName=policy)
+    iam.delete_role(RoleName=name)
 
 
 def note(passed: Iterable[str], failed: Iterable[str], file: Path = CONFIRMED) -> None:

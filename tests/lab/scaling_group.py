@@ -9,7 +9,7 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Any
 
-from conformance import Account, until
+from conformance import Account, unique_name
 
 from lab.aws import DEBIAN_13_AMI
 
@@ -33,6 +33,7 @@ class Group:
     def __init__(self, aws: Account) -> None:
         self.aws = aws
         self.client = aws.client("autoscaling")
+        self.name = NAME
         aws.new_profile()
 
     def create(self, data: dict[str, Any] | None = None, **more: Any) -> None:
@@ -46,18 +47,56 @@ class Group:
         self.call("create_auto_scaling_group", **{**defaults, **more})
 
     def call(self, operation: str, **parameters: Any) -> Any:
-        return getattr(self.client, operation)(AutoScalingGroupName=NAME, **parameters)
+        return getattr(self.client, operation)(AutoScalingGroupName=self.name, **parameters)
+
+    def describe(self) -> dict[str, Any]:
+        """Return the group's description, which is empty if it does not exist."""
+        found = self.client.describe_auto_scaling_groups(AutoScalingGroupNames=[self.name])["AutoScalingGroups"]
+        return dict(found[0]) if found else {}
 
     def members(self) -> dict[str, str]:
         """Return the lifecycle state of each instance."""
-        instances = self.client.describe_auto_scaling_instances()["AutoScalingInstances"]
+        instances = self.describe().get("Instances", [])
         return {each["InstanceId"]: each["LifecycleState"] for each in instances}
 
     def wait_for(self, state: str, other_than: str = "") -> str:
         """Wait for an instance in this lifecycle state and return its ID."""
-        found = until(lambda: [key for key, now in self.members().items() if now == state and key != other_than], state)
+        found = self.aws.wait(
+            lambda: [key for key, now in self.members().items() if now == state and key != other_than], state
+        )
         return str(found[0])
 
     def activities(self) -> list[dict[str, Any]]:
         """Return the scaling activities, the oldest first."""
         return list(reversed(self.call("describe_scaling_activities")["Activities"]))
+
+    def first_result(self) -> dict[str, Any]:
+        """Wait until a scaling activity has ended, and return the oldest one that has."""
+        return dict(self.aws.wait(lambda: [each for each in self.activities() if "EndTime" in each], "an activity")[0])
+
+
+class EniGroup(Group):
+    """A group whose launch template names an existing ENI and no role. It also works in a real account."""
+
+    def __init__(self, aws: Account) -> None:
+        self.aws = aws
+        self.client = aws.tracked_client("autoscaling")
+        self.name = unique_name()
+        self.interface = aws.new_interface()
+
+    def create(self, data: dict[str, Any] | None = None, **more: Any) -> None:
+        nics = [{"DeviceIndex": 0, "NetworkInterfaceId": self.interface}]
+        base = {"ImageId": self.aws.image, "InstanceType": "t3.micro", "NetworkInterfaces": nics}
+        self.aws.ec2.create_launch_template(LaunchTemplateName=self.name, LaunchTemplateData={**base, **(data or {})})
+        zone = self.aws.interface(self.interface)["AvailabilityZone"]
+        defaults = {"MinSize": 0, "MaxSize": 1, "DesiredCapacity": 1, "AvailabilityZones": [zone]}
+        if "MixedInstancesPolicy" not in more:
+            defaults["LaunchTemplate"] = self.template()
+        self.call("create_auto_scaling_group", **{**defaults, **more})
+
+    def template(self, version: str = "1") -> dict[str, str]:
+        return {"LaunchTemplateName": self.name, **({"Version": version} if version else {})}
+
+    def mixed_policy(self, version: str = "1") -> dict[str, Any]:
+        overrides = [{"InstanceType": "t3.micro"}, {"InstanceType": "t3a.micro"}]
+        return {"LaunchTemplate": {"LaunchTemplateSpecification": self.template(version), "Overrides": overrides}}

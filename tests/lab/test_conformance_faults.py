@@ -302,7 +302,7 @@ def test_what_was_just_made_is_not_shown_at_once(aws: Account, kind: str) -> Non
 
 def test_an_object_that_is_not_new_is_shown(aws: Account, monkeypatch: pytest.MonkeyPatch) -> None:
     """A host may ask for its Elastic IP for the first time long after it was made, when EC2 has it everywhere."""
-    monkeypatch.setattr("lab.aws.delayed_visibility.NEW_SECONDS", 0.2)
+    monkeypatch.setattr(aws.aws.settings, "unseen_for", 0.2)
     aws.aws.settings.unseen = ["elastic-ip"]
     try:
         allocation = aws.ec2.allocate_address()["AllocationId"]

@@ -31,10 +31,9 @@ def test_force_delete_returns_before_the_instance_ends(group: Group) -> None:
     """Source: reference, DeleteAutoScalingGroup: "without waiting for all instances to be terminated"."""
     group.create()
     instance = group.wait_for("InService")
-    group.aws.aws.settings.force_delete_delay = 1.5
-    group.call("delete_auto_scaling_group", ForceDelete=True)
-    assert group.aws.state(instance) == "running"
-    assert group.client.describe_auto_scaling_groups()["AutoScalingGroups"][0]["Status"] == "Delete in progress"
+    with group.aws.holding("force_delete_delay"):
+        group.call("delete_auto_scaling_group", ForceDelete=True)
+        assert (group.aws.state(instance), group.describe()["Status"]) == ("running", "Delete in progress")
     until(lambda: not group.aws.aws.groups(), "the group is deleted")
     assert group.aws.state(instance) == "terminated"
 

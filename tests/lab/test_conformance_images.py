@@ -66,16 +66,15 @@ def test_an_image_goes_before_its_snapshot(aws: Account) -> None:
 def test_an_image_takes_time(aws: Account) -> None:
     """`pending` until the disk is copied: RunInstances refuses it. Source: EC2's error codes."""
     (instance,) = aws.launch()
-    aws.aws.settings.image_delay = 0.3
-    image = new_image(aws, instance)
-    aws.aws.settings.image_delay = 0.0
 
     def state() -> str:
         return str(aws.ec2.describe_images(ImageIds=[image])["Images"][0]["State"])
 
-    assert state() == "pending"
-    with refused("InvalidAMIID.Unavailable", image):
-        aws.launch(ImageId=image)
+    with aws.holding("image_delay"):
+        image = new_image(aws, instance)
+        assert state() == "pending"
+        with refused("InvalidAMIID.Unavailable", image):
+            aws.launch(ImageId=image)
     until(lambda: state() == "available", "the image is available")
     aws.launch(ImageId=image)
 

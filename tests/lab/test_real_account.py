@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from conformance import Account, account
+from conformance import Account, account, refused
 from real_account import RealAccount, note
+from scaling_group import EniGroup
 
 from lab.aws import access
 
@@ -38,6 +39,11 @@ def objects(emulated: Account) -> list[object]:
         ec2.describe_security_groups()["SecurityGroups"],
         ec2.describe_network_interfaces()["NetworkInterfaces"],
         ec2.describe_addresses()["Addresses"],
+        ec2.describe_launch_templates()["LaunchTemplates"],
+        ec2.describe_images(Owners=["self"])["Images"],
+        ec2.describe_snapshots(OwnerIds=["self"])["Snapshots"],
+        emulated.iam.list_roles()["Roles"],
+        emulated.aws.groups(),
         [state for state in left if state != "terminated"],
     ]
 
@@ -54,11 +60,28 @@ def test_what_a_test_has_made_is_removed(emulated: Account, real: RealAccount) -
     assert objects(emulated) == before
 
 
+def test_groups_images_and_roles_are_removed_unless_they_existed(emulated: Account, real: RealAccount) -> None:
+    existing = EniGroup(emulated)
+    existing.create(DesiredCapacity=0)
+    before = objects(emulated)
+    real.fill()
+    group = EniGroup(real)
+    group.create()
+    real.ec2.create_image(InstanceId=group.wait_for("InService"), Name="image", NoReboot=True)
+    real.role_client("ec2", {"Effect": "Allow", "Action": "ec2:DescribeVpcs", "Resource": "*"}).describe_vpcs()
+    with refused("AlreadyExists"):
+        group.client.create_auto_scaling_group(AutoScalingGroupName=existing.name, MinSize=0, MaxSize=0)
+    real.remove()
+    assert objects(emulated) == before
+
+
 def test_no_more_is_launched_than_allowed(real: RealAccount) -> None:
     real.fill()
     real.launch(2)
     with pytest.raises(pytest.skip.Exception, match="were launched"):
         real.launch()
+    with pytest.raises(pytest.skip.Exception, match="were launched"):
+        EniGroup(real).create()
 
 
 def test_what_is_paid_by_the_hour_is_left_out(real: RealAccount) -> None:
