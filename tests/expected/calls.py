@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run the action plugins against an emulated account and record their AWS calls, messages and results as text.
 
-Concurrent calls run sequentially here, so that the text is deterministic.
+The text must not depend on the machine's speed. Concurrent calls run sequentially, the actions' clock advances only
+when they sleep, their socket timeouts do not apply, and Auto Scaling catches up before each call.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import functools
 import importlib
 import itertools
 import json
+import math
 import re
 import sys
 import time
@@ -30,6 +32,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import client, ex
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from botocore.config import Config
 from flows import as_yaml
 
 from lab.aws import Aws, access
@@ -42,6 +46,8 @@ ACTIONS = "ansible_collections.evernat.aws.plugins.action"
 CONTROLLER = "192.0.2.50"  # as the internet sees it
 PAUSE = 0.02  # seconds, however long an action wants to wait for AWS
 MOST_PAUSES = 250  # of one action. Its own deadlines would have a test ask the emulator for minutes
+# One garbage collection in the emulator takes 0.4 s of CPU time. On a busy machine, that exceeds the actions' 7 s.
+TIMEOUTS = Config(connect_timeout=600, read_timeout=600)
 READS = ("describe_", "get_", "list_")
 # What AWS chooses at random gets a number, by when it is seen first.
 CHOSEN = re.compile(
@@ -54,12 +60,14 @@ class Account:
 
     def __init__(self, aws: Aws, patch: pytest.MonkeyPatch) -> None:
         self.aws = aws
+        aws.settings.unseen_for = math.inf
+        self._clock = VirtualClock()
         self.variables: dict[str, Any] = {}
         self._endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
         self.ec2, self.iam, self.scaling = (
-            access.client(name, self._endpoint, aws.settings.region) for name in ("ec2", "iam", "autoscaling")
+            access.client(name, self._endpoint, aws.settings.region, config=TIMEOUTS)
+            for name in ("ec2", "iam", "autoscaling")
         )
-        self._apis = client.services(self, 3600.0)
         self._lines: list[str] = []
         self._known: set[str] = set()  # reads and results that the text has already
         self._patience: set[str] = set()  # of steps: what only a slow or busy AWS would show
@@ -67,9 +75,11 @@ class Account:
         self._counts: Counter[str] = Counter()
         self._pauses = 0
         self._watch(patch)
+        self._apis = client.services(self, 24 * 3600.0)
 
     def client(self, service: str, config: Any = None, **more: Any) -> Any:
         """For `services`."""
+        config = config.merge(TIMEOUTS) if config else TIMEOUTS
         return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
 
     def _watch(self, patch: pytest.MonkeyPatch) -> None:
@@ -90,6 +100,7 @@ class Account:
 
         patch.setattr(client.Api, "request_once", noted)
         patch.setattr(executor, "_run_step", taken)
+        patch.setattr(MonotonicClock, "now", lambda clock: self._clock.now())
         patch.setattr(MonotonicClock, "sleep", lambda clock, seconds: self._pause(seconds))
         for module in (client, executor, replacement):
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
@@ -104,9 +115,11 @@ class Account:
     def _pause(self, seconds: float) -> None:
         self._pauses += 1
         assert self._pauses < MOST_PAUSES, f"an action waits in vain, after: {self._lines[-3:]}"
+        self._clock.sleep(seconds)
         time.sleep(min(seconds, PAUSE))
 
     def _answer(self, api: client.Api, operation: str, timeout: float, parameters: Mapping[str, Any]) -> Any:
+        self.aws.settle_groups()
         return self._once(api, operation, timeout, **parameters)
 
     def begin(self) -> None:

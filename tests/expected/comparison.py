@@ -4,18 +4,24 @@
 
 from __future__ import annotations
 
+import difflib
 import os
 from pathlib import Path
+
+import pytest
 
 HERE = Path(__file__).parent
 
 
 def compare(name: str, text: str) -> None:
+    """Fail with a unified diff if the text differs from NAME.txt."""
     file = HERE / f"{name}.txt"
     if os.environ.get("EXPECTED_WRITE"):
         file.write_text(text)
     expected = file.read_text() if file.exists() else ""
-    assert text.splitlines() == expected.splitlines(), f"{file.name} differs. If you mean it, run tests/expected/write"
+    diff = "\n".join(difflib.unified_diff(expected.splitlines(), text.splitlines(), file.name, "actual", lineterm=""))
+    if diff:
+        pytest.fail(f"{file.name} differs. If the change is intended, run tests/expected/write.\n{diff}", pytrace=False)
 
 
 def files(pattern: str) -> set[str]:

@@ -7,11 +7,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from calls import Account
 from comparison import compare, files
 from pairs import PAIRS
 
-from lab.aws import Aws
+from lab.aws import Aws, Fault
 
 
 @pytest.fixture(scope="module")
@@ -25,6 +26,15 @@ def test_what_aws_is_asked_for(pair: str, account: Account) -> None:
     account.begin()
     PAIRS[pair](account)
     compare(f"aws-{pair}", account.text())
+
+
+def test_a_slow_emulator_causes_no_timeout(account: Account) -> None:
+    """A timeout would add a line to the text, and so would a deadline that passes in real time."""
+    account.begin()
+    account.aws.faults.add(Fault("latency", seconds=0.6, count=1))
+    sts = client.services(account, 0.5)["sts"]
+    sts.request("get_caller_identity")
+    assert sts.pause(0.4)
 
 
 def test_no_file_is_left_of_a_pair_that_is_no_longer_made() -> None:
