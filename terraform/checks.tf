@@ -3,11 +3,11 @@
 #
 # Input validation that involves several inputs or the AWS account. The checks fail at plan time, or before the first
 # change if an input is known only during apply. main.tf defines most of the locals: local.uses_lists is true if the
-# caller sets subnet_ids instead of zones, and local.has_floating_eni is true for a single-AZ cluster.
+# caller sets subnet_ids instead of zones.
 
 # Validates the inputs. It also stores the cluster's original topology in the state, so that a later change of topology can be refused.
 resource "terraform_data" "inputs" {
-  input = local.has_floating_eni ? "a floating ENI" : "an instance per zone"
+  input = local.topology
 
   lifecycle {
     ignore_changes = [input]
@@ -18,6 +18,10 @@ resource "terraform_data" "inputs" {
     precondition {
       condition     = local.uses_lists || length(var.subnet_ids) > 0 || length(local.listed_tables) + length(var.external_nat_ip_ids) == 0
       error_message = "route_table_ids and external_nat_ip_ids go with subnet_ids. With zones, set route_tables and eip_allocation_ids in each entry."
+    }
+    precondition {
+      condition     = var.failover != "floating_eni" || length(local.given_zones) < 2
+      error_message = "failover is \"floating_eni\", which needs one subnet, but ${length(local.given_zones)} are given. An ENI cannot leave its AZ: remove failover, or name one subnet."
     }
     precondition {
       condition     = length(var.zones) < 2 || length(var.client_cidrs) == 0
@@ -60,8 +64,8 @@ resource "terraform_data" "inputs" {
       error_message = "settings.cluster_fencing does not work with this module: Auto Scaling would replace a fenced instance. Remove the setting."
     }
     postcondition {
-      condition     = length(local.zones) == 0 || self.input == (local.has_floating_eni ? "a floating ENI" : "an instance per zone")
-      error_message = "This cluster was created with ${self.input}. Changing between one zone and several would release its Elastic IPs. Create a second cluster, and move the routes to it: see \"Change the topology\" in the module's documentation."
+      condition     = length(local.zones) == 0 || self.input == local.topology
+      error_message = "This cluster was created with ${self.input}, and cannot change to ${local.topology}: that would interrupt the NAT and can release its Elastic IPs. Restore failover and the number of zones, or create a second cluster and move the routes to it: see \"Change the topology\" in the module's documentation."
     }
   }
 }

@@ -5,6 +5,9 @@
 # tests/terraform/test_parity.py compares its policy with the one that the Ansible playbook `site` creates.
 
 locals {
+  # The roles trim these settings, because a value from file() ends with a newline.
+  trimmed = { for name in ["monitoring_topic_arn", "monitoring_cloudwatch_namespace"] : name => try(trimspace(local.setting[name]), "") }
+
   # Adds the leading and trailing slash. "////" is a regular expression that matches two slashes.
   iam_path = replace("/${trim(var.iam_path, "/")}/", "////", "/")
 
@@ -85,13 +88,13 @@ locals {
     {
       Sid      = "PublishEvents"
       Action   = ["sns:Publish"]
-      Resource = compact([local.setting.monitoring_topic_arn])
+      Resource = compact([local.trimmed.monitoring_topic_arn])
     },
     {
       Sid       = "PublishMetrics"
       Action    = ["cloudwatch:PutMetricData"]
-      Resource  = [for namespace in compact([local.setting.monitoring_cloudwatch_namespace]) : "*"]
-      Condition = { StringEquals = { "cloudwatch:namespace" = local.setting.monitoring_cloudwatch_namespace } }
+      Resource  = [for namespace in compact([local.trimmed.monitoring_cloudwatch_namespace]) : "*"]
+      Condition = { StringEquals = { "cloudwatch:namespace" = local.trimmed.monitoring_cloudwatch_namespace } }
     },
     { Sid = "ListTheBucket", Action = ["s3:ListBucket"], Resource = [aws_s3_bucket.pair.arn] },
     { Sid = "ReadTheBucket", Action = ["s3:GetObject", "s3:GetObjectVersion"], Resource = ["${aws_s3_bucket.pair.arn}/*"] },

@@ -30,7 +30,7 @@ locals {
 
   # Merge both forms and remove the `sensitive` flag. Values from an SSM parameter have that flag, and Terraform would hide
   # any error message that contains them.
-  zones = { for key, zone in merge(local.listed_zones, local.keyed_zones) : key => {
+  given_zones = { for key, zone in merge(local.listed_zones, local.keyed_zones) : key => {
     subnet_id          = try(nonsensitive(zone.subnet_id), zone.subnet_id)
     route_table_ids    = [for id in zone.route_table_ids : try(nonsensitive(id), id)]
     client_cidrs       = [for cidr in zone.client_cidrs : try(nonsensitive(cidr), cidr)]
@@ -39,9 +39,26 @@ locals {
   } }
   ssh_cidrs = [for cidr in var.ssh_cidrs : try(nonsensitive(cidr), cidr)]
 
-  # With one zone, two instances share a floating ENI. With several, each instance has an ENI for client traffic, and
-  # a failover moves an Elastic IP and its routes.
-  has_floating_eni = length(local.zones) == 1
+  # With one zone, two instances share a floating ENI by default. Otherwise each instance has an ENI for client traffic,
+  # and a failover moves an Elastic IP and its routes.
+  has_one_zone      = length(local.given_zones) == 1
+  has_local_standby = local.has_one_zone && try(nonsensitive(var.failover), var.failover) == "elastic_ip"
+  has_floating_eni  = local.has_one_zone && !local.has_local_standby
+
+  # The state stores this text (see checks.tf), so do not reword it.
+  topology = local.has_floating_eni ? "a floating ENI" : local.has_local_standby ? "Elastic IP failover in one zone" : "an instance per zone"
+
+  # With Elastic IP failover, a single zone becomes "a", and gets the standby "b" in the same subnet.
+  zones = merge(
+    { for key, zone in local.given_zones : (local.has_local_standby ? "a" : key) => zone },
+    { for zone in values(local.given_zones) : "b" => {
+      subnet_id          = zone.subnet_id
+      route_table_ids    = []
+      client_cidrs       = []
+      eip_allocation_ids = []
+      standby            = true
+    } if local.has_local_standby },
+  )
 
   # Each of these maps a name to its zone: the instances (hosts), the ENIs for client traffic (interfaces), and the egress
   # IPs with their routes (services).
@@ -52,7 +69,7 @@ locals {
   services   = { for name, zone in local.interfaces : name => zone if !zone.standby }
 
   # One instance of each zone, so that a check reports a problem once.
-  checked_hosts = { for name, zone in local.hosts : name => zone if !local.has_floating_eni || name == "${var.name}-a" }
+  checked_hosts = { for name, zone in local.hosts : name => zone if !local.has_one_zone || name == "${var.name}-a" }
 
   route_table_ids = flatten(values(local.zones)[*].route_table_ids)
 

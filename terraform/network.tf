@@ -31,7 +31,7 @@ resource "aws_eip" "host" {
   tags              = merge(local.host_tags, { Name = "${each.key} host" })
 }
 
-# The ENIs for client traffic: in single-AZ one floating ENI that moves to the active instance, otherwise one per instance.
+# The ENIs for client traffic: one floating ENI that moves to the active instance, or one per instance.
 resource "aws_network_interface" "nat" {
   for_each          = local.interfaces
   description       = "Clients of ${each.key}"

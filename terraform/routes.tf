@@ -9,11 +9,11 @@ locals {
   keyed_routes = merge([
     for key, zone in var.zones : {
       for table, id in zone.route_tables :
-      "${key}/${table}" => { route_table_id = id, service = local.has_floating_eni ? var.name : "${var.name}-${key}" }
+      "${key}/${table}" => { route_table_id = id, service = local.has_one_zone ? one(keys(local.services)) : "${var.name}-${key}" }
     }
   ]...)
 
-  # In multi-AZ, each route targets the ENI that currently has its Elastic IP. A failover moves both, so the next plan shows
+  # Without a floating ENI, each route targets the ENI that currently has its Elastic IP. A failover moves both, so the next plan shows
   # no change. Unlike ignore_changes, this also lets a `moved` block take a route over from a NAT gateway.
   associated_enis = merge(
     { for name, eip in aws_eip.nat : name => eip.network_interface },
@@ -64,9 +64,9 @@ resource "aws_route" "clients" {
   }
 }
 
-# The routes of var.route_table_ids with several subnets.
+# The routes of var.route_table_ids with Elastic IP failover, in one subnet or several.
 resource "aws_route" "clients_of_zone" {
-  count                  = length(var.subnet_ids) > 1 ? length(local.listed_tables) : 0
+  count                  = length(var.subnet_ids) > 0 && !local.has_floating_eni ? length(local.listed_tables) : 0
   route_table_id         = local.listed_tables[count.index]
   destination_cidr_block = "0.0.0.0/0"
   network_interface_id   = local.active_enis["${var.name}-${local.letters[count.index % length(var.subnet_ids)]}"]

@@ -20,7 +20,7 @@ locals {
     local.has_floating_eni ? {} : { Tunnel = { protocol = "udp", from = 4789, to = 4789 } },
   )
 
-  # listed_clients are the caller's client_cidrs. In single-AZ they replace the VPC's CIDRs, and in multi-AZ they add to them.
+  # listed_clients are the caller's client_cidrs. With a floating ENI they replace the VPC's CIDRs. Otherwise they add to them.
   vpc_cidrs         = [for block in data.aws_vpc.this.cidr_block_associations : block.cidr_block if block.state == "associated"]
   listed_clients    = flatten([for name in keys(local.interfaces) : local.cidrs["of ${name}"]])
   restricts_clients = local.has_floating_eni && length(local.listed_clients) > 0

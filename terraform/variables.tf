@@ -7,7 +7,7 @@
 # --- Placement: either zones, or subnet_ids with route_table_ids ---
 
 variable "zones" {
-  description = "Public subnets and the route tables that they serve, keyed by names of your choice. One entry creates two instances with a floating ENI. Two to eight entries create one instance each. Use this or `subnet_ids`."
+  description = "Public subnets and the route tables that they serve, keyed by names of your choice. One entry creates two instances (see `failover`). Two to eight entries create one instance each. Use this or `subnet_ids`."
   type = map(object({
     subnet_id          = string
     route_tables       = optional(map(string), {})
@@ -40,7 +40,7 @@ variable "zones" {
 }
 
 variable "subnet_ids" {
-  description = "List form of `zones`: one public subnet for a floating ENI, or one public subnet in each AZ."
+  description = "List form of `zones`: one public subnet for two instances, or one public subnet in each AZ."
   type        = list(string)
   default     = []
   nullable    = false
@@ -57,7 +57,7 @@ variable "route_table_ids" {
 }
 
 variable "client_cidrs" {
-  description = "With one subnet: the networks that may use the NAT, instead of all CIDR blocks of the VPC. With several `subnet_ids`: networks to serve in addition to the subnets of the route tables, assigned to the subnets in turn."
+  description = "With a floating ENI: the networks that may use the NAT, instead of all CIDR blocks of the VPC. Otherwise: networks to serve in addition to the subnets of the route tables, assigned to the subnets in turn."
   type        = list(string)
   default     = []
   nullable    = false
@@ -68,6 +68,16 @@ variable "external_nat_ip_ids" {
   type        = list(string)
   default     = []
   nullable    = false
+}
+
+variable "failover" {
+  description = "What a failover moves. `elastic_ip` moves the Elastic IP and the routes, which is faster, and recommended unless you need a fixed private address. `floating_eni` moves an ENI, and needs one zone. By default `floating_eni` with one zone, and `elastic_ip` with several. It cannot be changed later."
+  type        = string
+  default     = null
+  validation {
+    condition     = var.failover == null ? true : contains(["", "elastic_ip", "floating_eni"], var.failover)
+    error_message = "failover is ${jsonencode(var.failover)}. Use \"elastic_ip\" or \"floating_eni\"."
+  }
 }
 
 variable "name" {

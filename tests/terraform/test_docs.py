@@ -100,4 +100,4 @@ def test_each_usage_block_of_the_readme_plans(tmp_path: Path) -> None:
     addresses = [
         sum(each.startswith(f"module.nat{number}.aws_eip.") for each in planned) for number in range(len(blocks))
     ]
-    assert addresses == [3, 6, 3]
+    assert addresses == [3, 6]

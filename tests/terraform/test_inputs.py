@@ -65,6 +65,7 @@ REFUSED = {
     "setting of the module": (lambda net: one(net, settings={"cluster_nodes": []}), "which the module derives"),
     "fencing": (lambda net: one(net, settings={"cluster_fencing": "aws"}), "cluster_fencing does not work"),
     "port that is no number": (lambda net: one(net, settings={"router_sync_port": "high"}), "router_sync_port must be"),
+    "floating ENI in two AZs": (lambda net: {**net.lists(2), "failover": "floating_eni"}, "needs one subnet, but 2"),
     "neither form": (lambda net: {}, "Set either zones or subnet_ids"),
     "only route tables": (lambda net: {"route_table_ids": net.tables[:2]}, "Set either zones or subnet_ids"),
     "both forms": (lambda net: {**net.lists(2), "zones": {"x": net.zone(2)}}, "Set either zones or subnet_ids"),
@@ -106,6 +107,7 @@ INVALID = {
         "one of exactly two zones",
     ),
     "key in upper case": (lambda net: {"zones": {"A": net.zone(0)}}, "A key becomes part of an instance's name"),
+    "unknown failover": (lambda net: one(net, failover="eip"), 'failover is "eip". Use "elastic_ip"'),
     "nine subnets": (lambda net: one(net, subnet_ids=net.public * 3), "at most eight"),
     "no instance type": (lambda net: one(net, instance_types=[]), "Name at least one type"),
     "cloud_init in base64": (lambda net: one(net, cloud_init="I2Nsb3VkLWNvbmZpZw=="), "without base64"),
@@ -153,7 +155,11 @@ ACCEPTED = {
             for key in ("eu-west-1a", "eu-west-1b")
         },
         "image_id": UNKNOWN, "kms_key_id": UNKNOWN, "key_name": UNKNOWN,
-        "iam_policy_arns": {"own": UNKNOWN}, "tags": {"Build": UNKNOWN},
+        "iam_policy_arns": {"own": UNKNOWN}, "tags": {"Build": UNKNOWN}, "failover": "elastic_ip",
+    },
+    "Elastic IP failover in an unknown subnet": lambda net: {
+        "subnet_ids": [UNKNOWN], "route_table_ids": [UNKNOWN], "external_nat_ip_ids": [UNKNOWN],
+        "failover": Expression('sensitive("elastic_ip")'),
     },
     "sensitive IDs and user data": lambda net: {
         "zones": {"a": net.zone(0), "b": net.zone(1, subnet_id=Expression(f'sensitive("{net.public[1]}")'))},

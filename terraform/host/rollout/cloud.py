@@ -69,6 +69,9 @@ class Cloud:
     def last_launch_error(self, group: str) -> str:
         request = {"Action": "DescribeScalingActivities", "AutoScalingGroupName": group, "MaxRecords": "3"}
         activities = _members(self._autoscaling.ask(request, API_TIMEOUT_SECONDS), "Activities")
+        if activities and activities[0].get("StatusCode") in ("PreInService", "MidLifecycleAction"):
+            # A retry has launched an instance. Abandoned launches, which are "Cancelled", still matter.
+            activities = [each for each in activities if each.get("StatusCode") != "Failed"]
         return next((str(each["StatusMessage"]) for each in activities if each.get("StatusMessage")), "")
 
     def complete_launch(self, group: str, hook: str) -> None:
