@@ -46,7 +46,8 @@ HOME = {
     "bin/ssh": "#!/bin/sh\n[ $1 = -G ] && echo $SCENE_SSH_CONFIG\n",
 }
 PROGRAMS = {
-    path.read_text().rstrip("\n"): f"({path.relative_to(ROOT)})" for path in (ROOT / "roles/cluster/files").glob("*.py")
+    path.read_text().rstrip("\n"): f"({path.relative_to(ROOT)})"
+    for path in (*ROOT.glob("roles/cluster/files/*.py"), ROOT / "roles/trial/files/hang.sh")
 }
 LIBRARY, ARCHIVE = re.compile("lib/evernat-[0-9a-f]{12}"), re.compile(r"UEsDB[\w+/=\s]+(?=\n +END)")
 
@@ -57,7 +58,9 @@ def playing(work: Path, names: Iterable[str]) -> Iterator[Callable[[str], list[A
 
     Yields who tells a scene's notes, and in the end what went wrong and the exit code.
     """
-    player = subprocess.Popen(_command("player.py", str(work), *names), env=_environment(work), start_new_session=True)
+    command = _command("player.py", str(work), *names)
+    # The working directory appears in the output, so it must be the same on every machine. Nothing is written there.
+    player = subprocess.Popen(command, cwd="/usr", env=_environment(work), start_new_session=True)
 
     def played(name: str) -> list[Any]:
         code = work / f"{name}.code"

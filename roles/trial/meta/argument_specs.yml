@@ -7,7 +7,7 @@ argument_specs:
     short_description: Test failovers from a client's point of view
     description:
       - Starts a client in one of the clients' subnets, and a server with a public address. The client sends packets and holds connections through the
-        cluster. Meanwhile the role moves, reboots, crashes and stops the active instance.
+        cluster. Meanwhile the role moves, reboots, crashes, stops and hangs the active instance.
       - In multi-AZ, each egress IP gets a client, and the faults rotate through the instances.
       - It prints the client's measurements, and saves them in O(trial_folder) as C(trial-PAIR.json) and C(trial-PAIR.svg).
       - Client and server have the tag C(evernat:trial). The role removes them at the end, along with any leftovers of an interrupted run.
@@ -24,13 +24,21 @@ argument_specs:
       trial_faults:
         type: list
         elements: str
-        choices: [planned_move, reboot, crash, stop]
-        default: [planned_move, reboot, crash, stop]
+        choices: [planned_move, reboot, crash, stop, hang]
+        default: [planned_move, reboot, crash, stop, hang]
         description:
           - Faults to inject into the active instance, in this order.
           - V(planned_move) moves the NAT ENI, as the playbook C(switchover) does. V(reboot) shuts the instance down and boots it. V(crash) resets it
-            without a shutdown, as a kernel panic does. V(stop) has EC2 stop the instance, and start it again.
+            without a shutdown. V(stop) has EC2 stop the instance, and start it again.
           - V(stop) is left out if the cluster has a Spot Instance, because EC2 does not stop those.
+          - V(hang) causes a kernel panic, so the instance stays dead while EC2 reports it as running. With kdump, it reboots early. Where a panic is not
+            possible, V(hang) freezes the services and takes the network links down.
+      trial_hang_seconds:
+        type: int
+        default: 120
+        description:
+          - Seconds until a hung instance resets itself, even if you interrupt the trial. From 30 to 600.
+          - If the instance fails its status checks for several minutes, Auto Scaling may replace it.
       trial_runs:
         type: int
         default: 3

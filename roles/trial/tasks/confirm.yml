@@ -27,6 +27,7 @@
       - >-
         If you press Ctrl+C, the client and server keep running and incur charges.
         {{ 'Run trial again to remove them.' if __trial_is_terraform else 'Run trial again, or teardown: both remove them.' }}
+        {{- ' A hung node resets itself after ' ~ __trial_wanted.hang_seconds ~ ' s.' if 'hang' in __trial_faults else '' }}
 
 - name: Ask for confirmation
   ansible.builtin.pause:

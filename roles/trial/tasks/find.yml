@@ -7,17 +7,11 @@
 #   __trial_owner     the cluster's unique ID, if Terraform built it (from the `trial` playbook)
 #   __trial_services  multi-AZ only: the Elastic IPs that have clients, with their route tables (from vars/main.yml)
 #   __trial_homes     multi-AZ only: the node that normally holds each of those Elastic IPs (from vars/main.yml)
-- name: Describe the cluster
-  evernat.aws.nat_pair_info:
-    name: "{{ __trial_wanted.pair }}"
-    owner: "{{ __trial_owner | default('') }}"
-    expected:
-      untracked_flows: true  # report security groups that track connections, which a failover can break
-  register: __trial_pairs
+- name: Find the cluster
+  ansible.builtin.import_tasks: describe.yml
 
-- name: Record the cluster
+- name: Initialize the results
   ansible.builtin.set_fact:
-    __trial_found: "{{ __trial_pairs.pairs[0] }}"
     # fault.yml appends the results of each round.
     __trial_runs_done: []
 

@@ -7,6 +7,13 @@
     role: trial
   register: __trial_wanted  # the validated trial_* variables, without the prefix
 
+# With 0, the kernel would never reset the instance.
+- name: Check the duration of a hang
+  ansible.builtin.assert:
+    that: 30 <= __trial_wanted.hang_seconds <= 600
+    fail_msg: "trial_hang_seconds is {{ __trial_wanted.hang_seconds }}. Set it to a value from 30 to 600."
+    quiet: true
+
 - name: Run the failover test
   module_defaults:
     group/evernat.aws.aws:

@@ -24,8 +24,8 @@ __trial_active_instance_id: "{{ __trial_found.hosts | selectattr('name', 'equalt
 __trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"  # one [fault name, run number] per round
 __trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
 # Estimated durations, for the confirmation prompt.
-__trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3}
-__trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | sum + 1) }}"
+__trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3, hang: "{{ 2 + __trial_wanted.hang_seconds // 60 }}"}
+__trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | map('int') | sum + 1) }}"
 # Multi-AZ: a "service" is an egress IP with its routes. It is named after its "home", the node that normally has it.
 # The rounds take turns among the services that have client route tables. __provision_result is the provision role's description of the cluster.
 __trial_services: "{{ __trial_all_services | selectattr('route_table_ids') | list }}"
@@ -43,14 +43,16 @@ __trial_service_status: >-
 __trial_is_away: "{{ __trial_served | map(attribute='holder') | list != __trial_served | map(attribute='home') | list }}"
 __trial_served: "{{ __trial_cluster_report.services | default([], true) | selectattr('holder') | list }}"
 # The problems that `evernat status` reports, without the kinds that the test ignores.
-__trial_troubles: "{{ __trial_cluster_report.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights']) | list }}"
-__trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop}
+__trial_troubles: >-
+  {{ __trial_cluster_report.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights', 'events', 'no-nat']) | list }}
+__trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop, hang: hang}
 __trial_type: "{{ __trial_wanted.instance_type or __trial_instances.instances[0].instance_type }}"
 __trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # excludes images of configured nodes
 # The AMI for the test client and server if the NAT instances' AMI no longer exists. The Terraform module's default is Debian 13.
 __trial_fallback_image: >-
   {{ {'image_id': '', 'image_owner': '136693071363', 'image_name': 'debian-13-a*'} if __trial_is_terraform else __provision_wanted }}
-__trial_file: "{{ __trial_wanted.folder }}/trial-{{ __trial_wanted.pair }}"
+# An absolute path, because modules resolve a relative one against the playbook's directory.
+__trial_file: "{{ __trial_wanted.folder | expanduser | realpath }}/trial-{{ __trial_wanted.pair }}"
 # The durations of the EC2 calls, or the reason why they could not be measured.
 __trial_ec2: >-
   {{ __trial_measured.stdout | from_json if __trial_measured.stdout | default('', true) else

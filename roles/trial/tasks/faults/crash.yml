@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Fault `crash` of the failover test, included by fault.yml: reset the active node without stopping its services.
-# To the standby, this is the same as a kernel panic.
+# It boots again at once, unlike with the fault `hang`.
 # fault.yml sets __trial_active_node to the active node.
 - name: Reset the active node
   ansible.builtin.command: systemd-run --on-active=1 systemctl reboot --force --force

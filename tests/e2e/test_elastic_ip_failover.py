@@ -1,0 +1,92 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test two instances in one subnet that move an Elastic IP and a route, and the trial's fault `hang`."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterator
+
+import pytest
+from names import lab_name
+from test_trial import Killed, beyond_the_policy, left_of_trial, tried
+
+from lab import netns
+from lab.cluster import wait_for
+from lab.lab import Delays, Lab, LabSettings
+from lab.pair import Pair
+from lab.services import SETTLED_LIMIT, Services, harmed
+from lab.vpc.fabric import SERVER_ADDRESSES
+
+pytestmark = pytest.mark.zones
+
+HANG = ("-e", "trial_faults=hang", "-e", "trial_hang_seconds=30")
+
+
+def udp() -> socket.socket:
+    made = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    made.settimeout(10.0)
+    return made
+
+
+@pytest.fixture(scope="module")
+def built() -> Iterator[Services]:
+    with Lab(LabSettings(name=lab_name("eip"), delays=Delays(api=0.05, reassign=1.0))) as lab:
+        pair = Pair(lab)
+        pair.install()
+        pair.set_variables({"provision_failover": "elastic_ip"})
+        pair.playbook("site")
+        yield Services(pair)
+
+
+@pytest.fixture
+def services(built: Services) -> Services:
+    built.bring_home()
+    return built
+
+
+def test_a_switchover_loses_no_packet(services: Services) -> None:
+    assert harmed(services.play(lambda: services.move("nat-a", "nat-b"))) == {}
+    assert services.holders() == {"nat-a": "nat-b"}
+
+
+def test_a_single_udp_exchange_survives_a_power_cut(services: Services) -> None:
+    lab = services.lab
+    with (
+        netns.enter(lab.fabric.internet_netns, udp) as server,
+        netns.enter(lab.fabric.namespace("client"), udp) as client,
+    ):
+        server.bind((SERVER_ADDRESSES[0], 5060))
+        client.sendto(b"register", server.getsockname())
+        _, mapping = server.recvfrom(16)
+        server.sendto(b"ok", mapping)
+        assert client.recv(16) == b"ok"
+        services.play(lambda: lab.power_cut(lab.pair()[0]))
+        server.sendto(b"call", mapping)
+        assert client.recv(16) == b"call"
+
+
+def test_a_hung_node_recovers_although_the_trial_is_killed(services: Services) -> None:
+    def kill(line: str) -> None:
+        if "Fetch the client measurements" in line:
+            raise Killed
+
+    pair, active = services.pair, services.lab.pair()[0]
+    boot = pair.boot_id(active)
+    with pytest.raises(Killed):
+        pair.playbook("trial", "-e", "trial_confirm=false", *HANG, on_line=kill)
+    wait_for("the hung node has rejoined", services.is_settled, SETTLED_LIMIT, services.told)
+    assert pair.boot_id(active) != boot
+
+
+def test_connections_survive_a_hang(services: Services) -> None:
+    lab = services.lab
+    instances, mark = lab.pair(), lab.aws.calls.mark()
+    run, record = tried(services.pair, *HANG)
+    (hang,) = record["runs"]
+    assert (hang["fault"], hang["from"], hang["to"]) == ("hang", "nat-a", "nat-b")
+    assert hang["traffic"]["outage_ms"] > 0
+    assert record["harm"] == [], run.output[-3000:]
+    assert lab.pair() == instances
+    assert beyond_the_policy(lab, mark) == set()
+    assert left_of_trial(lab) == []
