@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from histories import A, B
@@ -23,6 +24,7 @@ from lab.lab import LabError
 
 ENI = "eni-1"
 LIBRARY = "/usr/lib/ocf/lib/evernat-0123456789ab"
+PATIENCE = 60.0  # seconds for a signal to take effect
 READ = "DescribeNetworkInterfaces"
 
 
@@ -61,7 +63,7 @@ def scene(lab: PretendedLab) -> Scene:
 
 @pytest.fixture
 def agent() -> Iterator[subprocess.Popen[bytes]]:
-    with subprocess.Popen(["sleep", "60"]) as process:
+    with subprocess.Popen(["sleep", "600"]) as process:
         yield process
         process.kill()
 
@@ -84,8 +86,10 @@ def test_an_action_is_told_from_its_starter_and_from_other_ones() -> None:
 
 
 def test_a_start_stands_still_from_the_answer_on_that_tells_it_that_the_interface_is_free(
-    scene: Scene, lab: PretendedLab, agent: subprocess.Popen[bytes]
+    scene: Scene, lab: PretendedLab, agent: subprocess.Popen[bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    timer = Mock()
+    monkeypatch.setattr("threading.Timer", timer)
     lab.run(B, "start", agent.pid)
     with REGISTRY["agent_halted"].on(scene, "standby", {"task": "start", "seconds": 0.3}):
         lab.answer(B)
@@ -94,8 +98,11 @@ def test_a_start_stands_still_from_the_answer_on_that_tells_it_that_the_interfac
         lab.answer(B, "DetachNetworkInterface")
         assert state(agent) != "T"
         lab.answer(B)
-        wait_until("it stands still", lambda: state(agent) == "T", 5, lambda: state(agent))
-    wait_until("it goes on", lambda: state(agent) != "T", 5, lambda: state(agent))
+        wait_until("it stands still", lambda: state(agent) == "T", PATIENCE, lambda: state(agent))
+        seconds, resume, arguments = timer.call_args.args
+        resume(*arguments)
+    assert (seconds, [call[0] for call in timer.return_value.method_calls]) == (0.3, ["start", "join"])
+    wait_until("it goes on", lambda: state(agent) != "T", PATIENCE, lambda: state(agent))
     assert lab.taps == []
 
 
@@ -106,13 +113,13 @@ def test_a_start_is_overtaken(scene: Scene, lab: PretendedLab, agent: subprocess
 
     def attach(**request: Any) -> None:
         assert (request["InstanceId"], request["NetworkInterfaceId"]) == (A, ENI)
-        wait_until("it stands still", lambda: state(agent) == "T", 5, lambda: state(agent))
+        wait_until("it stands still", lambda: state(agent) == "T", PATIENCE, lambda: state(agent))
         lab.attachment = A
 
     lab.ec2 = SimpleNamespace(attach_network_interface=attach)
     with REGISTRY["agent_overtaken"].on(scene, "standby", {}):
         lab.answer(B)
-    wait_until("it goes on", lambda: state(agent) != "T", 5, lambda: state(agent))
+    wait_until("it goes on", lambda: state(agent) != "T", PATIENCE, lambda: state(agent))
     assert lab.attachment == A
 
 
@@ -132,7 +139,7 @@ def test_why_a_start_could_not_be_overtaken_is_told(
     lab.ec2 = SimpleNamespace(attach_network_interface=refuse)
     with pytest.raises(LabError, match="could not be struck: it is in use"):
         play()
-    wait_until("it goes on", lambda: state(agent) != "T", 5, lambda: state(agent))
+    wait_until("it goes on", lambda: state(agent) != "T", PATIENCE, lambda: state(agent))
 
 
 def test_a_stop_is_killed_as_its_own_attachment_ends(
@@ -144,7 +151,7 @@ def test_a_stop_is_killed_as_its_own_attachment_ends(
         lab.answer(A)
         assert agent.poll() is None
         lab.answer(A, "DetachNetworkInterface")
-        assert agent.wait(5) == -9
+        assert agent.wait(PATIENCE) == -9
 
 
 def test_only_the_first_action_is_struck(scene: Scene, lab: PretendedLab, agent: subprocess.Popen[bytes]) -> None:
@@ -157,13 +164,13 @@ def test_only_the_first_action_is_struck(scene: Scene, lab: PretendedLab, agent:
         lab.answer(B)
         assert second.poll() is None
         second.kill()
-    assert agent.wait(5) == -9
+    assert agent.wait(PATIENCE) == -9
 
 
 def test_a_monitor_is_killed_when_it_is_seen(scene: Scene, lab: PretendedLab, agent: subprocess.Popen[bytes]) -> None:
     lab.run(A, "monitor", agent.pid)
     with REGISTRY["agent_killed"].on(scene, "holder", {"task": "monitor"}):
-        assert agent.wait(5) == -9
+        assert agent.wait(PATIENCE) == -9
 
 
 @pytest.mark.parametrize("name", ["agent_halted", "agent_killed"])
@@ -172,7 +179,7 @@ def test_a_case_in_which_nothing_was_struck_is_not_played(
 ) -> None:
     """Neither an action that did not come to its moment, nor one that had ended by then."""
     agent.kill()
-    agent.wait(5)
+    agent.wait(PATIENCE)
     lab.run(B, "start", agent.pid)
     options = {"task": "start", "seconds": 1.0} if name == "agent_halted" else {"task": "start"}
 

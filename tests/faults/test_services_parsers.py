@@ -16,6 +16,7 @@ import case
 import pytest
 import random_runs
 import runner
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from history import History
 from injectors import REGISTRY
 from services import observer
@@ -124,7 +125,7 @@ def test_a_host_that_is_trying_its_takeover_again_is_waited_for(
         return {"hosts": [{"ready": True}, {"ready": next(answers) >= tries}], "troubles": []}
 
     monkeypatch.setattr(observer.Services, "said", said)
-    monkeypatch.setattr(observer, "REHEARSED_SECONDS", 1.5)
+    monkeypatch.setattr("lab.hosts.wait.time", VirtualClock())
     monkeypatch.setattr(observer, "crm_mon", lambda host: ET.fromstring("<crm/>"))
     pair: Any = SimpleNamespace(lab=SimpleNamespace(hosts={"a": None}, aws=Aws(AwsSettings())))
     watching = observer.ServicesObserver(scene_of("a", "a", "b", pair=pair), History())
