@@ -18,7 +18,7 @@
     - name: Read the disk revision of each node
       evernat.aws.nat_host_revision:
       register: evernat_revision
-      when: not ansible_check_mode
+      failed_when: evernat_revision is failed and not ansible_check_mode  # in check mode, the node may not be configured yet
 
 - name: Configure automatic replacement
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.

@@ -122,6 +122,8 @@
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   when: not ansible_check_mode
+  vars:
+    __verify_replacement: false  # it is configured next
 
 # This comes last: the cluster works without it, and the images should be taken from verified nodes.
 - name: Configure automatic replacement

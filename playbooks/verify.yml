@@ -4,6 +4,7 @@
 # Check a NAT cluster's AWS resources and nodes without changing anything:  ansible-playbook evernat.aws.verify -e @pair.yml
 # For a Terraform cluster:  terraform output -raw inventory > nat.yml; ansible-playbook -i nat.yml evernat.aws.verify
 # The playbook `upgrade` imports this one, and can skip the checks by setting __verify_is_needed to false.
+# Playbooks that update the images afterwards set __verify_replacement to false, which skips the checks of automatic replacement.
 
 # If Terraform or the playbook `configure` built the cluster, this adds its nodes to the group evernat_preexisting, and the AWS checks are skipped.
 - name: Load the settings of a Terraform or configure cluster
@@ -46,6 +47,12 @@
         # To check the egress IP, the active node requests this URL through the NAT ENI. Any URL that returns the caller's IP address works.
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
+    - name: Read the disk revision of each node
+      evernat.aws.nat_host_revision:
+      check_mode: true  # no image follows, so the disk need not be flushed
+      register: evernat_revision
+      when: __verify_replacement | default(true) and 'evernat_preexisting' not in groups
+
     # One summary per cluster, and only if all of its nodes passed. The task above registers __cluster_status.
     - name: Show the cluster status
       ansible.builtin.debug:
@@ -55,3 +62,21 @@
         label: "{{ item | join(' and ') }}"
       when: item | difference(ansible_play_hosts) | length == 0
       run_once: true
+
+# The first play has checked what AWS alone can show, in case a node is unreachable. This one adds the comparison of each node with its image.
+- name: Verify automatic replacement
+  # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
+  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if __verify_replacement | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
+  strategy: ansible.builtin.linear
+  timeout: 0
+  gather_facts: false
+  vars:
+    ansible_connection: local
+    ansible_become: false
+    ansible_python_interpreter: "{{ ansible_playbook_python }}"
+  tasks:
+    - name: Verify automatic replacement
+      ansible.builtin.import_role:
+        name: evernat.aws.provision
+        tasks_from: verify_replacement
+        rolespec_validate: false

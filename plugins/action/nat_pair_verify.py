@@ -20,11 +20,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
+from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import SshAccess
 
 ARGUMENT_SPEC = {
     # Route tables to skip because another account, the owner of a shared VPC, has yet to make the requested change.
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
     "must_be_sound": {"type": "bool", "default": True},  # whether a problem fails the task
+    "replacement": {"type": "bool", "default": True},  # whether to check automatic replacement too
 }
 
 
@@ -47,14 +50,14 @@ class ActionModule(RoleSettings, AwsAction):
             return {**result, **outcome, "troubles": [str(not_found)], "hosts": []}
         pair = build_pair(settings, resources, options["asked_route_table_ids"])
         troubles, warnings = pair.troubles()
+        if options["replacement"] and options["must_be_sound"]:
+            result["warnings"] += self.request(settings["region"], lambda apis: replacement.verify(settings, {}, apis))
         if troubles and options["must_be_sound"]:
             return {**result, **failure([*(f"{each}." for each in troubles), *filter(None, [pair.next_steps()])])}
         result["warnings"] += warnings
-        # The tasks that add the nodes to the inventory need each node's cluster.
-        host_fields = {"pair": variables.get("inventory_hostname"), "ssh_user": settings["ssh_user"]}
         return {
             **result,
             "changed": False,
             "troubles": troubles,
-            "hosts": [{**host, **host_fields} for host in pair.hosts()],
+            "hosts": SshAccess(self._task, self._templar, variables, settings).entries(pair.hosts()),
         }

@@ -9,8 +9,6 @@ plugin_utils/_pair/plan/replacement.py decides which AWS calls to make.
 
 from __future__ import annotations
 
-import functools
-from collections.abc import Sequence
 from typing import Any
 
 from ansible.plugins.action import ActionBase
@@ -21,16 +19,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import Aws
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
 
 TIMEOUT_SECONDS = 1800.0
-# Identifies the slow step that creates an AMI. It must match that step's text in _pair/resources/autoscaling.py.
-IMAGE_STEP_PREFIX = "make an image"
-WAIT_MESSAGE = "EC2 is copying the instances' disks, which takes a few minutes. Clients are not affected."
+ARGUMENT_SPEC = {"verify_only": {"type": "bool", "default": False}}
 
 
 class ActionModule(RoleSettings, AwsAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables = task_vars or {}
-        self.options({})
+        options = self.options(ARGUMENT_SPEC)
         validated = self.pair_settings(variables)
         if validated.problems:
             return {**result, **failure(validated.problems)}
@@ -40,22 +36,24 @@ class ActionModule(RoleSettings, AwsAction):
             name for name in (f"{settings['name']}-{each['name']}" for each in settings["hosts"]) if name in hostvars
         ]
         # A revision is the hash of a node's configuration. If it has changed, the node needs a new AMI.
-        revisions = {name: hostvars[name].get("evernat_revision", {}).get("revision", "") for name in names}
-        announce = functools.partial(self._announce, settings["name"])
+        disks = {name: hostvars[name].get("evernat_revision", {}) for name in names}
+
+        def report(text: str) -> None:
+            self._display.display(f"{settings['name']}: {text}")
+
         try:
+            if options["verify_only"]:
+                warnings = self.request(settings["region"], lambda apis: replacement.verify(settings, disks, apis))
+                return {**result, "changed": False, "steps": [], "warnings": warnings}
             outcome = self.request(
                 settings["region"],
-                lambda apis: replacement.run(settings, revisions, apis, check_mode, announce),
+                lambda apis: replacement.run(settings, disks, apis, check_mode, report),
                 TIMEOUT_SECONDS,
             )
         except Refused as refused:
             return {**result, **failure([str(refused)])}
+        # Repeat the summary from the playbook verify, with its login command, below the list of steps.
+        summary = hostvars[names[0]].get("__cluster_status", {}).get("summary") if names else ""
+        if summary and outcome["changed"]:
+            self._display.display(summary)
         return {**result, **outcome}
-
-    def _announce(self, pair: str, steps: Sequence[str]) -> None:
-        """Display the steps before they run, because EC2 takes several minutes to create an image."""
-        is_check = self._task.check_mode
-        for number, text in enumerate(steps, 1):
-            self._display.display(f"{pair}: {'would' if is_check else f'{number}/{len(steps)}'} {text}")
-        if not is_check and any(text.startswith(IMAGE_STEP_PREFIX) for text in steps):
-            self._display.display(f"{pair}: {WAIT_MESSAGE}")

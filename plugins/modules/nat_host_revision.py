@@ -10,9 +10,10 @@ module: nat_host_revision
 version_added: 0.3.0
 short_description: Hash a NAT instance's configuration to detect an outdated AMI
 description:
-  - Returns a hash of the installed packages, the files of this collection's roles, and Pacemaker's configuration.
-  - Reboots, failovers and switchovers do not change the hash.
-  - The module flushes all writes to disk before it returns, so an AMI created afterwards is complete.
+  - Returns a hash of the installed packages, Pacemaker's configuration, the files in C(/etc) and C(/usr/local), and
+    each user's crontab and authorized SSH keys.
+  - Reboots, failovers, switchovers and replacements do not change the hash.
+  - Except in check mode, the module flushes all writes to disk, so an AMI created afterwards is complete.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -31,13 +32,18 @@ revision:
   returned: success
   type: str
   sample: 3f0c9a1be27d
+system:
+  description: The operating system and its release.
+  returned: success
+  type: str
+  sample: debian-13
 """
 
 import os
 from xml.etree.ElementTree import ParseError
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision, system
 
 LIST_PACKAGES_COMMAND = ["dpkg-query", "--show", "--showformat", "${db:Status-Status} ${binary:Package} ${Version}\\n"]
 
@@ -50,8 +56,9 @@ def main() -> None:
         config_hash = revision((line for line in packages if line.startswith("installed ")), files(), cib)
     except (OSError, ValueError, ParseError) as error:
         module.fail_json(msg=f"Could not compute this node's revision: {type(error).__name__}: {error}")
-    os.sync()
-    module.exit_json(changed=False, revision=config_hash)
+    if not module.check_mode:
+        os.sync()
+    module.exit_json(changed=False, revision=config_hash, system=system())
 
 
 if __name__ == "__main__":

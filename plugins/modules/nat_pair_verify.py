@@ -29,6 +29,12 @@ options:
     description: Whether the cluster must be healthy. If V(false), problems are returned but do not fail the task.
     type: bool
     default: true
+  replacement:
+    description:
+      - Whether to warn about instances that Auto Scaling would not replace.
+      - Ignored if O(must_be_sound=false).
+    type: bool
+    default: true
   asked_route_table_ids:
     description:
       - The IDs of client route tables to skip, because a change to them is pending.

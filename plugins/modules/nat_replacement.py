@@ -30,6 +30,11 @@ attributes:
     support: full
   diff_mode:
     support: none
+options:
+  verify_only:
+    description: Change nothing, and warn about each instance that would not be replaced in its current state.
+    type: bool
+    default: false
 seealso:
   - module: evernat.aws.nat_host_revision
 """

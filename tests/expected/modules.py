@@ -103,7 +103,7 @@ CASES = [
         "nat_host_revision",
         {},
         {"dpkg-query": [(0, "installed a 1\nconfig-files b 2\ninstalled c 3")], "cibadmin": [(0, "<cib/>")]},
-        returns={"files": ["a.conf"], "revision": "3f0c9a1be27d"},
+        returns={"files": ["a.conf"], "revision": "3f0c9a1be27d", "system": "debian-13"},
     ),
     Case(
         "a host is asked",

@@ -35,7 +35,7 @@ a host is lost with its group, in check mode:
   differs: *lost
 a host is lost, and its group goes meanwhile:
   differs: {i-nat-b: gone}
-  answers: {describe_auto_scaling_groups: [{}, {AutoScalingGroups: []}]}
+  answers: {describe_auto_scaling_groups: [{}, {}, {AutoScalingGroups: []}]}
   until: run_instances
 another run has started the lost host meanwhile:
   differs: {nat-b: gone}
@@ -470,7 +470,7 @@ no group takes its host:
   run: replacement
   differs: {nat-*: {Instances: []}}
   answers: {attach_instances: "ValidationError: The AMI is gone."}
-the type runs two architectures, and is the largest of its family:
+the type runs two architectures:
   run: replacement
   with: {instance_type: t3.metal}
   answers: {describe_instance_types: {InstanceTypes: [{ProcessorInfo: {SupportedArchitectures: [i386, x86_64]}}]}}
@@ -526,26 +526,29 @@ a group does not take its host:
   answers: {attach_instances: "ValidationError: The AMI of the instance for nat-b is gone."}
 a group has just taken its host:
   run: replacement
-  differs: {nat-b: {Instances: []}}
-  answers: {attach_instances: "ValidationError: The instance is already part of the group nat-b."}
+  answers:
+    describe_auto_scaling_groups: [{AutoScalingGroups.1.Instances: [], AutoScalingGroups.1.DesiredCapacity: 0}, {}]
+    attach_instances: "ValidationError: The instance is already part of the group nat-b."
 another group has taken the host:
   run: replacement
   differs: {nat-b: {Instances: []}}
   answers: {attach_instances: "ValidationError: The instance is already part of the group other."}
 Auto Scaling refuses several types:
   run: replacement
+  with: {other_instance_types: [t3.medium]}
   differs: {nat-b: gone}
   answers: {create_auto_scaling_group: [ValidationError, {}]}
 the answer to a new group was lost:
   run: replacement
+  with: {other_instance_types: [t3.medium]}
   differs: {nat-b: gone}
   answers: {create_auto_scaling_group: AlreadyExists}
 the user names other types:
   run: replacement
   with: {other_instance_types: [t3a.small, t3.small]}
-EC2 does not tell of larger types:
+the caller may not read the default KMS key:
   run: replacement
-  answers: {describe_instance_type_offerings: UnauthorizedOperation}
+  answers: {get_ebs_default_kms_key_id: UnauthorizedOperation}
 a host is to become a spot instance:
   run: replacement
   with: {spot: true}
@@ -554,7 +557,6 @@ a spot instance is to stay one:
   with: {spot: true}
   differs: {i-nat-b: {InstanceLifecycle: spot}}
   answers:
-    describe_instance_type_offerings: {InstanceTypeOfferings: []}
     describe_launch_template_versions: [{}, {LaunchTemplateVersions.0.LaunchTemplateData.InstanceMarketOptions.MarketType: spot}]
 a spot instance is to become another one:
   run: replacement

@@ -212,18 +212,24 @@ class Scene:
             note({name: {**options, **apis, "is_check": is_check}})
             return {"changed": True, "goes": ["nat-a", "nat-b", "the interface"]}
 
-        def keep(wanted: Any, revisions: Any, apis: Any, is_check: bool, say: Callable[[list[str]], None]) -> Any:
+        def keep(wanted: Any, disks: Any, apis: Any, is_check: bool, say: Callable[[str], None]) -> Any:
+            revisions = {host: disk.get("revision", "") for host, disk in disks.items()}
             note({name: {"revisions": revisions, **apis, "is_check": is_check}})
-            say(["make an image of nat-a"])
+            say("1/1 make an image of nat-a")
             return {"changed": True, "steps": ["make an image of nat-a"], "warnings": []}
+
+        def verify(wanted: Any, disks: Any, apis: Any) -> list[str]:
+            note({"verifies replacement": {host: disk.get("revision", "") for host, disk in disks.items()}})
+            return []
 
         stand_ins: dict[str, dict[str, Any]] = {
             "nat_pair": {"execute": carry_out, "controller_public_ip": lambda url: "192.0.2.50"},
             "nat_pair_removal": {"run": remove},
             "nat_pair_verify": {
-                "describe_pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws(name=pair)
+                "describe_pair": lambda pair, apis: note({name: {"pair": pair, **apis}}) or in_aws(name=pair),
+                "replacement": SimpleNamespace(verify=verify),
             },
-            "nat_replacement": {"replacement": SimpleNamespace(run=keep)},
+            "nat_replacement": {"replacement": SimpleNamespace(run=keep, verify=verify)},
         }
         if self.shown:
             Pair.hosts = lambda pair: self.shown
@@ -263,6 +269,7 @@ def _holder(past: Sequence[Mapping[str, Any]]) -> str:
     for note in past:
         is_fault = note["task"] in (
             "Reset the active node",
+            "Hang the active node",
             "Reboot the active node",
             "Stop the active instance",
         )

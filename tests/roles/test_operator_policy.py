@@ -28,7 +28,7 @@ OF_PAIR = [{"Name": f"tag:{TAG}", "Values": ["nat"]}]
 TRUST = {"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}
 ALL = {"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0", "Description": "changed by hand"}]}
 TELNET = {"IpProtocol": "tcp", "FromPort": 23, "ToPort": 23, "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}
-CLIENTS = {"IpProtocol": "-1", "IpRanges": [{"CidrIp": "10.7.2.0/24", "Description": "changed by hand"}]}
+CLIENTS = {"IpProtocol": "-1", "IpRanges": [{"CidrIp": "10.7.0.0/16", "Description": "changed by hand"}]}
 
 
 @pytest.fixture(scope="module")
@@ -160,6 +160,22 @@ def test_the_policy_is_enough_to_have_lost_hosts_replaced(site: Site, pair: dict
     replace_hosts(site, "2c3d", **more)
 
 
+def test_a_denied_fallback_type_leaves_the_main_type(site: Site, pair: dict[str, Any]) -> None:
+    condition = {"StringEquals": {"ec2:InstanceType": "t3.large"}}
+    denial = {"Effect": "Deny", "Action": ["ec2:RunInstances"], "Resource": "*", "Condition": condition}
+    with site.user_with({**OPERATOR_POLICY, "Statement": [*OPERATOR_POLICY["Statement"], denial]}):
+        run = site.play(str(REPLACEMENT), revision="2c3d", provision_other_instance_types=["t3.large"], **pair)
+    assert "nat-a would be replaced only by an On-Demand t3.small" in " ".join(run.output.split())
+
+
+def test_groups_are_allowed_only_with_a_fixed_template_version() -> None:
+    for action in ("autoscaling:CreateAutoScalingGroup", "autoscaling:UpdateAutoScalingGroup"):
+        (allowed,) = (
+            each for each in OPERATOR_POLICY["Statement"] if any(fnmatch(action, one) for one in each["Action"])
+        )
+        assert allowed["Condition"]["Bool"] == {"autoscaling:LaunchTemplateVersionSpecified": "true"}
+
+
 def test_a_missing_right_of_auto_scaling_is_a_warning(site: Site, pair: dict[str, Any]) -> None:
     others = [
         {**each, "Action": [right for right in each["Action"] if right != "ec2:CreateImage"]}
@@ -168,7 +184,12 @@ def test_a_missing_right_of_auto_scaling_is_a_warning(site: Site, pair: dict[str
     policy = {**OPERATOR_POLICY, "Statement": [each for each in others if each["Action"]]}
     with site.user_with(policy):
         run = site.play(str(REPLACEMENT), revision="4e5f", **pair)
-    assert "because you lack the IAM permission ec2:CreateImage" in " ".join(run.output.split())
+    for part in (
+        "because you lack the IAM permission ec2:CreateImage",
+        "UnauthorizedOperation",
+        "provision_replace_hosts",
+    ):
+        assert part in " ".join(run.output.split())
 
 
 def test_a_rule_is_not_described_without_the_right(site: Site, pair: dict[str, Any], brought: str) -> None:

@@ -63,12 +63,12 @@ def test_check_mode_says_what_it_would_do(site: Site) -> None:
 def test_the_running_hosts_get_a_group_each(site: Site) -> None:
     run = replace_hosts(site)
     assert "which takes a few minutes" in run.output
+    assert "The images are complete" in run.output
     members = {name: group["Instances"][0]["InstanceId"] for name, group in groups(site).items()}
     assert members == {name: host["InstanceId"] for name, host in hosts(site).items()}
     assert images(site) == ["nat-a 0a1b", "nat-b 0a1b"]
     for group in groups(site).values():
-        overrides = group["MixedInstancesPolicy"]["LaunchTemplate"]["Overrides"]
-        assert [each["InstanceType"] for each in overrides] == ["t3.small", "t3.medium"]
+        assert (group.get("MixedInstancesPolicy"), group["LaunchTemplate"]["Version"]) == (None, "1")
 
 
 def test_a_second_run_changes_nothing(site: Site) -> None:

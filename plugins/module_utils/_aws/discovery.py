@@ -17,7 +17,14 @@ from typing import Any, Callable, Optional
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership, pair_health, pair_info, vpc_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam, describe_parameters
-from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import ACCESS_DENIED_CODES
+from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
+    ACCESS_DENIED_CODES,
+    Denied,
+    Refused,
+    execute,
+)
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replaceability import must_be_rebuilt
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import find, is_being_deleted
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
 ResourcesByType = dict[str, Any]
@@ -108,9 +115,28 @@ def discover(name: str, wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> R
     apis: clients by service name.
     """
     try:
-        return _read_environment(name, wanted, *(apis[service] for service in ("ec2", "iam", "sts", "autoscaling")))
+        found = _read_environment(name, wanted, *(apis[service] for service in ("ec2", "iam", "sts", "autoscaling")))
+        return _without_defunct_groups(found, name, apis)
+    except Refused as error:
+        raise Failure(f"AWS could not be read: {error}") from error
     except ApiError as error:
         raise Failure(f"AWS could not be read: {error}", code=error.code) from error
+
+
+def _without_defunct_groups(found: ResourcesByType, name: str, apis: Mapping[str, Any]) -> ResourcesByType:
+    """Move the Auto Scaling groups that can never relaunch their lost hosts to `defunct_groups`, by name."""
+    live = {pair_info.name_of(each) for each in found["instances"] if each["State"]["Name"] in pair_info.LIVE_STATES}
+    groups = {each["AutoScalingGroupName"]: each for each in found["scaling_groups"]}
+    lost = sorted(groups.keys() - live)
+    if not lost:
+        return found
+    try:
+        _steps, hosts = execute(find(name, dict.fromkeys(lost, "")), apis)
+    except Denied:
+        return found
+    defunct = {host.name: host.group for host in hosts if must_be_rebuilt(host)}
+    working = [group for host, group in groups.items() if host not in defunct]
+    return {**found, "scaling_groups": working, "defunct_groups": defunct}
 
 
 def _read_environment(
@@ -158,6 +184,7 @@ def _read_environment(
                         ec2, "describe_vpc_encryption_controls", "VpcEncryptionControls", vpc_filter
                     ),
                     "groups": lambda: ec2.security_groups(vpc_filter),
+                    "vpcs_without_dns": lambda: [each for each in vpc_ids if _lacks_dns(ec2, each)],
                     "takers": lambda: ec2.interfaces(taken) if wanted["private_ips"] else [],
                 }
             )
@@ -200,7 +227,7 @@ def _scaling_groups(ec2: Ec2, scaling: Api, name: str) -> list[dict[str, Any]]:
             if templates
             else []
         )
-        return [each for each in groups if not ownership.owner_of(each)]
+        return [each for each in groups if not (ownership.owner_of(each) or is_being_deleted(each))]
     except ApiError as error:
         if error.code not in ACCESS_DENIED_CODES:
             raise
@@ -252,6 +279,15 @@ def _optional(ec2: Ec2, operation: str, name: str, filters: Mapping[str, Any]) -
         return ec2.list_all(operation, name, dict(filters))
     except (ApiError, AttributeError):
         return None
+
+
+def _lacks_dns(ec2: Ec2, vpc_id: str) -> bool:
+    """Return whether EC2 reports that the VPC's DNS resolution is disabled."""
+    try:
+        response = ec2.request("describe_vpc_attribute", VpcId=vpc_id, Attribute="enableDnsSupport")
+    except ApiError:
+        return False
+    return response.get("EnableDnsSupport", {}).get("Value") is False
 
 
 def _elastic_ip_quota(ec2: Ec2) -> Optional[int]:

@@ -13,20 +13,52 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import re
 from collections.abc import Iterable, Iterator
+from fnmatch import fnmatchcase
 from pathlib import Path
 from xml.etree import ElementTree
 
-PATH_MARKER = "evernat"  # a file in SEARCHED_DIRECTORIES is hashed if its path contains this word
-SEARCHED_DIRECTORIES = ("/etc", "/usr/local", "/usr/lib/ocf/resource.d")
-# Files that the Ansible roles write under other names, and the systemd links that enable services at boot.
-EXTRA_PATHS = (
-    "/etc/corosync",
-    "/etc/conntrackd",
-    "/etc/systemd",
-    "/usr/sbin/policy-rc.d",
-    "/usr/lib/ocf/lib/evernat-current",
+# Where the roles and administrators put configuration and programs. /opt is left out, because agents keep logs there.
+HASHED_PATHS = (
+    "etc",
+    "usr/local",
+    "usr/lib/ocf/resource.d",
+    "usr/lib/ocf/lib/evernat-current",
+    "usr/sbin/policy-rc.d",
+    "var/spool/cron/crontabs",
 )
+KEY_FILES = (".ssh/authorized_keys", ".ssh/authorized_keys2")  # in each home directory
+# Glob patterns for files that change without an administrator.
+VOLATILE_PATTERNS = (
+    # Written at boot, at shutdown or by DHCP.
+    "etc/.updated",
+    "etc/adjtime",
+    "etc/machine-id",
+    "etc/motd",
+    "etc/resolv.conf",
+    # Written by cloud-init for each new instance.
+    "etc/netplan/50-cloud-init.yaml",
+    "etc/network/interfaces.d/50-cloud-init*",
+    "etc/systemd/network/10-cloud-init-*",
+    "etc/udev/rules.d/70-persistent-net.rules",
+    # Derived from other files.
+    "etc/.git/*",
+    "etc/console-setup/cached_*",
+    "etc/ld.so.cache",
+    "etc/ssl/certs/ca-certificates.crt",
+    # Backups (such as shadow-), locks, editor files and logs.
+    "etc/*-",
+    "*.lock",
+    "*.pid",
+    "*.swp",
+    "*.log",
+    "*.log.[0-9]*",
+)
+# cloud-init rewrites these files for each new instance, with other comments, spacing, modes or repeated lines.
+REWRITTEN_FILES = (*KEY_FILES, "etc/fstab", "etc/hosts", "etc/sudoers.d/90-cloud-init-users")
+IGNORED_LINE_PREFIXES = (b"#", b"127.0.1.1 ")  # comments, and cloud-init's entry for the instance's name
+CHUNK_BYTES = 1 << 20
 
 # Cluster properties that Pacemaker, operators or agents set at run time. They are excluded from the hash.
 RUNTIME_PROPERTIES = {
@@ -53,14 +85,26 @@ def revision(packages: Iterable[str], paths: Iterable[str], cib: str) -> str:
 
 
 def files(root: Path = Path("/")) -> list[str]:
-    """Return the paths of all files and links under `root` that the roles manage."""
+    """Return the paths of the files and links under `root` that make up the node's configuration."""
     found = {
         path
-        for tree in SEARCHED_DIRECTORIES
-        for path in _walk(root / tree[1:])
-        if PATH_MARKER in str(path.relative_to(root))
+        for tree in HASHED_PATHS
+        for path in _walk(root / tree)
+        if not any(fnmatchcase(str(path.relative_to(root)), pattern) for pattern in VOLATILE_PATTERNS)
     }
-    return sorted(map(str, found.union(*(_walk(root / path[1:]) for path in EXTRA_PATHS))))
+    accounts = (line.split(":") for line in _text(root / "etc/passwd").splitlines())
+    keys = (root / home.lstrip("/") / name for fields in accounts for home in fields[5:6] for name in KEY_FILES)
+    return sorted(map(str, found.union(path for path in keys if _text(path).strip())))
+
+
+def system(root: Path = Path("/")) -> str:
+    """Return the operating system as provision_system names it, such as debian-13."""
+    release = dict(re.findall(r'^(\w+)="?([^"\n]*)', _text(root / "etc/os-release"), re.MULTILINE))
+    return "-".join(release[key] for key in ("ID", "VERSION_ID") if key in release)
+
+
+def _text(path: Path) -> str:
+    return path.read_text(encoding="utf-8", errors="replace") if os.path.isfile(path) else ""
 
 
 def settings(cib: str) -> str:
@@ -101,8 +145,15 @@ def _walk(path: Path) -> Iterator[Path]:
 
 
 def _digest(path: str) -> str:
-    """Return a link's target, or a file's mode and content hash."""
+    """Return a link's target, or a file's mode, owner and content hash."""
+    if path.endswith(REWRITTEN_FILES):
+        lines = {b" ".join(line.split()) for line in Path(path).read_bytes().splitlines()}
+        effective = sorted(line for line in lines if line and not line.startswith(IGNORED_LINE_PREFIXES))
+        return hashlib.sha256(b"\n".join(effective)).hexdigest()
     if os.path.islink(path):
         return os.readlink(path)
+    content, status = hashlib.sha256(), os.stat(path)
     with open(path, "rb") as file:
-        return f"{os.fstat(file.fileno()).st_mode:o} {hashlib.sha256(file.read()).hexdigest()}"
+        while chunk := file.read(CHUNK_BYTES):
+            content.update(chunk)
+    return f"{status.st_mode:o} {status.st_uid}:{status.st_gid} {content.hexdigest()}"

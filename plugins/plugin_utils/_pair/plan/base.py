@@ -22,6 +22,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     iam_policy,
     iam_role,
     key_pair,
+    scaling_groups,
     security_groups,
     vpc,
 )
@@ -159,6 +160,12 @@ class PairPlan(ABC):
     # --- hosts
 
     def _start_hosts(self, group: str) -> Plan:
+        for name, defunct in self.pair.found.get("defunct_groups", {}).items():
+            text = f"delete the Auto Scaling group {name}, whose image, launch template or ENI is gone"
+            yield from scaling_groups.delete(text, name, defunct)
+        self.hosts.with_elastic_ip = {
+            name.removesuffix(HOST_NAME_SUFFIX) for name in self.pair.host_address_names if name in self.elastic_ips
+        }
         missing = self.account.missing
         created = yield from concurrently(
             self.hosts.start(name, self.pair.subnets_of_hosts[name] or self.placement.subnet_id, group)

@@ -23,6 +23,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import LIVE_STATES, name_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import assign
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import find
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
@@ -32,7 +33,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     iam_policy,
     security_groups,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import disable_replacement, find
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import disable_replacement
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 
 
@@ -89,7 +90,7 @@ class PerZonePlan(PairPlan):
         created = yield [
             enis.create(
                 f"create the forwarding ENI of {name}",
-                subnet,
+                subnet or self.placement.subnet_id,
                 f"Clients' interface of the NAT host {name}",
                 security_group_id,
                 {**self.tags, "Name": name},
@@ -113,7 +114,7 @@ class PerZonePlan(PairPlan):
     def _connect(self) -> Plan:
         yield from self.host_addresses()
         yield from concurrently(map(self._attach, self.pair.host_names))
-        own, tables = self.pair.elastic_ip_names, self.pair.route_table_ids
+        own, tables = self.pair.elastic_ip_names, self.placement.route_table_ids
         permissions = self.grant_permissions("move-the-services", iam_policy.per_zone_policy, own, tables)
         yield from concurrently([self.source_dest_check(), permissions])
         yield from self._replace_with_user_elastic_ips()

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Enable or disable the automatic replacement of lost NAT instances. Called by the nat_replacement action.
+"""Verify, enable or disable the automatic replacement of lost NAT instances, for the action plugins.
 
 This module discovers each instance's AMI, launch template and Auto Scaling group, plans the changes with
 resources/autoscaling.py, and applies them for all instances concurrently. PRIVATE to the collection.
@@ -24,90 +24,122 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     execute,
     preview,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import primary_interface
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replaceability import (
+    NEEDS_USER,
+    OPT_OUT,
+    Obstacle,
+    Requirements,
+    obstacles,
+)
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import Host, find, find_customer_key
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent, replaces_hosts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import images
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
-    Host,
-    ReplacementSettings,
     disable_replacement,
     enable_replacement,
-    find,
-    larger_types,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.launch_templates import ReplacementSettings
+
+# The result of nat_host_revision for each host that was queried, by name.
+Disks = Mapping[str, Mapping[str, str]]
+WAIT_MESSAGE = (
+    "EC2 is copying the instances' disks, which takes a few minutes. Clients are not affected. If you interrupt this,"
+    " run site again: until then, a lost instance does not come back in its current state."
+)
+READY_MESSAGE = "The images are complete. Auto Scaling replaces a lost instance."
+
+
+def verify(wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any]) -> list[str]:
+    """Return a warning for each reason why a host would not come back as it is. `wanted` has the role's variables."""
+    if not replaces_hosts(wanted):
+        return []
+    try:
+        hosts, required = _discover(wanted, disks, apis)
+    except (Refused, ApiError) as error:
+        return [f"Could not check whether lost hosts of {wanted['name']} would be replaced: {error}"]
+    return [each.message(host, required) for host in hosts for each in obstacles(host, required)]
 
 
 def run(
-    wanted: Mapping[str, Any],
-    revisions: Mapping[str, str],
-    apis: Mapping[str, Any],
-    check_mode: bool,
-    announce: Callable[[Sequence[str]], None],
+    wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any], check_mode: bool, report: Callable[[str], None]
 ) -> dict[str, Any]:
     """Apply the changes and return the module's result, or raise Refused.
 
     wanted: the provision role's variables.
-    revisions: the fingerprint of the disk contents of each host that was queried.
-    announce: called with the descriptions of all steps before the first one runs.
+    report: displays a line of progress. All steps are listed before the first one runs.
     """
-    names = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
     is_enabled = replaces_hosts(wanted)
-    by_host = {name: revisions.get(name, "") for name in names} if is_enabled else {}
     try:
-        _steps, hosts = execute(find(wanted["name"], by_host), apis)
         if is_enabled:
-            plans, warnings = _plans(wanted, hosts, apis["ec2"], check_mode)
+            hosts, required = _discover(wanted, disks, apis)
+            warnings = [
+                each.message(host, required)
+                for host in hosts
+                for each in obstacles(host, required)
+                if each in NEEDS_USER
+            ]
+            hosts = _eligible(hosts, required, check_mode)
+            plans = _plans(wanted, hosts, apis["ec2"])
         else:
+            _steps, hosts = execute(find(wanted["name"], {}), apis)
             plans, warnings = {host.name: partial(disable_replacement, host) for host in hosts}, []
     except Denied as denied:
-        return {"changed": False, "steps": [], "warnings": [_permission_warning(wanted["name"], [denied.permission])]}
+        return {"changed": False, "steps": [], "warnings": [_permission_warning(wanted, [denied])]}
     except (Refused, ApiError) as error:
         raise Refused(f"Could not read the Auto Scaling resources of {wanted['name']}: {error}") from error
     steps = [text for plan in plans.values() for text in preview(plan())]
-    announce(steps)
+    for number, text in enumerate(steps, 1):
+        report(f"would {text}" if check_mode else f"{number}/{len(steps)} {text}")
     if not check_mode:
-        steps, problems, permissions, unfinished = _execute_all(plans, apis)
-        warnings += [*unfinished, *([_permission_warning(wanted["name"], permissions)] if permissions else [])]
+        copies = is_enabled and any(map(images.needs_copy, hosts))
+        if copies:
+            report(WAIT_MESSAGE)
+        steps, problems, denials, unfinished = _execute_all(plans, apis)
+        warnings += [*unfinished, *([_permission_warning(wanted, denials)] if denials else [])]
         if problems:
             raise Refused(f"{'. '.join(problems)}.")
+        if copies and not warnings:
+            report(READY_MESSAGE)
     return {"changed": bool(steps), "steps": steps, "warnings": warnings}
 
 
-def _plans(
-    pair: Mapping[str, Any], hosts: Sequence[Host], ec2: Ec2, check_mode: bool
-) -> tuple[dict[str, Callable[[], Plan]], list[str]]:
-    """Return a plan factory for each host that can be replaced, and warnings about the others."""
-    existing = [host for host in hosts if host.instance or check_mode]
-    if check_mode:  # check mode does not query the revision of a host that is new or does not exist yet
-        existing = [host if host.images else replace(host, revision="new") for host in existing]
-    wanted = ReplacementSettings(
-        pair["name"],
-        pair["instance_type"],
-        pair["other_instance_types"] or _next_size(ec2, pair["instance_type"]),
-        {str(key): str(value) for key, value in pair["tags"].items()},
-        spot.hosts(pair),
+def _discover(wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any]) -> tuple[list[Host], Requirements]:
+    names = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
+    _steps, found = execute(
+        find(wanted["name"], {name: disks.get(name, {}).get("revision", "") for name in names}), apis
     )
-    no_eip = [
-        host.name for host in existing if pair["public_addresses"] and host.instance and not _has_elastic_ip(host)
-    ]
-    warnings = [
-        f"{' and '.join(no_eip)} would not be replaced if lost, because there is no Elastic IP for the host itself."
-        ' Release some in this account, or have AWS raise the quota "EC2-VPC Elastic IPs", and run site again. To do'
-        " without, set provision_replace_hosts to false."
-    ]
+    hosts = [replace(host, system=disks.get(host.name, {}).get("system", "")) for host in found]
+    is_encrypted = wanted["encrypt_volumes"] or any(each.get("Encrypted") for host in hosts for each in host.snapshots)
+    key = execute(find_customer_key(), apis)[1] if is_encrypted else ""
+    return hosts, Requirements(wanted["public_addresses"], _wanted_system(wanted), key)
+
+
+def _wanted_system(wanted: Mapping[str, Any]) -> str:
+    """Return provision_system, or an empty string if the user's own AMI overrides it."""
+    release = wanted["system"].partition("-")[2]
+    return wanted["system"] if not wanted["image_id"] and f"-{release}-" in wanted["image_name"] else ""
+
+
+def _eligible(hosts: Sequence[Host], required: Requirements, check_mode: bool) -> list[Host]:
+    """Return the hosts for which replacement can be set up."""
+    hosts = [host for host in hosts if Obstacle.NO_ELASTIC_IP not in obstacles(host, required)]
+    if check_mode:  # a host that is new or does not exist yet has no revision
+        return [host if host.images else replace(host, revision="new") for host in hosts]
+    return [host for host in hosts if host.instance]
+
+
+def _plans(pair: Mapping[str, Any], hosts: Sequence[Host], ec2: Ec2) -> dict[str, Callable[[], Plan]]:
+    """Return a plan factory for each host."""
+    tags = {str(key): str(value) for key, value in pair["tags"].items()}
+    wanted = ReplacementSettings(
+        pair["name"], pair["instance_type"], pair["other_instance_types"], tags, spot.hosts(pair)
+    )
     architectures = _architectures(ec2, pair["instance_type"])
-    plans: dict[str, Callable[[], Plan]] = {
-        host.name: partial(enable_replacement, _match_architecture(wanted, host, architectures), host)
-        for host in existing
-        if host.name not in no_eip
+    return {
+        host.name: partial(enable_replacement, _match_architecture(wanted, host, architectures), host) for host in hosts
     }
-    return plans, warnings if no_eip else []
-
-
-def _has_elastic_ip(host: Host) -> bool:
-    """Return whether the primary ENI has an Elastic IP. The owner of an auto-assigned public IP is "amazon"."""
-    return primary_interface(host.instance).get("Association", {}).get("IpOwnerId", "amazon") != "amazon"
 
 
 def _architectures(ec2: Ec2, instance_type: str) -> list[str]:
@@ -122,32 +154,22 @@ def _match_architecture(wanted: ReplacementSettings, host: Host, architectures: 
     return replace(wanted, instance_type=host.instance["InstanceType"], other_types=[])
 
 
-def _next_size(ec2: Ec2, instance_type: str) -> list[str]:
-    """Return the next larger type of the family that the region offers, as a list. It is empty if the call fails."""
-    wanted = larger_types(instance_type)
-    try:
-        filters = {"instance-type": wanted}
-        found = ec2.list_all("describe_instance_type_offerings", "InstanceTypeOfferings", filters) if wanted else []
-    except ApiError:
-        return []
-    offered = {each["InstanceType"] for each in found}
-    return [each for each in wanted if each in offered][:1]
-
-
 def _execute_all(
     plans: Mapping[str, Callable[[], Plan]], apis: Mapping[str, Api]
-) -> tuple[list[str], list[str], list[str], list[str]]:
-    """Run all plans concurrently, and return (completed steps, errors, missing IAM permissions, warnings)."""
+) -> tuple[list[str], list[str], list[Denied], list[str]]:
+    """Run all plans concurrently, and return (completed steps, errors, denied calls, warnings)."""
     done: list[str] = []
     problems: list[str] = []
-    permissions: list[str] = []
+    denials: list[Denied] = []
     warnings: list[str] = []
 
     def execute_one(plan: Callable[[], Plan]) -> None:
         try:
-            done.extend(execute(plan(), apis)[0])
+            steps, notes = execute(plan(), apis)
+            done.extend(steps)
+            warnings.extend(notes or ())
         except Denied as denied:
-            permissions.append(denied.permission)
+            denials.append(denied)
         except Unfinished as unfinished:
             warnings.append(str(unfinished))
         except (Refused, ApiError) as error:
@@ -158,11 +180,14 @@ def _execute_all(
     with ThreadPoolExecutor(max(1, len(plans))) as pool:
         for each in [pool.submit(execute_one, plan) for plan in plans.values()]:
             each.result()
-    return done, list(dict.fromkeys(problems)), list(dict.fromkeys(permissions)), warnings
+    return done, list(dict.fromkeys(problems)), denials, warnings
 
 
-def _permission_warning(pair: str, permissions: Sequence[str]) -> str:
+def _permission_warning(wanted: Mapping[str, Any], denials: Sequence[Denied]) -> str:
+    reasons = {each.permission: str(each) for each in denials}
     return (
-        f"Lost hosts of {pair} are not replaced automatically yet, because you lack the IAM permission"
-        f" {' and '.join(permissions)}. The file playbooks/operator-policy.json of this release has what you need."
+        f"Automatic replacement of {wanted['name']} is not up to date, because you lack the IAM permission"
+        f" {' and '.join(reasons)}. {'. '.join(reasons.values())}. Compare your policy with"
+        " playbooks/operator-policy.json of this release, and check your organization's service control policies."
+        f"{OPT_OUT if replaces_hosts(wanted) else ''}"
     )

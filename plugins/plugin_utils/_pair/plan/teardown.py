@@ -23,6 +23,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     query,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, instances_in, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import RETAINED_ENIS_KEY, find_resources
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -159,8 +160,8 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
     own = ec2.concurrently({kind: partial(tagged, operation, kind) for kind, operation in operations.items()})
     iam = {}
     if not options["only_trial"]:
-        _steps, others = execute(autoscaling.find_resources(name), apis)
-        own[PRIMARY_ENIS_KEY] = others.pop(autoscaling.RETAINED_ENIS_KEY)
+        _steps, others = execute(find_resources(name), apis)
+        own[PRIMARY_ENIS_KEY] = others.pop(RETAINED_ENIS_KEY)
         own.update(others)
         iam = _iam_resources(apis["iam"], f"{name}-{ec2.region()}", name)
     own, excluded = terraform.removable(own)

@@ -37,6 +37,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_live
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import scaling_groups
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
     TeardownScope,
@@ -53,7 +54,6 @@ METADATA_OPTIONS = {"HttpEndpoint": "enabled", "HttpTokens": "required", "HttpPu
 LAUNCH_TIMEOUT_SECONDS = 120.0  # a new instance profile is the slowest resource to propagate to EC2
 # The attributes that protect an instance, and the AWS CLI option that clears each.
 PROTECTION_FLAGS = {"disableApiTermination": "--no-disable-api-termination", "disableApiStop": "--no-disable-api-stop"}
-STARTED_STATES = ("Pending", "InService")  # Auto Scaling lifecycle states
 
 
 class Hosts:
@@ -68,6 +68,7 @@ class Hosts:
         self.wanted = account.pair.wanted
         self._user_data = user_data
         self._address = "PublicIpAddress" if has_public_address else "PrivateIpAddress"
+        self.with_elastic_ip: set[str] = set()  # the hosts that get their public IP only after they are running
 
     # --- launching
 
@@ -82,12 +83,14 @@ class Hosts:
     def start(self, name: str, subnet: str, group: str) -> Plan:
         """Launch a host and return the IDs of the new instances. `group` is the ID of the hosts' security group."""
         text = f"start the instance {name}"
+        named = {f"tag:{PAIR_TAG}": self.pair.name, "tag:Name": name}
         if name in self.pair.groups_by_host:
-            started = yield from self._launch_by_group(text, name)
+            ended = [each["InstanceId"] for each in self.pair.found["instances"] if not is_live(each)]
+            started = yield from scaling_groups.relaunch(text, name, named, ended, self.wanted["timeout"])
             if started:
                 return started
         # A concurrent run may have launched it since discovery.
-        own = {f"tag:{PAIR_TAG}": self.pair.name, "tag:Name": name, "iam-instance-profile.arn": self.profile_arn}
+        own = {**named, "iam-instance-profile.arn": self.profile_arn}
         existing = yield query("describe_instances", {**own, "instance-state-name": [*LIVE_STATES]})
         if instances_in(existing):
             return []
@@ -96,31 +99,6 @@ class Hosts:
             Step(text, "ec2", "run_instances", wanted, seconds=LAUNCH_TIMEOUT_SECONDS)
         )
         return [each["InstanceId"] for each in launched.get("Instances", [])]
-
-    def _launch_by_group(self, text: str, name: str) -> Plan:
-        """Have a lost host's Auto Scaling group launch its replacement. Return the IDs, or none without a group."""
-        own = {"AutoScalingGroupName": name}
-
-        def members(answer: AwsResponse) -> list[str]:
-            instances = [each for group in answer["AutoScalingGroups"] for each in group["Instances"]]
-            return [each["InstanceId"] for each in instances if each["LifecycleState"] in STARTED_STATES]
-
-        describe = Step(text, "autoscaling", "describe_auto_scaling_groups", {"AutoScalingGroupNames": [name]})
-        found = yield describe
-        if not found.get("AutoScalingGroups"):
-            return []
-        if not members(found) and not found["AutoScalingGroups"][0]["DesiredCapacity"]:
-            yield Step(text, "autoscaling", "set_desired_capacity", {**own, "DesiredCapacity": 1})
-        found = yield describe._replace(until=lambda answer: bool(members(answer)), seconds=self.wanted["timeout"])
-        if members(found):
-            return members(found)
-        history = yield Step(text, "autoscaling", "describe_scaling_activities", {**own, "MaxRecords": 1})
-        why = next((each.get("StatusMessage") for each in history["Activities"]), "") or "AWS gives no reason"
-        raise Refused(
-            f"The Auto Scaling group {name} has not started the host: {why.rstrip('.')}. If it can't, delete it (aws"
-            f" autoscaling delete-auto-scaling-group --force-delete --auto-scaling-group-name {name}) and run this"
-            " again."
-        )
 
     def _options(self, name: str, subnet: str, group: str, is_dry_run: bool) -> dict[str, Any]:
         """Return launch options as nat_host takes them. In a dry run, the profile, group and key may not exist yet."""
@@ -170,8 +148,9 @@ class Hosts:
     # --- waiting
 
     def run(self, instance: AwsObject) -> bool:
-        """Return whether an instance is running and has its address."""
-        return instance["State"]["Name"] == "running" and bool(instance.get(self._address))
+        """Return whether an instance is running and has its address, unless that is associated later."""
+        has_address = bool(instance.get(self._address)) or name_of(instance) in self.with_elastic_ip
+        return instance["State"]["Name"] == "running" and has_address
 
     def wait(self, launched: Sequence[str]) -> Plan:
         """Wait until all hosts are running and return them by name. `launched` has the IDs of the new instances."""

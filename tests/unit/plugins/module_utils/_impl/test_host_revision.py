@@ -9,7 +9,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision, settings
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision, settings, system
 from ansible_collections.evernat.aws.plugins.modules import nat_host_revision
 from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
 
@@ -93,6 +93,52 @@ def test_packages_and_the_roles_files_count_and_no_others(host: Path) -> None:
     (host / "usr/lib/ocf/lib").mkdir(parents=True)
     (host / "usr/lib/ocf/lib/evernat-current").symlink_to("evernat-0123456789ab")
     assert now("a 1", "b 1") != third
+
+
+def write(root: Path, name: str, text: str) -> None:
+    (root / name).parent.mkdir(parents=True, exist_ok=True)
+    (root / name).write_text(text)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "counts"),
+    [
+        ("srv/admin/.ssh/authorized_keys", "ssh-ed25519 NEW\n", True),
+        ("srv/admin/.ssh/authorized_keys", "# ssh-ed25519 OLD\n", True),
+        ("srv/admin/.ssh/authorized_keys", "", True),
+        ("root/.ssh/authorized_keys2", "ssh-ed25519 NEW\n", True),
+        ("etc/ssh/sshd_config.d/50-company.conf", "MaxAuthTries 2\n", True),
+        ("etc/shadow", "deploy:!:20000::::::\n", True),
+        ("etc/sudoers.d/90-cloud-init-users", "admin ALL=/bin/true\n", True),
+        ("etc/hosts", "127.0.0.1 localhost\n10.0.0.9 mirror\n", True),
+        ("usr/local/bin/backup", "#!/bin/sh\n", True),
+        ("var/spool/cron/crontabs/root", "@daily backup\n", True),
+        ("srv/admin/.ssh/authorized_keys", "\nssh-ed25519  OLD", False),
+        ("srv/admin/.ssh/known_hosts", "nat-b\n", False),
+        ("root/.ssh/authorized_keys", "\n", False),
+        ("etc/sudoers.d/90-cloud-init-users", "admin ALL=ALL\n\n# User rules\nadmin ALL=ALL\n", False),
+        ("etc/hosts", "127.0.1.1 ip-10-0-1-5\n127.0.0.1 localhost\n", False),
+        ("etc/netplan/50-cloud-init.yaml", "network: {}\n", False),
+        ("etc/shadow-", "backup\n", False),
+        ("etc/machine-id", "0123\n", False),
+    ],
+)
+def test_changes_by_administrators_count_but_not_those_of_a_boot(
+    host: Path, name: str, text: str, counts: bool
+) -> None:
+    write(host, "etc/passwd", "root:x:0:0::/root:/bin/sh\nadmin:x:1000:1000::/srv/admin:/bin/sh\n\n")
+    write(host, "srv/admin/.ssh/authorized_keys", "ssh-ed25519 OLD\n")
+    write(host, "etc/sudoers.d/90-cloud-init-users", "admin ALL=ALL\n")
+    write(host, "etc/hosts", "127.0.0.1 localhost\n")
+    before = revision([], files(host), cib())
+    write(host, name, text)
+    assert (revision([], files(host), cib()) != before) is counts
+
+
+def test_the_system_is_named_as_in_the_settings(host: Path) -> None:
+    assert system(host) == ""
+    write(host, "etc/os-release", 'VERSION_ID="24.04"\nID=ubuntu\nID_LIKE=debian\n')
+    assert system(host) == "ubuntu-24.04"
 
 
 @pytest.mark.parametrize(

@@ -97,17 +97,6 @@ def test_a_lost_host_that_has_a_group_keeps_its_address() -> None:
     assert build_pair(wanted, lost).spare_elastic_ips == [own]
 
 
-def test_it_is_told_whom_nobody_replaces_any_more() -> None:
-    group = {"AutoScalingGroupName": "nat-a", "Instances": [{"InstanceId": "i-a"}]}
-    wanted = {**WANTED, "replace_hosts": True}
-    (told,) = build_pair(wanted, {**FOUND, "scaling_groups": [group]}).unreplaced()
-    assert told.startswith("nat-b would not be replaced if it were lost, because no Auto Scaling group has it.")
-    paused = {**group, "SuspendedProcesses": [{"ProcessName": "Launch"}]}
-    told, _other = build_pair(wanted, {**FOUND, "scaling_groups": [paused]}).unreplaced()
-    assert "somebody has suspended its Auto Scaling group nat-a" in told
-    assert [*build_pair(wanted, FOUND).unreplaced()] == []  # a pair of an earlier release
-
-
 def test_all_problems_are_told_together() -> None:
     few = {**PLACE["types"][0], "NetworkInfo": {**PLACE["types"][0]["NetworkInfo"], "MaximumNetworkInterfaces": 1}}
     place = {"types": [few], "keys": [], "subnets": PLACE["subnets"][1:]}

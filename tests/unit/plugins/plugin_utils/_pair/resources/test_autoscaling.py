@@ -11,13 +11,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, Unfinished, preview
+from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import Host
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
-    Host,
-    ReplacementSettings,
     disable_replacement,
     enable_replacement,
-    larger_types,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.launch_templates import ReplacementSettings
 
 WANTED = ReplacementSettings("nat", "t3.small", ["t3.medium"], {"CostCenter": "4711"})
 FIRST = {
@@ -80,7 +79,10 @@ def made() -> Host:
         snapshots=[{"SnapshotId": "snap-1"}],
         template={"LaunchTemplateName": "nat-a"},
         template_data=steps["create_launch_template"]["LaunchTemplateData"],
+        template_version="1",
+        launch_data=steps["create_launch_template"]["LaunchTemplateData"],
         group={
+            "MixedInstancesPolicy": steps["create_auto_scaling_group"]["MixedInstancesPolicy"],
             "AvailabilityZones": ["eu-west-1a"],
             "Tags": steps["create_auto_scaling_group"]["Tags"],
             "Instances": [{"InstanceId": "i-a", "LifecycleState": "InService"}],
@@ -109,10 +111,11 @@ def test_the_old_image_goes_once_the_template_names_the_new_one() -> None:
         "describe_images",
         "create_launch_template_version",
         "modify_launch_template",
+        "update_auto_scaling_group",
         "deregister_image",
         "delete_snapshot",
     ]
-    assert [step.parameters for step in steps[4:]] == [{"ImageId": "ami-1"}, {"SnapshotId": "snap-1"}]
+    assert [step.parameters for step in steps[5:]] == [{"ImageId": "ami-1"}, {"SnapshotId": "snap-1"}]
 
 
 def test_a_run_that_was_ended_before_waits_for_its_image() -> None:
@@ -162,9 +165,18 @@ def test_the_image_that_a_host_runs_from_stays_as_long_as_the_host() -> None:
         assert not removes & {step.operation for step in steps}
 
 
-def test_larger_sizes_of_a_family() -> None:
-    assert larger_types("t3.small")[:2] == ["t3.medium", "t3.large"]
-    assert larger_types("c6in.metal") == []
+def test_a_disabled_image_that_keeps_its_name_does_not_block_a_new_one() -> None:
+    plan = enable_replacement(WANTED, replace(made(), images=[]))
+    assert next(plan).parameters["Name"] == "nat-a 0a1b"
+    plan.send({"code": "InvalidAMIName.Duplicate", "refused": "in use"})
+    assert plan.send({"Images": []}).parameters["Name"] == "nat-a 0a1b 1"
+
+
+def test_a_group_that_is_being_deleted_is_awaited_and_created_again() -> None:
+    host = replace(made(), group={**made().group, "Status": "Delete in progress"})
+    waits, *others = taken(enable_replacement(WANTED, host))
+    assert [waits.until({"AutoScalingGroups": each}) for each in ([host.group], [])] == [False, True]
+    assert [step.operation for step in others] == ["create_auto_scaling_group", "attach_instances"]
 
 
 def group_of(steps: list[Step]) -> dict[str, Any]:

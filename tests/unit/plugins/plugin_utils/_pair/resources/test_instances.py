@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import instances
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import instances, scaling_groups
 from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.plan.test_base import account
 from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import FOUND, PLACE, instance
 
@@ -64,23 +64,31 @@ def made() -> instances.Hosts:
     return instances.Hosts(account(), "", has_public_address=True)
 
 
-def test_an_empty_group_is_told_to_start_the_lost_host(made: instances.Hosts) -> None:
-    (_asked, told, waits), started = played(
-        made._launch_by_group("start", "nat-a"), group(0, "Terminating"), {}, group(1, "Pending")
-    )
+def relaunch() -> Any:
+    return scaling_groups.relaunch("start", "nat-a", {"tag:Name": "nat-a"}, ["i-old"], 300)
+
+
+def shown(*ids: str) -> dict[str, Any]:
+    return {"Reservations": [{"Instances": [{"InstanceId": each} for each in ids]}]}
+
+
+def test_an_empty_group_is_told_to_start_the_lost_host() -> None:
+    (_asked, told, drains, waits), started = played(relaunch(), group(0, "Terminating"), {}, shown(), shown("i-new"))
     assert (told.operation, told.parameters) == (
         "set_desired_capacity",
         {"AutoScalingGroupName": "nat-a", "DesiredCapacity": 1},
     )
-    assert [waits.until(group(1, state)) for state in ("Terminating", "InService")] == [False, True]
-    assert (waits.seconds, started) == (300, ["i-Pending"])
+    assert [drains.until(each) for each in (shown("i-old"), shown())] == [False, True]
+    assert [waits.until(shown(each)) for each in ("i-old", "i-new")] == [False, True]
+    assert (drains.seconds, waits.seconds, started) == (1800, 300, ["i-new"])
 
 
-def test_a_group_that_starts_no_host_is_asked_why(made: instances.Hosts) -> None:
+def test_a_group_that_starts_no_host_is_asked_why() -> None:
     why = {"Activities": [{"StatusMessage": "No capacity."}]}
-    _steps, told = played(made._launch_by_group("start", "nat-a"), group(1), group(1), why)
-    assert told.startswith("The Auto Scaling group nat-a has not started the host: No capacity. If it can't")
-    assert played(made._launch_by_group("start", "nat-a"), {"AutoScalingGroups": []})[1] == []
+    _steps, told = played(relaunch(), group(1), shown(), shown(), why)
+    assert told.startswith("The Auto Scaling group nat-a has not started the host within 300 s: No capacity. The group")
+    for gone in ([], [{"Status": "Delete in progress"}]):
+        assert played(relaunch(), {"AutoScalingGroups": gone})[1] == []
 
 
 def listed(**of_b: Any) -> dict[str, Any]:
