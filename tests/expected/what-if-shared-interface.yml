@@ -329,7 +329,7 @@ a host is not in its group:
   differs: {nat-b: {Instances: []}}
 no host has a group yet:
   run: verify
-  differs: {lt-*: gone}
+  differs: {lt-*: gone, nat-*: gone}
 the caller may not see the groups:
   run: verify
   answers: {describe_auto_scaling_groups: AccessDenied}
@@ -357,7 +357,7 @@ the interface's group lets only the clients in, so that AWS tracks their flows:
   differs: {sg-nat-nat: {IpPermissions: [{IpProtocol: "-1", IpRanges: [{CidrIp: 10.0.2.0/24}]}]}}
 the owner of the VPC does not show the clients' table:
   run: verify
-  with: {client_cidrs: [10.0.2.0/24]}
+  with: {client_cidrs: [10.0.0.0/16]}
   differs: {rtb-private: gone, vpc-lab: {OwnerId: "210987654321"}}
 no table has the clients' tags:
   run: verify
