@@ -46,7 +46,7 @@ options:
     type: str
     default: ""
   has_own_way:
-    description: Whether SSH reaches the nodes through a bastion or a similar indirect route that its settings do not show.
+    description: Whether SSH reaches the nodes through a bastion or another route that its settings do not show.
     type: bool
     default: false
   public_key:
