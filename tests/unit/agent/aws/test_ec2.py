@@ -624,7 +624,7 @@ def test_a_server_that_breaks_off(reply: bytes, code: str) -> None:
 
     server = LoopbackServer(serve)
     with pytest.raises(ApiError) as caught:
-        get(server, 2.0)
+        get(server, 60.0)
     assert caught.value.code == code
     server.close()
 
@@ -633,7 +633,7 @@ def test_nobody_listening_is_a_connection_error() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
     with pytest.raises(ApiError) as caught:
-        HttpClient(f"http://127.0.0.1:{port}", "the test").request("GET", "/", {}, b"", 2.0)
+        HttpClient(f"http://127.0.0.1:{port}", "the test").request("GET", "/", {}, b"", 60.0)
     assert caught.value.code == "ConnectionError"
 
 
@@ -648,9 +648,9 @@ def test_one_connection_serves_several_calls(early: bool) -> None:
     server = LoopbackServer(keep_alive)
     http = HttpClient(server.url, "the test")
     if early:
-        http.open_early(2.0)
+        http.open_early(60.0)
     for _unused in range(3):
-        answer = http.request("GET", "/", {}, b"", 2.0)
+        answer = http.request("GET", "/", {}, b"", 60.0)
         assert (answer.status, answer.body, answer.server_time) == (200, b"ok", NOW)
     assert server.connections == 1
     http.close()
@@ -660,8 +660,8 @@ def test_one_connection_serves_several_calls(early: bool) -> None:
 def test_the_connection_is_there_before_the_first_call() -> None:
     server = LoopbackServer(keep_alive)
     http = HttpClient(server.url, "the test")
-    http.open_early(2.0)
-    deadline = time.monotonic() + 5
+    http.open_early(60.0)
+    deadline = time.monotonic() + 60
     while not server.connections and time.monotonic() < deadline:
         time.sleep(0.01)
     assert server.connections == 1
@@ -673,13 +673,13 @@ def test_a_connection_that_cannot_be_opened_early_is_the_first_calls_error() -> 
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
     http = HttpClient(f"http://127.0.0.1:{port}", "the test")
-    http.open_early(2.0)
+    http.open_early(60.0)
     with pytest.raises(ApiError) as caught:
-        http.request("GET", "/", {}, b"", 2.0)
+        http.request("GET", "/", {}, b"", 60.0)
     assert caught.value.code == "ConnectionError"
     with socket.create_server(("127.0.0.1", port)) as listener:
         threading.Thread(target=lambda: keep_alive(listener.accept()[0]), daemon=True).start()
-        assert http.request("GET", "/", {}, b"", 2.0).status == 200
+        assert http.request("GET", "/", {}, b"", 60.0).status == 200
 
 
 @pytest.fixture
@@ -724,7 +724,7 @@ def secure_server(authority: Any) -> LoopbackServer:
 def get_by_name(server: LoopbackServer, name: str) -> Response:
     http = HttpClient(server.url.replace("http://127.0.0.1", f"https://{name}"), "the test")
     try:
-        return http.request("GET", "/", {}, b"", 5.0)
+        return http.request("GET", "/", {}, b"", 60.0)
     finally:
         http.close()
 

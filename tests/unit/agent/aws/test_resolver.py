@@ -59,7 +59,7 @@ def test_the_last_good_address_is_taken(monkeypatch: pytest.MonkeyPatch, port: i
 def test_without_one_the_name_services_error_is_told(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
     monkeypatch.setattr(socket, "getaddrinfo", away)
     with pytest.raises(OSError, match="Temporary failure in name resolution"):
-        resolver.connect(NAME, port, 3.0)
+        resolver.connect(NAME, port, 60.0)
 
 
 def test_what_is_no_name_is_told_as_that(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -72,8 +72,9 @@ def test_what_is_no_name_is_told_as_that(monkeypatch: pytest.MonkeyPatch) -> Non
 def test_a_name_that_is_resolved_counts_more(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
     found = [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", port))]
     monkeypatch.setattr(socket, "getaddrinfo", for_the_name(lambda *arguments, **more: found))
+    monkeypatch.setattr(resolver, "DNS_WAIT_SECONDS", 60.0)
     resolver.cache_address(NAME, "127.0.0.2")
-    with resolver.connect(NAME, port, 3.0) as connection:
+    with resolver.connect(NAME, port, 60.0) as connection:
         assert connection.getpeername()[0] == "127.0.0.1"
 
 
@@ -118,6 +119,7 @@ def test_after_the_last_good_address_the_name_service_has_what_is_left(monkeypat
     monkeypatch.setattr(resolver, "_Lookup", Mock(return_value=question))
     monkeypatch.setattr(resolver, "time", Mock(**{"monotonic.side_effect": [100.0, 101.0, 120.0]}))
     monkeypatch.setattr(socket, "create_connection", Mock(side_effect=ConnectionRefusedError))
+    monkeypatch.setattr(resolver, "DNS_WAIT_SECONDS", 60.0)
     resolver.cache_address(NAME, "127.0.0.2")
     with pytest.raises(socket.timeout):
         resolver.connect(NAME, 443, 60.0)

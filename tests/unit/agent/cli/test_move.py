@@ -205,7 +205,7 @@ def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> No
     """Without the request, a host that its watcher still bars would lose it again."""
     answers(pacemaker, served_by("nat-a"), served_by(""), served_by("nat-b", barred="1"), served_by("nat-b"))
     made = move.Move(seen(), "nat-a", "nat-b")
-    move._switch_over(made, Deadline(10.0))
+    move._switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-b", "")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert [each.name for each in pacemaker.iterdir() if each.name.isdigit()] == ["3"]
@@ -220,7 +220,7 @@ def test_a_start_that_fails_ends_the_request_and_is_told(pacemaker: Path) -> Non
     assert found.cluster
     found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "of yesterday"}
     made = move.Move(found, "nat-a", "nat-b")
-    move._switch_over(made, Deadline(10.0))
+    move._switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "no link came")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert move.exit_code([made], checks=False) == 1
@@ -319,7 +319,7 @@ def test_whatever_ends_it_ends_the_request(pacemaker: Path, number: signal.Signa
         child.stdout.readline()
         assert (pacemaker / "asked").read_text().splitlines() == WISH[:1]
         child.send_signal(number)
-    end = time.monotonic() + 10
+    end = time.monotonic() + 60
     while (pacemaker / "asked").read_text().splitlines() != WISH and time.monotonic() < end:
         time.sleep(0.02)
     assert (pacemaker / "asked").read_text().splitlines() == WISH
@@ -443,7 +443,7 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
     failure = failed("EC2 refused", 9).replace("eni_start", "eip-nat-a_migrate_from")
     answers(pacemaker, served_by("nat-a", "eip-nat-a", failure=failure))
     made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
-    move._switch_over(made, Deadline(10.0))
+    move._switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
     assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"
 

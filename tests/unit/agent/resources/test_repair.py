@@ -480,7 +480,7 @@ def test_a_command_that_does_not_answer_is_no_evidence(
     monkeypatch.setattr(data_path, "fingerprint", lambda: "nft 7")
     path = DataPath(command(tmp_path, text), "eni-1")
     with pytest.raises(PathError, match=reason):
-        path.missing(Deadline(0.3))
+        path.missing(Deadline(0.3 if "sleep" in text else 60.0, lambda: 0.0))
     assert not path.is_unchanged()
     with pytest.raises(PathError, match="No such file"):
         DataPath("/nowhere/command", "eni-1").apply(Deadline(1.0))

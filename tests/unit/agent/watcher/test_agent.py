@@ -16,6 +16,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
+from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.drift import Finding
 from evernat.aws.endpoint import address_of, ec2_endpoint
@@ -212,6 +213,7 @@ def call(log: Recorder, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Calla
     monkeypatch.setattr(heartbeat, "HEARTBEAT_FILE", str(tmp_path / "{}.watch"))
     monkeypatch.setattr(data_path, "STATE_FILE", str(tmp_path / "{}.path"))
     monkeypatch.setattr(agent, "HEARTBEAT_WAIT_SECONDS", 0.2)
+    monkeypatch.setattr(heartbeat, "MAX_AGE_SECONDS", 90.0)  # the fake daemon writes only one heartbeat
     settings = {
         "mac_address": "02:00:00:00:00:01",
         "private_ip": "10.0.1.100",
@@ -233,14 +235,21 @@ def call(log: Recorder, monkeypatch: pytest.MonkeyPatch, tmp_path: Any) -> Calla
         "home_after": 0,
     }
 
-    def make(action: str, seconds: float = 10.0, **changes: Any) -> ocf.Call:
+    def make(action: str, seconds: float = 10.0, now: Any = time.monotonic, **changes: Any) -> ocf.Call:
         given = {name: value for name, value in changes.items() if name.startswith("OCF_")}
         interval = "5000" if action == "monitor" else "0"
         environ = {"OCF_RESKEY_CRM_meta_interval": interval, "OCF_RESKEY_CRM_meta_on_node": "nat-a", **given}
         values = {name: changes.get(name, value) for name, value in settings.items()}
-        return ocf.Call(action, environ, Settings(values), Deadline(seconds), log)
+        return ocf.Call(action, environ, Settings(values), Deadline(seconds, now), log)
 
     return make
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
+    made = VirtualClock()
+    monkeypatch.setattr(time, "sleep", made.sleep)
+    return made
 
 
 @pytest.fixture
@@ -259,7 +268,7 @@ def daemon(tmp_path: Any) -> Any:
             fcntl.lockf(file, fcntl.LOCK_EX)
             os.write(file, f"{time.monotonic() - age:020.3f} {value}\n".encode())
             os.write(tell, b"x")
-            time.sleep(30)
+            time.sleep(300)
             os._exit(0)
         os.read(ready, 1)
         children.append(child)
@@ -389,13 +398,13 @@ def test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_
 
 
 def test_a_daemon_that_cannot_be_replaced_is_pacemakers_concern(
-    call: Callable[..., ocf.Call], dead: None, attrd: Attrd, monkeypatch: pytest.MonkeyPatch
+    call: Callable[..., ocf.Call], dead: None, attrd: Attrd, monkeypatch: pytest.MonkeyPatch, clock: VirtualClock
 ) -> None:
     """Its recovery deletes the attribute, so that a stale 1 bars nobody for long."""
     monkeypatch.setattr(agent, "REPLACE_SECONDS", 0.2)
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: None)
     with pytest.raises(ocf.Failure, match="not ready within 0 s: it did not run"):
-        agent.monitor(call("monitor"))
+        agent.monitor(call("monitor", now=clock.now))
 
 
 def test_a_monitor_has_lost_attributes_written_again(
@@ -586,11 +595,13 @@ def test_the_data_path_of_the_host_without_the_interface_is_looked_after(
     assert looked == (["/usr/local/sbin/data-path"] if looked_after else [])
 
 
-def test_stop_without_pacemaker_ends_in_time(call: Callable[..., ocf.Call], attrd: Attrd, log: Recorder) -> None:
+def test_stop_without_pacemaker_ends_in_time(
+    call: Callable[..., ocf.Call], attrd: Attrd, log: Recorder, clock: VirtualClock
+) -> None:
     attrd.away = True
-    began = time.monotonic()
-    assert agent.stop(call("stop", 3.0)) == ocf.OCF_SUCCESS
-    assert time.monotonic() - began < 3.0
+    stop = call("stop", 3.0, clock.now)
+    assert agent.stop(stop) == ocf.OCF_SUCCESS
+    assert stop.deadline.spent() < 3.0
     assert log.last()["reason"] == "it could not be deleted"
 
 

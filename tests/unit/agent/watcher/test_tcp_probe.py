@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import socket
+import threading
 import time
 from typing import Any
 from unittest.mock import Mock
@@ -37,10 +38,11 @@ def test_the_way_is_open_while_something_listens() -> None:
 
 
 def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pytest.MonkeyPatch) -> None:
-    calls = []
+    calls, has_begun = [], threading.Event()
 
     def hang(*arguments: Any) -> list[Any]:
         calls.append(arguments)
+        has_begun.set()
         time.sleep(30)
         return []
 
@@ -53,6 +55,7 @@ def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pyt
         assert not way.is_reachable()
         now[0] += 10.0
     assert time.monotonic() - began < 10
+    assert has_begun.wait(60)
     assert len(calls) == 1
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 import stat
+import threading
 import time
 from functools import partial
 from pathlib import Path
@@ -629,9 +630,11 @@ def test_what_an_earlier_daemon_left_is_removed(looks: Looks) -> None:
 def test_a_look_that_hangs_holds_up_no_round(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> None:
     monkeypatch.setattr(findings, "FINDINGS_FILE", f"{tmp_path}/{{}}.{{}}")
     begun: list[float] = []
+    has_begun = threading.Event()
 
     def hang() -> Outcome:
         begun.append(time.monotonic())
+        has_begun.set()
         time.sleep(30)
         return Outcome([])
 
@@ -640,6 +643,7 @@ def test_a_look_that_hangs_holds_up_no_round(monkeypatch: pytest.MonkeyPatch, tm
     for _unused in range(20):
         check.tick(True)
     assert time.monotonic() - began < 10
+    assert has_begun.wait(60)
     assert len(begun) == 1
 
 

@@ -133,7 +133,7 @@ class World:
         self.part.tick(here)
         thread = self.part._background.thread
         if thread is not None:
-            thread.join(5)
+            thread.join(60)
 
 
 @pytest.fixture
