@@ -42,6 +42,7 @@ RESTARTS = "restart corosync.service\nrestart conntrackd.service\n"
 UPGRADES = f"has packages to upgrade\nneeds a reboot\n{RESTARTS}"
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # before
 ONCE = {"trial_runs": 1}
+ALL_FAULTS = {"trial_faults": ["planned_move", "reboot", "crash", "stop", "hang"], "trial_hang_seconds": "70"}
 # The playbook that shows what is written on the first host, by the name of its file.
 WRITTEN = {
     "shared": "site",
@@ -96,7 +97,7 @@ SCENES = {
         "trial", [], {"trial_hang_seconds": 0, "trial_despite_troubles": True}, TERRAFORM, applied=APPLIED, exit_code=2
     ),
     "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),
-    "trial": Scene("trial", variables={**TRIAL, "trial_hang_seconds": "70"}, inventory=NO_PAIR),
+    "trial": Scene("trial", variables={**TRIAL, **ALL_FAULTS}, inventory=NO_PAIR),
     "trial-zones": Scene(
         "trial", variables=TRIAL_IN_ZONES, inventory=ONE_PAIR, shown=SHOWN, fails="trial_questions", exit_code=2
     ),

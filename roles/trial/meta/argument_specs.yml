@@ -7,7 +7,7 @@ argument_specs:
     short_description: Test failovers from a client's point of view
     description:
       - Starts a client in one of the clients' subnets, and a server with a public address. The client sends packets and holds connections through the
-        cluster. Meanwhile the role moves, reboots, crashes, stops and hangs the active instance.
+        cluster. Meanwhile the role moves, reboots, crashes and stops the active instance. It can also hang it.
       - In multi-AZ, each egress IP gets a client, and the faults rotate through the instances.
       - It prints the client's measurements, and saves them in O(trial_folder) as C(trial-PAIR.json) and C(trial-PAIR.svg).
       - Client and server have the tag C(evernat:trial). The role removes them at the end, along with any leftovers of an interrupted run.
@@ -25,7 +25,7 @@ argument_specs:
         type: list
         elements: str
         choices: [planned_move, reboot, crash, stop, hang]
-        default: [planned_move, reboot, crash, stop, hang]
+        default: [planned_move, reboot, crash, stop]
         description:
           - Faults to inject into the active instance, in this order.
           - V(planned_move) moves the NAT ENI, as the playbook C(switchover) does. V(reboot) shuts the instance down and boots it. V(crash) resets it
