@@ -76,8 +76,35 @@ releases:
   0.4.0:
     changes:
       breaking_changes:
+      - A webhook URL or token that cannot be sent is rejected. ``evernat events --test``
+        also exits with 1 if the queue or its units are broken.
+      - Ansible - A replacement does not fall back to the next larger instance type
+        unless you list it in ``provision_other_instance_types``.
+      - Ansible - Let the first ``site`` finish, because it creates new images. Until
+        then, ``verify`` reports the images as outdated, and a replacement cannot
+        detect that its settings are old.
+      - Ansible - SSH uses private addresses if ``provision_admin_cidrs`` has only
+        private networks. An ``ansible_host`` of the instances or their groups takes
+        precedence.
+      - Ansible - Update your copy of ``operator-policy.json`` after upgrading the
+        collection, and restore it before a rollback, because it denies the launch
+        template version ``$Default`` of earlier releases. According to AWS's documentation,
+        the old policy cannot retain a new instance's primary ENI.
+      - Ansible - Without ``provision_client_cidrs``, ``site`` admits the whole VPC
+        to a single-AZ cluster, so that later subnets have NAT.
+      - Ansible - ``configure`` fails if the inventory has no instances, and ``upgrade``
+        fails if an apt source does not respond. A relative ``trial_folder`` is relative
+        to the current directory.
+      - Except with ``--from``, ``evernat move`` refuses a target with outdated settings.
+      - Idle UDP other than DNS lasts 350 s, so it holds more conntrack entries and
+        source ports. To undo that, set ``nf_conntrack_udp_timeout`` to 30 and ``nf_conntrack_udp_timeout_stream``
+        to 120 in ``router_conntrack``. Longer values do not apply to DNS. The package
+        nftables is always installed, for the table ``ip evernat_dns``.
       - Messages, task names and alert texts are reworded. Match on JSON keys, problem
         kinds, metrics and exit codes, which are unchanged.
+      - Reload the Prometheus rules for the alert ``EvernatFlapping``. ``host-lost``
+        is a warning at once for an instance that is in Auto Scaling's Standby state
+        or runs without Pacemaker.
       - Terraform - During the upgrade, ``evernat status`` may warn about ``ec2:CreateRoute``
         for a few minutes.
       - Terraform - Existing instances get the tag ``evernat:owner`` only when replaced.
@@ -93,6 +120,18 @@ releases:
         does not document mixed instances policies for an existing ENI. An instance
         of a former fallback type is replaced unless you list that type.
       major_changes:
+      - A single-AZ cluster can fail over by moving its Elastic IP, which is faster.
+        Set ``failover`` (Terraform) or ``provision_failover`` (Ansible) to ``elastic_ip``
+        for a new cluster. Existing clusters keep their floating ENI.
+      - A webhook URL can contain credentials for Basic authentication. Events are
+        queued in memory while the disk is unwritable.
+      - Add ``hang`` to ``trial_faults`` to test an instance that stays unresponsive.
+      - Ansible - SSH follows the inventory's host, user, port and key, and ``~/.ssh/config``.
+      - Ansible - ``verify`` warns if an instance would not be replaced as it is,
+        and ``site`` repairs its image, Auto Scaling group, Elastic IP or cluster
+        key.
+      - New warnings are ``no-nat`` (a routed subnet is not a client), ``outdated``
+        (an instance has old settings) and ``events`` (notifications may not arrive).
       - Terraform - A new image or instance type replaces the instances one at a time.
       - Terraform - Inputs for the AMI, KMS key, cloud-init, SSH, untracked flows
         and IAM, and support for ``default_tags``.
@@ -115,6 +154,11 @@ releases:
         ENIs, Elastic IPs and running instances. Read the upgrade notes from your
         installed version onward.
       security_fixes:
+      - Ansible - An operator could launch an instance with any IAM role through the
+        launch template version ``$Default``. Run ``site``, and update your copy of
+        ``operator-policy.json``.
+      - Ansible - ``site`` creates a new image after you change authorized keys or
+        ``/etc``, so a replacement does not restore a revoked SSH key.
       - Terraform - A compromised instance cannot plant packages or code in the bucket,
         or act on another cluster of the same name.
       - Terraform - New root volumes are encrypted, the bucket requires TLS, and plans
@@ -125,6 +169,7 @@ releases:
     fragments:
     - 0.4.0.yml
     - owner.yml
+    - replacement.yml
     - wording.yml
     modules:
     - description: Get the role variables of a node that the playbook site did not
