@@ -112,8 +112,8 @@ RESTORE_FILES = {
     TERRAFORM: "terminate that instance while it is a standby, and its Auto Scaling group replaces it",
 }
 # For an instance that was terminated in Auto Scaling's Standby state.
-EXIT_STANDBY = "run aws autoscaling exit-standby --auto-scaling-group-name {group} --instance-ids {instance}"
-REPLACE_FROM_STANDBY = {SITE: SITE_DEPLOY, CONFIGURE: EXIT_STANDBY, TERRAFORM: EXIT_STANDBY}
+RESTORE_CAPACITY = "run aws autoscaling set-desired-capacity --auto-scaling-group-name {group} --desired-capacity 1"
+REPLACE_FROM_STANDBY = {SITE: SITE_DEPLOY, CONFIGURE: RESTORE_CAPACITY, TERRAFORM: RESTORE_CAPACITY}
 
 
 def for_events(cause: str, tool: str) -> str:

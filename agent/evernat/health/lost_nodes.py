@@ -25,9 +25,9 @@ def describe(name: str, snapshot: Snapshot) -> Trouble:
         message = f"{name} is running, but its Pacemaker is not in the cluster"
         remedy = f"run systemctl start pacemaker on {name}; if it fails, see {CLUSTER_LOGS}"
     elif name in snapshot.in_standby:
-        names = {"group": snapshot.in_standby[name], "instance": snapshot.machines[name]["instance_id"]}
+        replace = fixes.REPLACE_FROM_STANDBY[snapshot.tool].format(group=snapshot.in_standby[name])
         message = f"{name} is not in the cluster, and AWS will not replace it while it is in Auto Scaling Standby"
-        remedy = f"start {name}; if it is terminated, {fixes.REPLACE_FROM_STANDBY[snapshot.tool].format(**names)}"
+        remedy = f"start {name}; if it is terminated, {replace}"
     elif name in snapshot.gone:
         return _awaiting_replacement(name, snapshot)
     else:

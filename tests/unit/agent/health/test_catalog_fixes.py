@@ -32,7 +32,7 @@ HARMLESS = (
     r"crm_simulate --live-check --show-scores",
     r"journalctl .*",
     r"evernat (status|trace|top).*",
-    r"aws autoscaling (describe-scaling-activities|exit-standby) .*",
+    r"aws autoscaling (describe-scaling-activities|set-desired-capacity) .*",
     r"evernat-router (apply|check)",
     # These refuse what would leave the clients without NAT.
     r"ansible-playbook (-i \S+ )?evernat\.aws\.(site|configure|verify|upgrade).*",

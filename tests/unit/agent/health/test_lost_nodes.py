@@ -85,7 +85,7 @@ def test_only_a_recent_loss_awaits_replacement(lost: Any, history: str, in_ccm: 
     ("state", "tool", "level", "fix"),
     [
         ("Standby", "site", "warning", "if it is terminated, run ansible-playbook evernat.aws.site"),
-        ("EnteringStandby", "terraform", "warning", "--auto-scaling-group-name group-b --instance-ids i-2"),
+        ("EnteringStandby", "terraform", "warning", "--auto-scaling-group-name group-b --desired-capacity 1"),
         ("Terminating", "site", "info", "wait"),
         ("", "site", "info", "wait"),
     ],
