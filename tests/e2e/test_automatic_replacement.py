@@ -15,6 +15,7 @@ from lab.services import Services
 
 LIMIT = 60.0  # seconds
 LOOKS_SECONDS = 10.0  # in which the group has looked at its instance several times
+OUTDATED = "would be replaced with outdated settings"
 
 
 @pytest.mark.ci
@@ -48,3 +49,20 @@ def test_a_stopped_host_is_left_alone(pair: PairUnderTest) -> None:
     lab.ec2.start_instances(InstanceIds=[stopped])
     pair.wait_sound()
     assert stopped in lab.pair()
+    assert not pair.playbook("site").changed_tasks(), "a boot must not outdate the image"
+
+
+def test_a_revoked_ssh_key_stays_revoked_after_a_replacement(pair: PairUnderTest) -> None:
+    host, keys = pair.standby, "/home/admin/.ssh/authorized_keys"
+    pair.run(host, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "revoked", "-f", "/run/revoked")
+    pair.run(host, "sh", "-c", f"cat /run/revoked.pub >>{keys}")
+    pair.playbook("site")
+
+    pair.run(host, "sed", "-i", "/ revoked$/d", keys)
+    assert OUTDATED in " ".join(pair.playbook("verify").output.split())
+    pair.playbook("site")
+
+    terminate(Services(pair), [host])
+    pair.wait_sound()
+    assert "revoked" not in pair.run(pair.standby, "cat", keys)
+    assert OUTDATED not in " ".join(pair.playbook("verify").output.split())
