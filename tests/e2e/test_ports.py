@@ -52,7 +52,7 @@ def test_a_udp_socket_keeps_its_port_over_a_takeover(pair: PairUnderTest) -> Non
         client.settimeout(ANSWER_SECONDS)
         client.bind(("", 0))
         own = str(client.getsockname()[1]).encode()
-        for _ in range(4):  # the other host is told of an exchange that lasts for 2 s
+        for _ in range(4):  # after 2 s, the kernel treats the exchange as a stream
             assert seen(SERVER_ADDRESSES[0]) == own
             time.sleep(1)
         pair.wait_replicated()

@@ -152,6 +152,9 @@ def ports_exhausted(scene: Scene, instance: str, *, ports: int = 100) -> Iterato
             yield
     finally:
         scene.pair.run(instance, "iptables", "--table", "nat", "--delete", *rule)
+        # The flows would hold all these ports for 350 s, and a repeated fault would find none free.
+        flows_to_server = ["--proto", "udp", "--orig-dst", SERVER, "--dport", str(ECHO_PORT)]
+        scene.pair.run(instance, "conntrack", "--delete", *flows_to_server, check=False)
 
 
 def _without_port(scene: Scene, instance: str) -> int:
