@@ -10,6 +10,7 @@ PRIVATE to the collection.
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import os
@@ -80,7 +81,11 @@ def revision(packages: Iterable[str], paths: Iterable[str], cib: str) -> str:
     paths: the configuration files to hash, as `files()` lists them.
     cib: the output of `cibadmin --query`.
     """
-    state = [sorted(packages), {path: _digest(path) for path in paths}, settings(cib)]
+    digests = {}
+    for path in paths:
+        with contextlib.suppress(FileNotFoundError):  # another program's temporary file
+            digests[path] = _digest(path)
+    state = [sorted(packages), digests, settings(cib)]
     return hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()[:12]
 
 

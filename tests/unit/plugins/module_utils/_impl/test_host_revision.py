@@ -148,9 +148,13 @@ def test_the_system_is_named_as_in_the_settings(host: Path) -> None:
         ({"cibadmin": (102, "", "not connected")}, [], "not connected"),
         ({"cibadmin": (0, "<cib", "")}, [], "Could not compute this node's revision: ParseError"),
         ({"cibadmin": (0, "<cib/>", "")}, [], "Could not compute this node's revision: ValueError"),
-        ({"cibadmin": (0, cib(), "")}, ["/nowhere"], "Could not compute this node's revision: FileNotFoundError"),
+        ({"cibadmin": (0, cib(), "")}, ["/"], "Could not compute this node's revision: IsADirectoryError"),
     ],
 )
 def test_a_host_that_cannot_tell_all_has_no_revision(said: dict[str, Any], paths: list[str], told: str) -> None:
     with mock.patch.object(nat_host_revision, "files", return_value=paths):
         assert told in Module(said, check_mode=True).run(nat_host_revision)["msg"]
+
+
+def test_a_file_that_is_deleted_after_the_listing_is_ignored(host: Path) -> None:
+    assert revision([], [*files(host), str(host / "etc/sedX4f2Qa")], cib()) == revision([], files(host), cib())
