@@ -103,6 +103,7 @@ def ensure(wanted: ReplacementSettings, host: Host) -> Plan:
     launch = _Launch(wanted, host)
     if host.group:
         refusal = yield from _update(host, launch)
+        _check_safe_to_resume(host)
         yield from _resume(f"resume the Auto Scaling group {host.name}", host.name, host.group)
     else:
         size = {"MinSize": 0, "MaxSize": 1, "DesiredCapacity": 0, "HealthCheckGracePeriod": GRACE_SECONDS}
@@ -149,6 +150,17 @@ def _with_fallback(step: Step, launch: _Launch) -> Plan:
     return answer.get("refused", "")
 
 
+def _check_safe_to_resume(host: Host) -> None:
+    """Raise Unfinished if only a suspension keeps the group from terminating the instance, as after a stop."""
+    if suspended_processes(host.group) and host.member.get("HealthStatus") == "Unhealthy":
+        raise Unfinished(
+            f"{host.name} would not be replaced if lost, because its Auto Scaling group is suspended. The group has"
+            " marked the instance unhealthy, and would terminate it if resumed. Clear the mark (aws autoscaling"
+            f" set-instance-health --health-status Healthy --instance-id {host.member['InstanceId']}), and run site"
+            " again."
+        )
+
+
 def _resume(text: str, name: str, group: AwsObject) -> Plan:
     """Resume suspended processes. AWS itself suspends a group after about a day of failed launches."""
     if suspended_processes(group):
@@ -171,8 +183,7 @@ def ensure_membership(host: Host) -> Plan:
     text = f"move {host.name} out of Standby in" if is_standby else f"attach {host.name} to"
     text += " its Auto Scaling group"
     if host.group.get("DesiredCapacity") and not members:
-        # Attaching raises the desired capacity, which must not exceed 1.
-        yield _step(text, "set_desired_capacity", host.name, {"DesiredCapacity": 0})
+        yield from _make_room(text, host.name)
     operation = "exit_standby" if is_standby else "attach_instances"
     answer = yield _step(text, operation, host.name, own, tolerates=("ValidationError",))
     if "refused" not in answer:
@@ -185,6 +196,16 @@ def ensure_membership(host: Host) -> Plan:
             f" {answer['refused'].rstrip('.')}. If the AMI that it was started from is gone, terminate this host while"
             " the others are running, and run site again."
         )
+
+
+def _make_room(text: str, name: str) -> Plan:
+    """Scale an empty group to 0, because attaching raises the desired capacity, which must not exceed 1.
+
+    The group is read again: it may have gained an instance while EC2 copied the disk, and would terminate it.
+    """
+    groups = (yield _describe(text, name)).get("AutoScalingGroups", [])
+    if not any(each["Instances"] for each in groups):
+        yield _step(text, "set_desired_capacity", name, {"DesiredCapacity": 0})
 
 
 def _detach(text: str, group: str, instance_ids: Sequence[str], decrements: bool) -> Plan:

@@ -216,3 +216,24 @@ def test_a_template_forgets_the_other_kind() -> None:
     assert "create_launch_template_version" in [
         step.operation for step in taken(enable_replacement(WANTED, replace(made(), template_data=asked)))
     ]
+
+
+@pytest.mark.parametrize("process", ["ReplaceUnhealthy", "Terminate"])
+def test_a_group_is_not_resumed_if_it_would_terminate_the_running_instance(process: str) -> None:
+    def suspended(health: str) -> Host:
+        members = [{**made().member, "HealthStatus": health}]
+        group = {**made().group, "Instances": members, "SuspendedProcesses": [{"ProcessName": process}]}
+        return replace(made(), group=group)
+
+    assert next(enable_replacement(WANTED, suspended("Healthy"))).operation == "resume_processes"
+    with pytest.raises(Unfinished, match="set-instance-health --health-status Healthy --instance-id i-a"):
+        next(enable_replacement(WANTED, suspended("Unhealthy")))
+
+
+@pytest.mark.parametrize("is_still_empty", [True, False])
+def test_a_group_is_scaled_to_zero_only_if_it_is_still_empty(is_still_empty: bool) -> None:
+    filled = {**made().group, "DesiredCapacity": 1}
+    empty = {**filled, "Instances": []}
+    current = {"AutoScalingGroups": [empty if is_still_empty else filled]}
+    steps = taken(enable_replacement(WANTED, replace(made(), group=empty)), describe_auto_scaling_groups=current)
+    assert ("set_desired_capacity" in [step.operation for step in steps]) == is_still_empty
