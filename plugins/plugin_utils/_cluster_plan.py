@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DETOUR_IP_PREFIX
+from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DETOUR_IP_PREFIX, resolve_node_ids
 
 Settings = Mapping[str, Any]
 
@@ -66,7 +66,7 @@ def order(hosts: Sequence[str]) -> dict[str, dict[str, Any]]:
 
 
 def _node_ids(nodes: Sequence[Settings]) -> list[int]:
-    return [node.get("node_id") or position for position, node in enumerate(nodes, 1)]
+    return resolve_node_ids([node.get("node_id") for node in nodes])
 
 
 def _second_addresses(nodes: Sequence[Settings]) -> list[str]:

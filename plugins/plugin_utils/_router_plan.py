@@ -44,7 +44,7 @@ def plan(settings: Settings) -> dict[str, Any]:
     """
     has_tunnel = bool(settings["services"])
     hosts = settings["hosts"] or sorted([settings["sync_address"], settings["sync_peer"]])
-    node_ids = dict(zip(hosts, settings.get("node_ids") or range(1, len(hosts) + 1)))
+    node_ids = dict(zip(hosts, resolve_node_ids(settings.get("node_ids") or [None] * len(hosts))))
     node_id = node_ids[settings["sync_address"]]
     tunnel = {
         "mac": TUNNEL_MAC_FORMAT % node_id,
@@ -69,6 +69,11 @@ def plan(settings: Settings) -> dict[str, Any]:
         "detours": _detours(_detour_table(settings), node_id, [*node_ids.values()]),
     }
     return {**routing, "routing_rules": _routing_rules(settings, routing), "digests": digests(settings)}
+
+
+def resolve_node_ids(configured: Sequence[int | None]) -> list[int]:
+    """Return each node's ID: the configured one, or else its position, counted from 1."""
+    return [node_id or position for position, node_id in enumerate(configured, 1)]
 
 
 def _sync_ports(first: int, hosts: int) -> str:
