@@ -12,9 +12,11 @@ a host does not start:
   with: {timeout: 100}
   differs: {i-nat-b: {State.Name: pending}}
 the holder gets no public address:
-  differs: {i-nat-a: {PublicIpAddress: null}}
+  with: {replace_hosts: false}
+  differs: {i-nat-a: {PublicIpAddress: null}, eipalloc-nat-*-host: gone}
 the other host gets no public address:
-  differs: {i-nat-b: {PublicIpAddress: null}}
+  with: {replace_hosts: false}
+  differs: {i-nat-b: {PublicIpAddress: null}, eipalloc-nat-*-host: gone}
 a host is lost, and its group starts the next one:
   differs: {i-nat-b: gone, nat-b: {DesiredCapacity: 0}}
   until: set_desired_capacity
@@ -516,7 +518,7 @@ the answer to a new group of one type was lost:
 nobody is to replace the hosts, and only an image is left of one:
   run: replacement
   with: {replace_hosts: false}
-  differs: {lt-*: gone, ami-nat-a: gone}
+  differs: {nat-*: gone, lt-*: gone, ami-nat-a: gone}
 a group is in another zone:
   run: replacement
   differs: {nat-b: {AvailabilityZones: [eu-west-1b]}}
@@ -560,7 +562,7 @@ a spot instance is to stay one:
     describe_launch_template_versions: [{}, {LaunchTemplateVersions.0.LaunchTemplateData.InstanceMarketOptions.MarketType: spot}]
 a spot instance is to become another one:
   run: replacement
-  differs: {i-nat-b: {InstanceLifecycle: spot}}
+  differs: {i-nat-b: {InstanceLifecycle: spot}, nat-b: {Tags: {"evernat:types": t3.small spot}}}
 one host has the new architecture already:
   run: replacement
   with: {instance_type: t4g.small}

@@ -215,7 +215,7 @@ class Scene:
         def keep(wanted: Any, disks: Any, apis: Any, is_check: bool, say: Callable[[str], None]) -> Any:
             revisions = {host: disk.get("revision", "") for host, disk in disks.items()}
             note({name: {"revisions": revisions, **apis, "is_check": is_check}})
-            say("1/1 make an image of nat-a")
+            say(f"{'would' if is_check else '1/1'} make an image of nat-a")
             return {"changed": True, "steps": ["make an image of nat-a"], "warnings": []}
 
         def verify(wanted: Any, disks: Any, apis: Any) -> list[str]:
