@@ -56,7 +56,7 @@ def test_a_network_of_its_own_is_made_once_also_after_a_failure_and_removed(site
     ]
     assert through_eni == [2]
     groups = groups_of(site)
-    clients = {("-1", None, None, cidr) for cidr in ("10.7.2.0/24", "10.7.3.0/24")}
+    clients = {("-1", None, None, "10.7.0.0/16")}  # the whole VPC, so that later subnets have NAT
     assert rules(groups["nat-nat"]) == clients | {("icmp", 8, -1, groups["nat-hosts"]["GroupId"])}
 
     again = site.provision(**OWN_NETWORK, **key)
