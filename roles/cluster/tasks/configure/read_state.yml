@@ -11,7 +11,8 @@
 #   members NAMES, known NAMES    the nodes that are in the cluster now, and all nodes that Pacemaker lists
 #   started                       both services are running and enabled at boot
 # __cluster_marker is the cluster_name line expected in corosync.conf. __cluster_conf_read is a file that is touched when Corosync reloads.
-- name: Read the node's cluster state # noqa: risky-shell-pipe (a failed crm_mon prints no match, and /bin/sh has no pipefail)
+# The pipe needs no pipefail: if crm_mon fails, nothing matches.
+- name: Read the node's cluster state # noqa: risky-shell-pipe
   ansible.builtin.shell: |
     conf=/etc/corosync/corosync.conf key=/etc/corosync/authkey
     python3 -I -c 'import secrets; print("new", secrets.token_hex({{ __cluster_authkey_length // 2 }}))'
