@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -11,7 +12,12 @@ import pytest
 from emulated_site import Site
 from test_cluster import SOUND, said, trouble
 
-LINES = 33  # 3 of them for the play that only Terraform and configure clusters need
+LINES = 42  # 3 of them for the play that only Terraform and configure clusters need, and 9 for the image check
+REVISION_MODULE = "ansible_collections/evernat/aws/plugins/modules/nat_host_revision.py"
+FIXED_REVISION = """#!/usr/bin/python
+from ansible.module_utils.basic import AnsibleModule
+AnsibleModule({}, supports_check_mode=True).exit_json(revision="3f0c9a1be27d", system="debian-13")
+"""
 
 
 @pytest.fixture(scope="module")
@@ -23,6 +29,16 @@ def pair(site: Site) -> Site:
     (elastic_ip,) = site.elastic_ips()
     site.egress.seen = elastic_ip["PublicIp"]
     return site
+
+
+@pytest.fixture
+def fixed_revision(pair: Site) -> Iterator[None]:
+    """Replace the installed module that would hash this machine's files."""
+    module = Path(pair.operator.environment["ANSIBLE_COLLECTIONS_PATH"], REVISION_MODULE)
+    original = module.read_text()
+    module.write_text(FIXED_REVISION)
+    yield
+    module.write_text(original)
 
 
 def verify(pair: Site, folder: Path, *arguments: str, **commands: str) -> Any:
@@ -41,10 +57,12 @@ def verify(pair: Site, folder: Path, *arguments: str, **commands: str) -> Any:
         "cluster_eni_ip": "127.0.0.9",
         "cluster_subnet_cidr": "127.0.0.0/24",
         "cluster_timeout": 4,
+        "provision_replace_hosts": False,  # the fixture creates no Auto Scaling groups
     }
     return pair.play("evernat.aws.verify", *arguments, check=False, **here)
 
 
+@pytest.mark.usefixtures("fixed_revision")
 @pytest.mark.parametrize("arguments", [(), ("--check",)])
 def test_a_sound_pair_takes_few_lines(pair: Site, tmp_path: Path, arguments: tuple[str, ...]) -> None:
     run = verify(pair, tmp_path, *arguments)
