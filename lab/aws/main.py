@@ -41,7 +41,8 @@ def main(argv: list[str]) -> int:
         for name, value in {**reached, "AWS_DEFAULT_REGION": arguments.region}.items():
             print(f"export {name}={value}", file=sys.stderr)
         print("ready", flush=True)
-        stop.wait()
+        while not stop.wait(1.0):  # a signal that another thread receives does not interrupt the wait
+            pass
     return 0
 
 

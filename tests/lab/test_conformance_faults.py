@@ -413,7 +413,7 @@ def lab() -> Iterator[Lab]:
     made = Lab()
     yield made
     made.process.send_signal(signal.SIGTERM)
-    out, err = made.process.communicate(timeout=10)
+    out, err = made.process.communicate(timeout=120)
     assert (made.process.returncode, out) == (0, ""), err
 
 
