@@ -12,7 +12,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DETOUR_IP_PREFIX, resolve_node_ids
+from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import resolve_node_ids
+from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import DETOUR_IP_PREFIX
 
 Settings = Mapping[str, Any]
 

@@ -12,11 +12,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import resolve_node_ids
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_digests import digests
 
 Settings = Mapping[str, Any]
 
-NODE_IDS = range(1, 33)  # the valid values of node_id in cluster_nodes
 # Client packets that reach a standby node go to the active node through a VXLAN tunnel between the nodes' primary
 # addresses, because Availability Zones share no subnet. A node's ID is the last byte of its tunnel IP and MAC address.
 TUNNEL_IP_PREFIX = "169.254.69."
@@ -69,11 +69,6 @@ def plan(settings: Settings) -> dict[str, Any]:
         "detours": _detours(_detour_table(settings), node_id, [*node_ids.values()]),
     }
     return {**routing, "routing_rules": _routing_rules(settings, routing), "digests": digests(settings)}
-
-
-def resolve_node_ids(configured: Sequence[int | None]) -> list[int]:
-    """Return each node's ID: the configured one, or else its position, counted from 1."""
-    return [node_id or position for position, node_id in enumerate(configured, 1)]
 
 
 def _sync_ports(first: int, hosts: int) -> str:

@@ -19,7 +19,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import webhook
-from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import NODE_IDS
+from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import NODE_IDS
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Settings = Mapping[str, Any]

@@ -6,11 +6,13 @@ from __future__ import annotations
 
 import gzip
 import json
+import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import apply  # noqa: F401  it puts the agents' library on the path
+import apply  # it puts the agents' library on the path
 import bucket as store
 import pytest
 from bucket import Bucket
@@ -128,3 +130,10 @@ def test_an_unpacked_collection_replaces_the_last_one(tmp_path: Path) -> None:
     for files in ({"a/old": "1"}, {"a/new": "2"}):
         store.unpack(gzip.compress(json.dumps(files).encode()), folder)
     assert [str(each.relative_to(folder)) for each in folder.rglob("*") if each.is_file()] == ["a/new"]
+
+
+def test_the_rollout_imports_with_the_standard_library_alone() -> None:
+    """On an instance it runs before Ansible is installed, so `ansible_collections` cannot be imported."""
+    command = [sys.executable, "-E", "-S", "-c", "import apply, rollout.loop"]
+    done = subprocess.run(command, cwd=Path(apply.__file__).parent, capture_output=True, text=True, timeout=120)
+    assert done.returncode == 0, done.stderr
