@@ -22,6 +22,7 @@ LATER = 'resource "terraform_data" "later" {}\n'
 @pytest.fixture(scope="module")
 def root(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Deployment]:
     with deployment(tmp_path_factory.mktemp("inputs")) as root:
+        root.aws.settings.unseen = ()  # the fixtures stand for old resources, which no read misses
         yield root
 
 
@@ -34,7 +35,6 @@ def net(root: Deployment) -> Network:
 def gateway(root: Deployment, net: Network) -> str:
     """Route the last private subnet to a NAT gateway. Return HCL that names its Elastic IP."""
     allocation = root.ec2.allocate_address(Domain="vpc")["AllocationId"]
-    root.ec2.describe_addresses()  # use up the one read that misses a new Elastic IP, or the plan gets it
     gateway = root.ec2.create_nat_gateway(SubnetId=net.public[0], AllocationId=allocation)["NatGateway"]["NatGatewayId"]
     root.ec2.get_waiter("nat_gateway_available").wait(NatGatewayIds=[gateway], WaiterConfig={"Delay": 1})
     root.ec2.create_route(RouteTableId=net.tables[3], DestinationCidrBlock="0.0.0.0/0", NatGatewayId=gateway)
