@@ -45,6 +45,8 @@ cp -r /etc/conntrackd $own
 sed -i 's/{ADDRESS}/OWN/g; s/{PEER}/OTHER/g' $own/evernat/* $own/conntrackd/*
 sed -i "s/OWN/$2/g; s/OTHER/$3/g" $own/evernat/* $own/conntrackd/*
 ln -s /bin/true $own/bin/attrd_updater
+# A VPC maps each address to its ENI. On a bridge, either link could claim the other's address through ARP.
+ip netns exec $1 sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2
 ip -n $1 link add ens5 type veth peer name $1 netns vpc
 ip -n vpc link set $1 master subnet up
 ip -n $1 address add $2/24 dev ens5

@@ -52,8 +52,10 @@ class Process:
     def expect(self, answer, order=""):
         found = self.ask(order) if order else self.read()
         if found != answer:
-            log = (FOLDER / f"{self.name}.log").read_text()
-            raise SystemExit(f"{self.name}: {order} ended with {found!r}, not {answer!r}\n{log[-2000:]}")
+            raise SystemExit(f"{self.name}: {order} ended with {found!r}, not {answer!r}\n{self.log_tail()}")
+
+    def log_tail(self):
+        return (FOLDER / f"{self.name}.log").read_text()[-2000:]
 
 
 class Host(Process):
@@ -77,7 +79,7 @@ def wait_until(what, holds, *hosts):
     end = time.monotonic() + SECONDS
     while not holds():
         if time.monotonic() > end:
-            seen = "\n".join(f"{host.name}:\n{host.connections()}" for host in hosts)
+            seen = "\n".join(f"{host.name}:\n{host.connections()}{host.log_tail()}" for host in hosts)
             raise SystemExit(f"{what}: not so after {SECONDS:g} s\n{seen}")
         time.sleep(INTERVAL)
 
