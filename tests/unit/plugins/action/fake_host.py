@@ -10,7 +10,7 @@ from unittest import mock
 
 from ansible.playbook.task import Task
 from ansible.template import Templar
-from role_variables import LOADER
+from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import LOADER
 
 
 def said(stdout: str = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from ansible_collections.evernat.aws.plugins.action.host_state import ActionModule
-from fake_host import action
+from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action
 
 
 def test_a_package_alone_is_a_change() -> None:

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleError
 from ansible_collections.evernat.aws.plugins.action import nat_host_ready
+from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action, said
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from fake_host import action, said
 
 HOST = {"inventory_hostname": "nat-a", "ansible_host": "203.0.113.8"}
 

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_host_settings import ActionModule
 from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES_DIR
-from fake_host import action
-from role_variables import loaded
+from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action
+from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import loaded
 
 APPLIED = loaded(ROLES_DIR.parent / "playbooks" / "inventory" / "existing.yml")["evernat_hosts"]["vars"]
 MAGIC = {"inventory_hostname": "nat-a", "groups": {"evernat_hosts": ["nat-a", "nat-b"]}}
