@@ -19,9 +19,8 @@ sys.path.insert(0, os.path.realpath("/usr/lib/ocf/lib/evernat-current"))
 
 from _evernat_core.api import MonotonicClock
 from evernat.pacemaker.ocf import Call, Failure
-from evernat.replication import markers
+from evernat.replication import conntrackd, markers
 from evernat.replication.commit import Commit
-from evernat.replication.conntrackd import run_in_background
 from evernat.resources import start as resources_start
 from evernat.resources.eni.agent import AGENT as ENI
 from evernat.resources.eni.mover import EniMover
@@ -30,6 +29,7 @@ from evernat.watcher import daemon, heartbeat
 from evernat.watcher.agent import AGENT as WATCH
 
 SECONDS = 60.0
+conntrackd.STATISTICS_SECONDS *= 5  # on a busy machine, the emulated CPU needs seconds to start a command
 
 
 class Plugged(EniMover):
@@ -59,7 +59,7 @@ def start():
     tools = SimpleNamespace(
         clock=MonotonicClock(),
         commit=lambda: Commit(data_path="/usr/local/sbin/evernat-router"),
-        ask_conntrackd=run_in_background,
+        ask_conntrackd=conntrackd.run_in_background,
         attrd=lambda *_: (True, ""),
         has_lost_a_host=lambda _seconds: True,
     )
