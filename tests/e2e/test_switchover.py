@@ -90,5 +90,5 @@ def test_it_refuses_while_the_other_host_is_not_fit(pair: PairUnderTest) -> None
     with pair.moves() as moves:
         run = pair.playbook("switchover", check=False)
     assert run.rc != 0
-    assert f"Nothing was changed: {pair.name(standby)} did not pass the verification" in run.output
+    assert f"{pair.name(standby)}: is not permitted or not able to attach and detach the ENI" in run.output
     assert moves == []

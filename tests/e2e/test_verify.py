@@ -137,7 +137,7 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
         "the source/dest check is on: EC2 drops packets that are forwarded by eni-",
     ),
     "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on 10.0.1.100"),
-    "AWS tracks the flows": (tracked_flows, "AWS leaves udp untracked, and should leave tcp and udp"),
+    "AWS tracks the flows": (tracked_flows, "AWS leaves UDP untracked, and should leave TCP and UDP"),
     "a host may not attach": (no_right_to_attach, "role is denied ec2:AttachNetworkInterface on arn:aws:ec2:"),
     "a host has no way to EC2": (
         on_standby(f"ip {CUT_OFF.format('add')}", f"ip {CUT_OFF.format('del')}"),
