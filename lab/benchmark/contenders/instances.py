@@ -25,8 +25,10 @@ TRUST = {
     "Statement": [{"Effect": "Allow", "Principal": {"Service": "ec2.amazonaws.com"}, "Action": "sts:AssumeRole"}],
 }
 AWS_CONFIG = "[default]\nregion = {region}\nca_bundle = /etc/ssl/certs/ca-certificates.crt\n"
-# The second interface is the peer's alone, as its guide presumes: Debian's networkd would give it an address by DHCP.
-NETWORKD_FILES = {
+# The contender manages the second interface, as its guide assumes. networkd and cloud-init would replace its routes.
+HOTPLUG_HOOK = "/etc/udev/rules.d/90-cloud-init-hook-hotplug.rules"
+NETWORK_FILES = {
+    "/etc/cloud/cloud.cfg.d/90-floating.cfg": "updates: {network: {when: [boot-new-instance]}}\n",
     "/etc/systemd/network/05-floating.network": f"[Match]\nName={link_name(1)}\n\n[Link]\nUnmanaged=yes\n",
     "/etc/systemd/networkd.conf.d/foreign.conf": (
         "[Network]\nManageForeignRoutes=no\nManageForeignRoutingPolicyRules=no\n"
@@ -90,9 +92,9 @@ class Instances:
         host = self.lab.hosts[instance_id]
         host.wait_running(LAUNCH_LIMIT)
         write(host, "/root/.aws/config", AWS_CONFIG.format(region=self.lab.aws.settings.region))
-        for path, content in NETWORKD_FILES.items():
+        for path, content in NETWORK_FILES.items():
             write(host, path, content)
-        run(host, "systemctl restart systemd-networkd")
+        run(host, f"rm -f {HOTPLUG_HOOK} && udevadm control --reload && systemctl restart systemd-networkd")
         return host
 
     def forward(self, interface_id: str) -> None:
