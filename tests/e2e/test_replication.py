@@ -64,6 +64,6 @@ def test_a_holder_that_boots_and_serves_again_leaves_no_dead_connections_to_the_
         f"the replica on {standby} has forgotten them",
         lambda: pair.replica(standby) == 0,
         LIMIT,
-        lambda: f"{pair.replica(standby)} connections; held by {pair.holder}",
+        lambda: f"held by {pair.holder}; replica: {pair.run(standby, 'conntrackd', '-e')}",
     )
     assert pair.holder == holder

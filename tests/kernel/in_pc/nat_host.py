@@ -83,9 +83,17 @@ def replica():
     return subprocess.run(["conntrackd", "-e"], capture_output=True, text=True).stdout.splitlines()
 
 
+def dump():
+    """Return conntrackd's caches and counters, for a failure report."""
+    script = 'for option in -i -e -s "-s network"; do echo "conntrackd $option"; conntrackd $option; done'
+    return f"replica complete: {markers.is_replica_complete()}\n{subprocess.getoutput(script)}"
+
+
+COMMANDS = {"start": start, "restart": restart, "replica": replica, "dump": dump}
+
 if os.fork() == 0:
     watch = call_of(WATCH)
     daemon._run_daemon(watch, heartbeat.HEARTBEAT_FILE.format(watch.settings.attribute))
 print("ready", flush=True)
 for order in sys.stdin:
-    print(json.dumps({"start": start, "restart": restart, "replica": replica}[order.strip()]()), flush=True)
+    print(json.dumps(COMMANDS[order.strip()]()), flush=True)

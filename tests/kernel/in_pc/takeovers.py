@@ -65,6 +65,10 @@ class Host(Process):
     def connections(self):
         return Path(f"/proc/{self.child.pid}/net/nf_conntrack").read_text()
 
+    def diagnostics(self):
+        clients = [line for line in self.connections().splitlines() if SERVER in line]
+        return "\n".join([f"{self.name}:", *clients, json.loads(self.ask("dump")), self.log_tail()])
+
     def offloads(self):
         """Whether all that talk skip the rules."""
         offloaded = [line for line in self.connections().splitlines() if "[OFFLOAD]" in line]
@@ -79,7 +83,7 @@ def wait_until(what, holds, *hosts):
     end = time.monotonic() + SECONDS
     while not holds():
         if time.monotonic() > end:
-            seen = "\n".join(f"{host.name}:\n{host.connections()}{host.log_tail()}" for host in hosts)
+            seen = "\n".join(host.diagnostics() for host in hosts)
             raise SystemExit(f"{what}: not so after {SECONDS:g} s\n{seen}")
         time.sleep(INTERVAL)
 
@@ -117,7 +121,7 @@ def play(number):
         if done % 2:
             active.expect("0", "restart")
             time.sleep(TOLD_SECONDS)
-        wait_until(f"takeover {done}: the standby has them all", standby.has_replica, active)
+        wait_until(f"takeover {done}: the standby has them all", standby.has_replica, active, standby)
         print(f"takeover {done}: {client.carried()}", flush=True)
     wait_until("idle connections live", client.all_live(IDLE, "speak"), active, standby)
 
