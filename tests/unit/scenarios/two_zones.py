@@ -52,7 +52,12 @@ def witness_on(host: str, ec2: StaleEc2, monkeypatch: pytest.MonkeyPatch) -> Wit
 def start_on(host: str, ec2: StaleEc2, time: VirtualClock, log: Recorder, answers: bool = False) -> EipMover:
     client: Any = Client(ec2, EIP)  # type: ignore[arg-type]
     tools: Any = SimpleNamespace(
-        elastic_ip=client, connect=lambda: client, clock=time, answers=lambda: answers, instance_id=lambda timeout: host
+        elastic_ip=client,
+        connect=lambda: client,
+        clock=time,
+        answers=lambda: answers,
+        instance_id=lambda timeout: host,
+        sees_all=lambda: False,
     )
     call: Any = SimpleNamespace(settings=settings_of(host), action="start", log=log)
     return EipMover(call, tools)

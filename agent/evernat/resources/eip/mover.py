@@ -204,9 +204,16 @@ class EipMover(Mover):
         """Return why the peer must keep the Elastic IP, or "" if this node may take it."""
         if seen.private_ip == self._settings.peer_ip and self._deps.answers():
             return "that node answers probes, so it is active"
-        if self._is_claimed(seen):
+        if self._is_claimed(seen) and not self._has_peer_stopped():
             return "that node has claimed it, so it is active"
         return ""
+
+    def _has_peer_stopped(self) -> bool:
+        """Return whether the peer is reachable but inactive. Its claim is then obsolete: a stop does not release it.
+
+        The probes come last, because an active peer may have rejoined since the previous ones.
+        """
+        return self._deps.sees_all() and not self._deps.answers()
 
     def _max_staleness(self, seen: Association) -> float:
         """Return the maximum age of a response in seconds, based on this node's mark in it."""

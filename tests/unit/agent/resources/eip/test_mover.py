@@ -120,8 +120,9 @@ class Bench:
         environ = {f"OCF_RESKEY_{name}": value for name, value in PARAMETERS.items()}
         tools: Any = SimpleNamespace(
             elastic_ip=self.ec2, connect=lambda: self.ec2, clock=self.clock, answers=lambda: answers,
-            instance_id=lambda timeout: ME,
+            instance_id=lambda timeout: ME, sees_all=lambda: False,
         )  # fmt: skip
+        self.deps = tools
         call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(60), log)  # type: ignore[arg-type]
         self.service = EipMover(call, tools)
 
@@ -171,6 +172,28 @@ def test_a_host_that_tells_ec2_so_keeps_it(bench: Callable[..., Bench]) -> None:
         made.take()
     made.ec2.claim = f"{PEER} 999"
     made.take()
+
+
+def test_the_claim_of_a_peer_that_pacemaker_has_stopped_is_ignored(bench):
+    made = bench(PEER)
+    made.ec2.claim = f"{PEER} 1010"
+    made.deps.sees_all = lambda: True
+    made.take()
+    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
+
+
+def test_an_active_peer_that_rejoins_during_the_start_keeps_the_address(bench):
+    made = bench(PEER)
+    made.ec2.claim = f"{PEER} 1010"
+
+    def rejoin():
+        made.deps.answers = lambda: True
+        return True
+
+    made.deps.sees_all = rejoin
+    with pytest.raises(ocf.Failure, match="so it is active"):
+        made.take()
+    assert made.ec2.place == (PEER_ENI, PEER_IP, PEER)
 
 
 def test_what_somebody_has_moved_elsewhere_stays_there(bench: Callable[..., Bench]) -> None:
