@@ -80,6 +80,7 @@ class Follower:
         self._service = service
         self._alone = alone  # protects the entries that a concurrent start has just committed
         self._last_daemon: object = None  # identity of conntrackd in the previous step
+        self._must_resend = False  # conntrackd has restarted, so the peer may have missed connections
         self._was_here = self._answered = False
         self._served_since: float | None = None
         self._silent_since: float | None = None
@@ -113,8 +114,10 @@ class Follower:
         moved = (self._was_here and not here) or (answers and not self._answered)
         is_back = self._is_back(here, answers)
         self._was_here, self._answered = here, answers
+        # While no node is active, this one may be starting. The resend then follows once it is active.
+        self._must_resend = (self._must_resend or is_new) and (here or not answers)
         if here:
-            self._step_active(is_new)
+            self._step_active()
         elif daemon is None:
             self._publish(False, "conntrackd is not running")
             self._requested = None
@@ -125,13 +128,14 @@ class Follower:
                 self._publish(False, str(error))
                 self._requested = None
 
-    def _step_active(self, is_new: bool) -> None:
+    def _step_active(self) -> None:
         """Treat the local kernel as authoritative. After a conntrackd restart, resend what the peer has missed."""
         self._served_since = self._requested = self._previous = None
         self._publish(True, "it is here")
-        if is_new and self._last_daemon is not None:
-            with contextlib.suppress(ReplicaError):  # the peer also requests a resync after a silence
+        if self._must_resend and self._last_daemon is not None:
+            with contextlib.suppress(ReplicaError):  # retried in the next step: the peer does not notice a short outage
                 self._run([conntrackd.COMMAND, "-B"], conntrackd.REQUEST_SECONDS)
+                self._must_resend = False
 
     def _is_back(self, here: bool, answers: bool) -> bool:
         """Return whether the active node answers again after a silence long enough for a reboot."""

@@ -345,6 +345,7 @@ def test_what_ended_unheard_is_forgotten_unless_this_replica_is_all_that_is_left
 
 
 def test_the_holder_is_whole_and_sends_all_after_a_restart_of_its_daemon(daemon: Conntrackd) -> None:
+    daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
     daemon.follower.observe(here=True, answers=False)
     daemon.peer_runs = False  # its host has lost power
@@ -361,7 +362,28 @@ def test_the_holder_is_whole_and_sends_all_after_a_restart_of_its_daemon(daemon:
     assert (daemon.asked, daemon.follower.whole) == (["-n", "-B"], True)
 
 
+def test_a_failed_resend_is_retried(daemon):
+    daemon.follower.observe(here=True, answers=False)
+    daemon.errors = {"-B": "can't connect"}
+    daemon.steps(2)
+    daemon.errors = {}
+    daemon.steps(3)
+    assert daemon.asked == ["-B"]
+
+
+def test_a_conntrackd_restart_during_a_failover_is_followed_by_a_resend(daemon):
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(5)
+    daemon.follower.observe(here=False, answers=False)
+    daemon.number = 2
+    daemon.steps(1)
+    daemon.follower.observe(here=True, answers=False)
+    daemon.steps(3)
+    assert daemon.asked.count("-B") == 1
+
+
 def test_who_has_lost_the_interface_asks_at_once(daemon: Conntrackd) -> None:
+    daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
     daemon.follower.observe(here=True, answers=False)
     daemon.steps(5)
