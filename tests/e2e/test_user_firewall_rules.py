@@ -9,6 +9,9 @@ import time
 from pair_under_test import PairUnderTest
 
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends nftables >/dev/null"
+CHECK_DURING_RELOAD = """
+evernat-around sh -c 'nft flush ruleset; echo flushed; sleep 2' | { read -r _ && evernat-router check; }
+"""
 
 
 def test_the_pairs_rules_are_there_whatever_is_done_to_nftables(pair: PairUnderTest) -> None:
@@ -25,3 +28,9 @@ def test_the_pairs_rules_are_there_whatever_is_done_to_nftables(pair: PairUnderT
     assert moves == []
     survived, made = record.survived(since=loaded)
     assert survived == made, record.died()
+
+
+def test_a_check_waits_for_a_firewall_reload(pair):
+    """A monitor that finds the rules flushed after its repair causes a failover."""
+    pair.run(pair.holder, "sh", "-c", INSTALL, timeout=180)
+    assert pair.run(pair.holder, "sh", "-c", CHECK_DURING_RELOAD) == ""
