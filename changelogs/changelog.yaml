@@ -119,6 +119,13 @@ releases:
       - Terraform - ``instance_types`` defaults to ``t4g.small`` alone, because AWS
         does not document mixed instances policies for an existing ENI. An instance
         of a former fallback type is replaced unless you list that type.
+      bugfixes:
+      - After a restart of conntrackd, the active instance retries sending its connections
+        to the standby.
+      - An Elastic IP failover shortly after a reboot or a network partition is not
+        blocked by the stopped instance's lease.
+      - Reloading ``nftables.service`` or ``netfilter-persistent.service`` several
+        times in a row does not cause a failover.
       major_changes:
       - A single-AZ cluster can fail over by moving its Elastic IP, which is faster.
         Set ``failover`` (Terraform) or ``provision_failover`` (Ansible) to ``elastic_ip``
@@ -168,6 +175,7 @@ releases:
         which exclude resources tagged ``evernat:owner``.'
     fragments:
     - 0.4.0.yml
+    - failover.yml
     - owner.yml
     - replacement.yml
     - wording.yml
