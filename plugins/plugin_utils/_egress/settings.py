@@ -1,0 +1,129 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Validate and normalize the variable router_egress. No I/O. PRIVATE to the collection.
+
+    mode: off, monitor or enforce
+    verify: certificate (default) or dns
+    allow: entries for all clients (see entries.py)
+    groups: a map from a name to `clients` (CIDRs) and `allow` (additional entries for those clients)
+
+A null value counts as absent, because Terraform passes unset attributes that way.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from ipaddress import IPv4Network
+from typing import Any, NamedTuple, TypeVar
+
+from ansible_collections.evernat.aws.plugins.plugin_utils._egress import entries
+
+Parsed = TypeVar("Parsed")
+
+VARIABLE = "router_egress"
+MODES, VERIFY_METHODS = ("off", "monitor", "enforce"), ("certificate", "dns")
+MAX_NAMES, MAX_NETWORKS, MAX_GROUPS, MAX_CLIENTS = 10_000, 1000, 32, 1000  # each in all lists together
+MAX_PROBLEMS, MAX_SHOWN_CHARS = 20, 100
+GROUP_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,31}")
+
+
+class AllowList(NamedTuple):
+    """The destinations that some clients may reach. The list for all clients has an empty `group`."""
+
+    group: str
+    clients: list[IPv4Network]
+    names: list[entries.Name]
+    networks: list[entries.Network]
+
+
+class Egress:
+    """The parsed variable. It is usable only if `problems` is empty."""
+
+    def __init__(self, value: object) -> None:
+        self.problems: list[str] = []
+        self._names = 0  # entries as the user counts them: a leading dot yields two patterns
+        given = self._mapping(VARIABLE, value, ("mode", "verify", "allow", "groups"))
+        if given and "mode" not in given and not self.problems:
+            self.problems.append(f"{VARIABLE}.mode is missing. Set it to monitor, enforce or off.")
+        if given.get("mode") is False:  # YAML reads an unquoted `off` as a boolean
+            given["mode"] = "off"
+        self.mode = self._choice(given, "mode", MODES)
+        self.verify = self._choice(given, "verify", VERIFY_METHODS)
+        self.lists = [self._allow_list(VARIABLE, "", [IPv4Network("0.0.0.0/0")], given)]
+        groups = self._mapping(f"{VARIABLE}.groups", given.get("groups"))
+        self.lists += [self._group(name, groups[name]) for name in sorted(groups)]
+        self._check_sizes()
+
+    def _mapping(self, path: str, value: object, keys: Sequence[str] = ()) -> dict[str, Any]:
+        if not isinstance(value, Mapping):
+            if value is not None:
+                expected = f"with the keys {', '.join(keys)}" if keys else "from group names to their settings"
+                self.problems.append(f"{path} is {_shown(value)}. Use a map {expected}.")
+            return {}
+        for key in value:
+            if keys and key not in keys:
+                self.problems.append(f"{path} has the unknown key {_shown(key)}. Use one of: {', '.join(keys)}.")
+        return {str(key): each for key, each in value.items() if each is not None}
+
+    def _choice(self, given: Mapping[str, Any], key: str, choices: Sequence[str]) -> str:
+        value = given.get(key, choices[0])
+        if value not in choices:
+            self.problems.append(f"{VARIABLE}.{key} is {_shown(value)}. Use one of: {', '.join(choices)}.")
+        return str(value)
+
+    def _items(self, path: str, value: object, parse: Callable[[object], Parsed]) -> list[Parsed]:
+        if isinstance(value, str) or not isinstance(value, Sequence):
+            self.problems.append(f"{path} is {_shown(value)}. Use a list of strings.")
+            return []
+        parsed = []
+        for index, item in enumerate(value):
+            try:
+                parsed.append(parse(item))
+            except ValueError as error:
+                self.problems.append(f"{path}[{index}]: {_shown(item)} {error}.")
+        return parsed
+
+    def _group(self, name: str, value: object) -> AllowList:
+        path, before = f"{VARIABLE}.groups.{name}", len(self.problems)
+        if not GROUP_NAME.fullmatch(name):
+            self.problems.append(f"{VARIABLE}.groups has the name {_shown(name)}. Use 1 to 32 letters, digits, - or _.")
+        given = self._mapping(path, value, ("clients", "allow"))
+        clients = self._items(f"{path}.clients", given.get("clients", []), entries.network)
+        if not clients and len(self.problems) == before:
+            self.problems.append(f"{path}.clients is empty. List the group's networks, such as 10.0.2.0/24.")
+        return self._allow_list(path, name, clients, given)
+
+    def _allow_list(self, path: str, group: str, clients: list[IPv4Network], given: Mapping[str, Any]) -> AllowList:
+        parsed = self._items(f"{path}.allow", given.get("allow", []), entries.parse)
+        self._names += sum(isinstance(each[0], entries.Name) for each in parsed)
+        unique = {item for each in parsed for item in each}
+        names = sorted(item for item in unique if isinstance(item, entries.Name))
+        return AllowList(group, clients, names, sorted(item for item in unique if isinstance(item, entries.Network)))
+
+    def _check_sizes(self) -> None:
+        for what, count, limit, fix in (
+            ("names", self._names, MAX_NAMES, "Use wildcards"),
+            ("networks", sum(len(each.networks) for each in self.lists), MAX_NETWORKS, "Use larger networks"),
+            ("groups", len(self.lists) - 1, MAX_GROUPS, "Merge groups"),
+            ("client networks", sum(len(each.clients) for each in self.lists[1:]), MAX_CLIENTS, "Use larger networks"),
+        ):
+            if count > limit:
+                self.problems.append(f"{VARIABLE} has {count} {what}, but the limit is {limit}. {fix}.")
+
+
+def problems(value: object) -> list[str]:
+    """Return one message per problem of the variable, up to MAX_PROBLEMS."""
+    found = Egress(value).problems
+    if len(found) > MAX_PROBLEMS:
+        found[MAX_PROBLEMS:] = [f"{VARIABLE} has {len(found) - MAX_PROBLEMS} more problems."]
+    return found
+
+
+def _shown(value: object) -> str:
+    """Quote a value for a message. A pasted URL's credentials, path and query may be secret, and are left out."""
+    text = re.sub(r"(://|^)(?:(?!://).)*@", r"\1...@", str(value)[:4096], flags=re.DOTALL)
+    text = re.sub(r"(://[^/?]*/|\?).+", r"\1...", text, flags=re.DOTALL)
+    text = text if len(text) <= MAX_SHOWN_CHARS else f"{text[:MAX_SHOWN_CHARS]}..."
+    return repr(text) if isinstance(value, str) else text

@@ -1,0 +1,110 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""router_egress as people type it."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings
+from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import plan
+
+NAMES = {
+    " API.Example.COM. ": ["api.example.com"],
+    "HTTPS://api.example.com/v1/@me?a=b,c#d": ["api.example.com"],
+    "example.com/path": ["example.com"],
+    "https://*.example.com.:8443/": ["*.example.com:8443"],
+    ".example.com": ["*.example.com", "example.com"],
+    "*.B\u00dcCHER.example": ["*.xn--bcher-kva.example"],
+    "bu\u0308cher\u3002example": ["xn--bcher-kva.example"],
+    "fa\u00df.example": ["xn--fa-hia.example"],
+    "1_a.example": ["1_a.example"],
+}
+NETWORKS = {
+    "0.0.0.0/0": ("0.0.0.0/0", 0, ""),
+    "192.0.2.1:22": ("192.0.2.1/32", 6, "22"),
+    "https://192.0.2.1/24": ("192.0.2.1/32", 6, "443"),
+    "192.0.2.0/24  UDP/500-510": ("192.0.2.0/24", 17, "500-510"),
+    "192.0.2.0/24 tcp/022-22": ("192.0.2.0/24", 6, "22"),
+    "192.0.2.1 icmp": ("192.0.2.1/32", 1, ""),
+    "192.0.2.1 protocol/47": ("192.0.2.1/32", 47, ""),
+}
+INVALID = {
+    "is not a name or network": ["", None, 443, True, ["a.example"]],
+    "misplaced wildcard": ["*", "a*.example", "a.*.example", "*.*.example"],
+    "is not a host name": ["a..example", "a" * 64, "{{x}}", 'a";b', "a\u200b.example", "https://", "*.", "*.0.2.1"],
+    "space or comma": ["a.example b.example", "a.example,b.example", "a.example\nb.example", "a.example tcp/22"],
+    "invalid port": ["a.example:0", "a.example:65536", "a.example:", "192.0.2.1:x", "192.0.2.1 tcp/1,2"],
+    "not an HTTP(S) URL": ["ssh://a.example"],
+    "IPv6": ["2001:db8::/32"],
+    "not an IPv4 address": ["192.0.2", "192.0.2.256", "192.0.2.0/33"],
+    "is not a network": ["192.0.2.0/x"],
+    "Use 192.0.2.0/24": ["192.0.2.1/24"],
+    "unknown protocol": ["192.0.2.1 22", "192.0.2.1 icmp/8", "192.0.2.1 protocol/0"],
+    "reversed": ["192.0.2.1 tcp/9-8"],
+}
+
+
+def enforce(*allow, **more):
+    return {"mode": "enforce", "allow": list(allow), **more}
+
+
+@pytest.mark.parametrize("entry", NAMES)
+def test_names(entry):
+    assert plan(enforce(entry), [])["policy"]["lists"][0]["names"] == NAMES[entry]
+
+
+@pytest.mark.parametrize("entry", NETWORKS)
+def test_networks(entry):
+    (rule,) = plan(enforce(entry), [])["lists"][0]["networks"]
+    assert (*rule["cidrs"], rule["protocol"], rule["ports"]) == NETWORKS[entry]
+
+
+@pytest.mark.parametrize(("text", "entry"), [(text, entry) for text, entries in INVALID.items() for entry in entries])
+def test_an_invalid_entry_is_named(text, entry):
+    (problem,) = settings.problems(enforce("a.example", entry))
+    assert problem.startswith(f"router_egress.allow[1]: {entry!r} ")
+    assert text in problem
+
+
+@pytest.mark.parametrize(
+    "entry", ["https://me:secret@a.example", "me:secret@a.example", "ftp://a.example/secret", "a.example:x?secret"]
+)
+def test_secrets_in_urls_are_not_shown(entry):
+    (problem,) = settings.problems(enforce(entry))
+    assert "a.example" in problem
+    assert "secret" not in problem
+
+
+@pytest.mark.parametrize(
+    ("value", "text"),
+    [
+        ("monitor", "Use a map"),
+        ({"allow": []}, "mode is missing"),
+        ({"mode": True}, "mode is True"),
+        ({"mod": "enforce"}, "unknown key 'mod'"),
+        (enforce(verify=[]), "verify is []"),
+        ({"mode": "off", "allow": "a.example"}, "Use a list"),
+        (enforce(groups=["ci"]), "Use a map"),
+        (enforce(groups={"ci": {}}), "ci.clients is empty"),
+        (enforce(groups={"c i": {"clients": ["10.0.0.1"]}}), "the name 'c i'"),
+        (enforce(groups={"ci": {"clients": ["subnet-1"]}}), "ci.clients[0]: 'subnet-1'"),
+        (enforce(*(f"n{n}.example" for n in range(10001))), "10001 names, but the limit is 10000"),
+        (enforce(*(f"192.0.2.1:{n + 1}" for n in range(1001))), "1001 networks"),
+        (enforce(groups={n: {"clients": ["10.0.0.1"]} for n in range(33)}), "33 groups"),
+    ],
+)
+def test_an_invalid_structure_has_one_error(value, text):
+    (problem,) = settings.problems(value)
+    assert text in problem
+
+
+@pytest.mark.parametrize("value", [None, {}, {"mode": False}, {"mode": "off", "allow": ["a.example"], "groups": None}])
+def test_off(value):
+    assert plan(value, []) == {"mode": "off"}
+
+
+def test_the_revision_depends_only_on_the_meaning_of_the_lists():
+    first = plan(enforce("a.example", "b.example"), [])["accepted"]
+    node = [{"address": "10.0.1.100", "client_cidrs": ["10.0.2.0/24"]}]
+    assert plan(enforce("B.example", "a.example.", "b.example"), node)["accepted"] == first
+    assert plan(enforce("a.example"), [])["accepted"] != first
