@@ -1,0 +1,39 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The outcome for one connection. The reasons appear in logs and metrics."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from evernat.egress.packet import ICMP, TCP, UDP
+
+DNS = "dns"  # the name is listed and resolves to the address
+CERTIFICATE = "certificate"  # the name is listed, and the address has a valid certificate for it
+NETWORK = "network"  # a network entry matches
+ALLOWING = (DNS, CERTIFICATE, NETWORK)
+
+NOT_LISTED = "not_listed"
+NO_NAME = "no_name"
+FOREIGN_ADDRESS = "foreign_address"  # the name is listed, but the address does not belong to it
+UNVERIFIED = "unverified"  # the name is listed, but DNS or the server did not respond
+PORT = "port"  # no network entry matches, and names are not read on this port
+REVOKED = "revoked"  # the connection was open, and the lists no longer allow it
+REASONS = (*ALLOWING, NOT_LISTED, NO_NAME, FOREIGN_ADDRESS, UNVERIFIED, PORT, REVOKED)
+
+PROTOCOL_NAMES = {ICMP: "icmp", TCP: "tcp", UDP: "udp"}
+
+
+class Decision(NamedTuple):
+    """A connection and the reason for its verdict. The addresses are packed, and `name` may be empty."""
+
+    client: bytes
+    server: bytes
+    protocol: int
+    port: int
+    name: str
+    reason: str
+
+
+def verdict(reason: str) -> str:
+    return "allowed" if reason in ALLOWING else "refused"

@@ -1,0 +1,67 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Log decisions at a bounded rate, so that clients cannot displace the cluster's own messages from the journal."""
+
+from __future__ import annotations
+
+import socket
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from evernat.egress.decision import ALLOWING, PROTOCOL_NAMES, Decision, verdict
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+WINDOW_SECONDS = 60.0
+# Distinct decisions per window. Each verdict has its own quota, so allowed traffic cannot hide refusals.
+MAX_DECISIONS, MAX_CLIENT_DECISIONS = 200, 50
+
+
+class Journal:
+    """A log that writes a decision at once, and its repeats as one line at the end of the window.
+
+    suppressed: the number of connections that exceeded a quota, since the start.
+    """
+
+    def __init__(self, log: Callable[..., None], mode: str) -> None:
+        self.mode = mode
+        self.suppressed = self._reported = 0
+        self._log = log
+        self._repeats: dict[Decision, int] = {}
+        self._used: Counter[tuple[str, bytes]] = Counter()  # by verdict and client; b"" is the total
+
+    def add(self, decision: Decision, count: int) -> None:
+        total, own = (verdict(decision.reason), b""), (verdict(decision.reason), decision.client)
+        if decision in self._repeats:
+            self._repeats[decision] += count
+        elif self._used[total] >= MAX_DECISIONS or self._used[own] >= MAX_CLIENT_DECISIONS:
+            self.suppressed += count
+        else:
+            self._used.update((total, own))
+            self._repeats[decision] = 0
+            self._write(decision, count)
+
+    def end_window(self) -> None:
+        if self.suppressed > self._reported:
+            self._log("warning", event="suppressed", connections=self.suppressed - self._reported)
+            self._reported = self.suppressed
+        for decision, count in self._repeats.items():
+            if count:
+                self._write(decision, count)
+        self._repeats.clear()
+        self._used.clear()
+
+    def _write(self, decision: Decision, count: int) -> None:
+        self._log(
+            "info" if decision.reason in ALLOWING else "notice",
+            mode=self.mode,
+            verdict=verdict(decision.reason),
+            reason=decision.reason,
+            client=socket.inet_ntoa(decision.client),
+            name=decision.name or None,
+            address=socket.inet_ntoa(decision.server),
+            protocol=PROTOCOL_NAMES.get(decision.protocol, decision.protocol),
+            port=decision.port or None,
+            connections=count,
+        )

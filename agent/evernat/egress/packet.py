@@ -1,0 +1,39 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parse IPv4 packets. Connection tracking has already reassembled fragments. No I/O."""
+
+from __future__ import annotations
+
+import struct
+
+ICMP, TCP, UDP = 1, 6, 17
+SYN = 0x02
+MIN_HEADER_BYTES = 20  # of IPv4, and also of TCP
+_TCP_HEADER = struct.Struct("!4sI4xBB")  # ports, sequence number, data offset, flags
+
+
+def segment(packet: bytes) -> tuple[bytes, int, bytes] | None:
+    """Return a TCP segment's flow key, the sequence number of its data, and the data. None if it has no data.
+
+    A flow key is 12 bytes as on the wire: the client's and the server's address, then their ports.
+    """
+    if len(packet) < MIN_HEADER_BYTES or packet[9] != TCP:
+        return None
+    at = (packet[0] & 15) * 4
+    if at < MIN_HEADER_BYTES or len(packet) < at + MIN_HEADER_BYTES:
+        return None
+    ports, sequence, offset, flags = _TCP_HEADER.unpack_from(packet, at)
+    size = (offset >> 4) * 4
+    data = packet[at + size :]
+    if size < MIN_HEADER_BYTES or not data:
+        return None
+    return packet[12:20] + ports, sequence + 1 if flags & SYN else sequence, data
+
+
+def endpoints(packet: bytes) -> tuple[bytes, bytes, int, int] | None:
+    """Return the client, the server, the protocol and the server's port (or 0). None if the packet is too short."""
+    if len(packet) < MIN_HEADER_BYTES:
+        return None
+    at = (packet[0] & 15) * 4
+    port = int.from_bytes(packet[at + 2 : at + 4], "big") if packet[9] in (TCP, UDP) else 0
+    return packet[12:16], packet[16:20], packet[9], port
