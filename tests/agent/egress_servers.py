@@ -1,0 +1,106 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The DNS, TLS, HTTP and echo servers for egress_cases.py. Run as `python3 egress_servers.py DIRECTORY`.
+
+It needs a network namespace in which all of NETWORK is local. It writes the CA to DIRECTORY/ca.pem, appends all data
+that reaches RECORDER to DIRECTORY/recorded, and prints a line when it is ready.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import os
+import socket
+import ssl
+import struct
+import subprocess
+import sys
+import threading
+from collections.abc import Callable
+
+NETWORK = "192.0.2.0/24"
+GOOD, ECHO, DATABASE, RESOLVER, FOREIGN, RECORDER, RELAY = (f"192.0.2.{last}" for last in (10, 20, 30, 53, 66, 67, 68))
+CDN = itertools.cycle(f"192.0.2.{last}" for last in range(100, 250))
+ADDRESSES = {
+    **dict.fromkeys(("api.example", "a.files.example", "b.files.example", "neighbor.example"), GOOD),
+    "echo.files.example": ECHO,
+}
+RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\nreached"
+IDLE_SECONDS = 900
+
+
+def certificate(name: str, options: str) -> ssl.SSLContext:
+    command = f"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN={name} {options}"
+    subprocess.run(f"{command} -keyout {name}.key -out {name}.pem".split(), check=True, capture_output=True, timeout=60)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(f"{name}.pem", f"{name}.key")
+    return context
+
+
+def resolve(query: bytes) -> bytes:
+    labels, at = [], 12
+    while query[at]:
+        labels.append(query[at + 1 : at + 1 + query[at]].decode().lower())
+        at += 1 + query[at]
+    name, record = ".".join(labels), b""
+    if query[at + 1 : at + 3] == b"\0\1":
+        address = next(CDN) if name == "cdn.files.example" else ADDRESSES.get(name, FOREIGN)
+        record = struct.pack("!HHHIH", 0xC00C, 1, 1, 0, 4) + socket.inet_aton(address)
+    return query[:2] + struct.pack("!5H", 0x8180, 1, bool(record), 0, 0) + query[12 : at + 5] + record
+
+
+def background(function: Callable[..., None], *arguments: object) -> None:
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+def serve_udp(server: socket.socket, respond: Callable[[bytes], bytes]) -> None:
+    while True:
+        data, peer = server.recvfrom(2048)
+        if response := respond(data):
+            server.sendto(response, peer)
+
+
+def serve_tcp(server: socket.socket, good: ssl.SSLContext, foreign: ssl.SSLContext) -> None:
+    while True:
+        connection = server.accept()[0]
+        # RELAY presents the real certificate, as a relay to the real server would.
+        background(converse, connection, foreign if connection.getsockname()[0] == FOREIGN else good)
+
+
+def converse(connection: socket.socket, context: ssl.SSLContext) -> None:
+    address, port = connection.getsockname()
+    connection.settimeout(IDLE_SECONDS)
+    with contextlib.suppress(OSError):
+        if address == RECORDER:
+            connection.sendall(b"greeting")
+        elif address != ECHO and connection.recv(1, socket.MSG_PEEK) == b"\x16":
+            connection = context.wrap_socket(connection, server_side=True)
+        while data := connection.recv(65536):
+            if address == RECORDER:
+                with open("recorded", "ab") as file:
+                    file.write(data)
+            connection.sendall(data if address == ECHO and port == 443 else RESPONSE)
+    connection.close()
+
+
+def main() -> None:
+    os.chdir(sys.argv[1])
+    names = "-addext subjectAltName=DNS:api.example,DNS:*.files.example,DNS:neighbor.example"
+    certificate("ca", "-addext keyUsage=keyCertSign")
+    good = certificate("good", f"{names} -addext basicConstraints=CA:false -CA ca.pem -CAkey ca.key")
+    foreign = certificate("foreign", names)
+    for port in (80, 443, 5432, 8443):
+        background(serve_tcp, socket.create_server(("", port), backlog=1024), good, foreign)
+    # The QUIC ports are open but silent, so only the filter can refuse a client there.
+    silent = dict.fromkeys(((GOOD, 443), (FOREIGN, 443)), lambda _data: b"")
+    for address, respond in {(RESOLVER, 53): resolve, **silent}.items():
+        server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        server.bind(address)
+        background(serve_udp, server, respond)
+    print("ready", flush=True)
+    threading.Event().wait(3600)
+
+
+if __name__ == "__main__":
+    main()
