@@ -38,6 +38,7 @@ COMMANDS: dict[str, tuple[str, Callable[[ModuleType], int]]] = {
     "watch": ("watcher.agent", _agent),
     "gone": ("pacemaker.fence_agent", lambda module: module.main(sys.argv[2:], sys.stdin)),
     # Run by users.
+    "egress": ("cli.egress", _with_arguments),
     "events": ("cli.events", _with_arguments),
     "measure": ("cli.measure.command", _with_arguments),
     "move": ("cli.move", _with_arguments),
@@ -48,6 +49,7 @@ COMMANDS: dict[str, tuple[str, Callable[[ModuleType], int]]] = {
     "attach": ("lifecycle.attach", _without_arguments),
     "cloudwatch": ("cli.cloudwatch", _with_arguments),
     "deliver": ("events.delivery", lambda module: module.deliver()),
+    "egress-daemon": ("egress.daemon", _without_arguments),
     "group": ("lifecycle.autoscaling", _with_arguments),
     "handover": ("lifecycle.handover", _without_arguments),
     "look": ("cli.collect", _with_arguments),

@@ -21,6 +21,7 @@ COMMANDS = {
     "move": ("", "switch over to another node (evernat move --help)"),
     "trace": ("[URL]", "test a client connection to URL (default: EC2), and report what blocks it"),
     "top": ("", "show which clients and destinations have the most traffic (evernat top --help)"),
+    "egress": ("list", "print the destinations of clients as an allow list (evernat egress --help)"),
     "events": ("[--test]", "show where events are sent; --test sends one now"),
     "measure": ("", "measure how long AWS takes to move the ENI or Elastic IP; without options, change nothing"),
     "version": ("", "show the release"),

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 
     from evernat.egress.seen import Row
 
+MAX_NAMES, MAX_NETWORKS = 10_000, 1000  # the limits of router_egress
 QUIC = " udp/443"
 NOTES = {
     CERTIFICATE: "needs verify: certificate",
@@ -28,11 +29,7 @@ def render(rows: Iterable[Row], groups: Mapping[str, Sequence[str]], verify: str
 
     The mode is always monitor, so that pasting the result cannot block traffic. Rows of deleted groups are left out.
     """
-    lists: dict[str, dict[str, list[Row]]] = {group: {} for group in ("", *groups)}
-    for row in rows:
-        # QUIC clients fall back to TCP, where the name is checked.
-        if row.group in lists and (row.reason == NETWORK or not row.entry.endswith(QUIC)):
-            lists[row.group].setdefault(row.entry, []).append(row)
+    lists = _lists(rows, groups)
     assign = " =" if hcl else ":"
     body = [f'mode{assign} "monitor"', f'verify{assign} "{verify}"', *_allow(lists[""], hcl)]
     blocks = []
@@ -41,6 +38,29 @@ def render(rows: Iterable[Row], groups: Mapping[str, Sequence[str]], verify: str
     if blocks:
         body += _block("groups", blocks, hcl)
     return "\n".join(_block("router_egress", body, hcl)) + "\n"
+
+
+def size_problems(rows: Iterable[Row], groups: Iterable[str]) -> list[str]:
+    """Return a message for each limit that the rendered setting exceeds."""
+    is_network = [same[0].is_network for entries in _lists(rows, groups).values() for same in entries.values()]
+    return [
+        f"The list has {count} {what}, but the limit is {limit}. {fix}."
+        for what, count, limit, fix in (
+            ("names", is_network.count(False), MAX_NAMES, "Use wildcards"),
+            ("networks", is_network.count(True), MAX_NETWORKS, "Use larger networks"),
+        )
+        if count > limit
+    ]
+
+
+def _lists(rows: Iterable[Row], groups: Iterable[str]) -> dict[str, dict[str, list[Row]]]:
+    """Return the rows to list, by group and entry."""
+    lists: dict[str, dict[str, list[Row]]] = {group: {} for group in ("", *groups)}
+    for row in rows:
+        # QUIC clients fall back to TCP, where the name is checked.
+        if row.group in lists and (row.reason == NETWORK or not row.entry.endswith(QUIC)):
+            lists[row.group].setdefault(row.entry, []).append(row)
+    return lists
 
 
 def _block(key: str, lines: Iterable[str], hcl: bool) -> list[str]:

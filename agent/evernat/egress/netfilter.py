@@ -17,7 +17,7 @@ from _evernat_core.egress import CHANNEL, ROUTING_MASK
 from evernat.egress import budget, reassembly
 from evernat.egress.packet import TCP
 from evernat.kernel import conntrack, netlink
-from evernat.kernel.netlink import _attribute as attribute
+from evernat.kernel.netlink import attribute
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -73,7 +73,7 @@ def _bind(kind: int, settings: bytes) -> socket.socket:
     except BlockingIOError:
         return channel
     if conntrack.MESSAGE_HEADER.unpack_from(reply)[1] == netlink.NLMSG_ERROR:
-        netlink._raise_if_error(reply[16:])
+        netlink.raise_if_error(reply[16:])
     return channel
 
 
@@ -145,7 +145,7 @@ class Netfilter:
         """Yield a batch of packet copies, each with its rule's log prefix."""
         for message in _receive(self.log, LOG_PACKET, datagrams=2):
             prefix, payload = self._log_fields.read(message)
-            yield payload, netlink._text(prefix)
+            yield payload, netlink.text(prefix)
 
     def release(self, ticket: Ticket, mark: int) -> None:
         """Pass a packet on to the rules, with a verdict in its mark."""

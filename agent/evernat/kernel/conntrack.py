@@ -51,7 +51,7 @@ def dump() -> list[bytes]:
             datagram = kernel._socket.recv(RECV_BYTES)
             _unused, kind, _unused = MESSAGE_HEADER.unpack_from(datagram)
             if kind == netlink.NLMSG_ERROR:
-                netlink._raise_if_error(datagram[16:])
+                netlink.raise_if_error(datagram[16:])
             datagrams.append(datagram)
             if _is_last_datagram(datagram):
                 return datagrams

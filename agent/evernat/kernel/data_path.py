@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 STATE_FILE = "/run/evernat-{}.path"  # stores a CheckState; {} is the ID of the floating ENI or Elastic IP
 FAST_PATH_RULES_FILE = "/etc/evernat/fast-path.rules"  # exists if established connections are to skip the firewall
+EGRESS_RULES_FILE = "/etc/evernat/egress.rules"  # exists only while the egress filter is on
+EGRESS_TABLE = "evernat_egress"
 CHECK_SECONDS, APPLY_SECONDS = 5.0, 8.0  # timeouts for the router command's `check` and `apply`
 REPEATED_REPAIR_COUNT = 3  # this many repairs within the window mean that something keeps undoing them
 REPAIR_WINDOW_SECONDS = 900.0

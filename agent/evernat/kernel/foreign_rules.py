@@ -10,6 +10,7 @@ from __future__ import annotations
 import socket
 import struct
 
+from evernat.kernel.data_path import EGRESS_TABLE
 from evernat.kernel.netlink import NETLINK_NETFILTER, NFT_MSG_GETRULE, NFT_RULES, Netlink, attribute_list, attributes
 from evernat.util.process import run
 
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
 PREROUTING, INPUT, FORWARD, OUTPUT, POSTROUTING = range(5)  # netfilter hook numbers
 FAMILIES = {1: "inet", 2: "ip"}  # the nftables families that handle IPv4
 EVERNAT_NAME = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
+OWN_TABLES = (EVERNAT_NAME, EGRESS_TABLE)
 # These chains accept evernat's traffic before later rules can drop it.
 ACCEPT_CHAINS = {
     "evernat-input",
@@ -66,7 +68,7 @@ def foreign_drop_chains(chains: Iterable[Chain], hooks: Sequence[int]) -> list[s
     known = {(chain.family, chain.table, chain.name): chain for chain in chains}
 
     def may_drop(chain: Chain, passed: frozenset[str] = frozenset()) -> bool:
-        if chain.table == EVERNAT_NAME or chain.name.startswith(EVERNAT_NAME) or ACCEPT_CHAINS & chain.leads_to:
+        if chain.table in OWN_TABLES or chain.name.startswith(EVERNAT_NAME) or ACCEPT_CHAINS & chain.leads_to:
             return False
         nexts = (known.get((chain.family, chain.table, name)) for name in chain.leads_to - passed)
         return chain.drops or any(each and may_drop(each, passed | {chain.name}) for each in nexts)

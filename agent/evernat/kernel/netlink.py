@@ -204,7 +204,7 @@ class Netlink:
         """Return the IPv4 routes of a table, or an empty list if the table does not exist."""
         head = struct.pack("=BBBBBBBBI", socket.AF_INET, 0, 0, 0, 0, 0, 0, 0, 0)
         try:
-            bodies = self._dump(RTM_GETROUTE, head + _attribute(RTA_TABLE, struct.pack("=I", table)))
+            bodies = self._dump(RTM_GETROUTE, head + attribute(RTA_TABLE, struct.pack("=I", table)))
         except OSError as error:
             if error.errno == errno.ENOENT:
                 return []
@@ -232,16 +232,16 @@ class Netlink:
         self._request(RTM_NEWLINK, struct.pack("=BxHiII", 0, 0, index, IFF_UP if up else 0, IFF_UP))
 
     def set_mtu(self, index: int, mtu: int) -> None:
-        self._change_link(index, _attribute(IFLA_MTU, struct.pack("=I", mtu)))
+        self._change_link(index, attribute(IFLA_MTU, struct.pack("=I", mtu)))
 
     def set_group(self, index: int, group: int) -> None:
-        self._change_link(index, _attribute(IFLA_GROUP, struct.pack("=I", group)))
+        self._change_link(index, attribute(IFLA_GROUP, struct.pack("=I", group)))
 
     def set_sysctls(self, index: int, values: Mapping[str, int]) -> None:
         """Set some of a link's LINK_SYSCTLS. This avoids /proc/sys, whose paths change when the link is renamed."""
-        conf = b"".join(_attribute(LINK_SYSCTLS[name], struct.pack("=I", value)) for name, value in values.items())
-        inet = _attribute(socket.AF_INET, _attribute(IFLA_INET_CONF, conf))
-        self._change_link(index, _attribute(IFLA_AF_SPEC, inet))
+        conf = b"".join(attribute(LINK_SYSCTLS[name], struct.pack("=I", value)) for name, value in values.items())
+        inet = attribute(socket.AF_INET, attribute(IFLA_INET_CONF, conf))
+        self._change_link(index, attribute(IFLA_AF_SPEC, inet))
 
     def add_address(self, address: Address) -> None:
         self._request(RTM_NEWADDR, _address_body(address), NLM_F_CREATE | NLM_F_REPLACE)
@@ -253,24 +253,24 @@ class Netlink:
         scope = RT_SCOPE_LINK if route.gateway is None and route.kind == RTN_UNICAST else RT_SCOPE_UNIVERSE
         flags = RTNH_F_ONLINK if route.gateway else 0
         body = struct.pack("=BBBBBBBBI", socket.AF_INET, route.prefix, 0, 0, 0, RTPROT_KERNEL, scope, route.kind, flags)
-        body += _attribute(RTA_TABLE, struct.pack("=I", route.table))
-        body += _attribute(RTA_PRIORITY, struct.pack("=I", route.metric))
+        body += attribute(RTA_TABLE, struct.pack("=I", route.table))
+        body += attribute(RTA_PRIORITY, struct.pack("=I", route.metric))
         if route.prefix:
-            body += _attribute(RTA_DST, socket.inet_aton(route.destination))
+            body += attribute(RTA_DST, socket.inet_aton(route.destination))
         if route.index is not None:
-            body += _attribute(RTA_OIF, struct.pack("=i", route.index))
+            body += attribute(RTA_OIF, struct.pack("=i", route.index))
         if route.gateway:
-            body += _attribute(RTA_GATEWAY, socket.inet_aton(route.gateway))
+            body += attribute(RTA_GATEWAY, socket.inet_aton(route.gateway))
         if route.source:
-            body += _attribute(RTA_PREFSRC, socket.inet_aton(route.source))
+            body += attribute(RTA_PREFSRC, socket.inet_aton(route.source))
         if route.mtu:
-            body += _attribute(RTA_METRICS, _attribute(RTAX_MTU, struct.pack("=I", route.mtu)))
+            body += attribute(RTA_METRICS, attribute(RTAX_MTU, struct.pack("=I", route.mtu)))
         self._request(RTM_NEWROUTE, body, NLM_F_CREATE | NLM_F_REPLACE)
 
     def add_rule(self, rule: Rule) -> None:
         """Add a rule unless an identical one exists."""
         with contextlib.suppress(FileExistsError):
-            maker = _attribute(FRA_PROTOCOL, struct.pack("=B", RTPROT_KERNEL))
+            maker = attribute(FRA_PROTOCOL, struct.pack("=B", RTPROT_KERNEL))
             self._request(RTM_NEWRULE, _rule_body(rule) + maker, NLM_F_CREATE | NLM_F_EXCL)
 
     def delete_rule(self, rule: Rule) -> None:
@@ -278,8 +278,8 @@ class Netlink:
         with contextlib.suppress(FileNotFoundError):
             self._request(RTM_DELRULE, _rule_body(rule))
 
-    def _change_link(self, index: int, attribute: bytes) -> None:
-        self._request(RTM_NEWLINK, struct.pack("=BxHiII", 0, 0, index, 0, 0) + attribute)
+    def _change_link(self, index: int, change: bytes) -> None:
+        self._request(RTM_NEWLINK, struct.pack("=BxHiII", 0, 0, index, 0, 0) + change)
 
     # the protocol
 
@@ -287,7 +287,7 @@ class Netlink:
         sequence = self._send(kind, body, NLM_F_REQUEST | NLM_F_ACK | flags)
         for message, _unused, answer in self._answers(sequence):
             if message == NLMSG_ERROR:
-                _raise_if_error(answer)
+                raise_if_error(answer)
                 return
 
     def _dump(self, kind: int, body: bytes) -> list[bytes]:
@@ -297,10 +297,10 @@ class Netlink:
             for message, flags, answer in self._answers(sequence):
                 interrupted = interrupted or bool(flags & NLM_F_DUMP_INTR)
                 if message == NLMSG_DONE:
-                    _raise_if_error(answer)
+                    raise_if_error(answer)
                     break
                 if message == NLMSG_ERROR:
-                    _raise_if_error(answer)
+                    raise_if_error(answer)
                 else:
                     found.append(answer)
             if not interrupted:
@@ -338,7 +338,7 @@ def counters(table: str) -> dict[str, int]:
     with Netlink(NETLINK_NETFILTER) as netfilter:
         bodies = netfilter._dump(NFT_MSG_GETOBJ, struct.pack("=BBH", socket.AF_INET, 0, 0))
     found = [attributes(body, 4) for body in bodies]
-    return {_text(each[NFTA_OBJ_NAME]): _packets(each) for each in found if _text(each[NFTA_OBJ_TABLE]) == table}
+    return {text(each[NFTA_OBJ_NAME]): _packets(each) for each in found if text(each[NFTA_OBJ_TABLE]) == table}
 
 
 def _packets(counter: Mapping[int, bytes]) -> int:
@@ -362,7 +362,7 @@ def ruleset_generation() -> int:
         sequence = netfilter._send(NFT_MSG_GETGEN, struct.pack("=BBH", 0, 0, 0), NLM_F_REQUEST)
         for kind, _unused, answer in netfilter._answers(sequence):
             if kind == NLMSG_ERROR:
-                _raise_if_error(answer)
+                raise_if_error(answer)
             return _each(_generation, [answer])[0]
     raise TimeoutError("the kernel did not report the nftables generation")
 
@@ -377,7 +377,7 @@ def _is_snat(expressions: bytes, address: bytes) -> bool:
     loaded = False
     for _unused, element in attribute_list(expressions, 0):
         values = attributes(element, 0)
-        name, data = _text(values.get(NFTA_EXPR_NAME, b"")), values.get(NFTA_EXPR_DATA, b"")
+        name, data = text(values.get(NFTA_EXPR_NAME, b"")), values.get(NFTA_EXPR_DATA, b"")
         if name == "immediate":
             loaded = loaded or address in data
         elif name == "nat" and loaded:
@@ -414,7 +414,7 @@ def _link(body: bytes) -> Link:
     mac = ":".join(f"{byte:02x}" for byte in values.get(IFLA_ADDRESS, b""))
     mtu, switches = _number(values.get(IFLA_MTU), 1500), _sysctls(values.get(IFLA_AF_SPEC, b""))
     up, carrier, group = bool(flags & IFF_UP), bool(flags & IFF_LOWER_UP), _number(values.get(IFLA_GROUP), 0)
-    return Link(index, _text(values[IFLA_IFNAME]), mac, up, carrier, mtu, switches, group)
+    return Link(index, text(values[IFLA_IFNAME]), mac, up, carrier, mtu, switches, group)
 
 
 def _sysctls(families: bytes) -> dict[str, int]:
@@ -445,7 +445,7 @@ def _rule(body: bytes) -> Rule | None:
         _number(values.get(FRA_TABLE), table),
         _number(values.get(FRA_PRIORITY), 0),
         socket.inet_ntoa(values[FRA_SRC]) if FRA_SRC in values else None,
-        _text(values[FRA_IIFNAME]) if FRA_IIFNAME in values else None,
+        text(values[FRA_IIFNAME]) if FRA_IIFNAME in values else None,
         plain and not any(_selects(kind, value) for kind, value in values.items()),
         mark,
     )
@@ -455,27 +455,27 @@ def _generation(body: bytes) -> int:
     return int.from_bytes(attributes(body, 4)[NFTA_GEN_ID], "big")
 
 
-def _attribute(kind: int, value: bytes) -> bytes:
+def attribute(kind: int, value: bytes) -> bytes:
     return struct.pack("=HH", 4 + len(value), kind) + value + b"\0" * (-len(value) % 4)
 
 
 def _address_body(address: Address) -> bytes:
     head = struct.pack("=BBBBI", socket.AF_INET, address.prefix, 0, RT_SCOPE_UNIVERSE, address.index)
-    return head + _attribute(IFA_LOCAL, socket.inet_aton(address.ip))
+    return head + attribute(IFA_LOCAL, socket.inet_aton(address.ip))
 
 
 def _rule_body(rule: Rule) -> bytes:
     prefix = 32 if rule.source else 0
     body = struct.pack("=BBBBBBBBI", socket.AF_INET, 0, prefix, 0, 0, 0, 0, FR_ACT_TO_TBL, 0)
-    body += _attribute(FRA_TABLE, struct.pack("=I", rule.table))
-    body += _attribute(FRA_PRIORITY, struct.pack("=I", rule.priority))
+    body += attribute(FRA_TABLE, struct.pack("=I", rule.table))
+    body += attribute(FRA_PRIORITY, struct.pack("=I", rule.priority))
     if rule.source:
-        body += _attribute(FRA_SRC, socket.inet_aton(rule.source))
+        body += attribute(FRA_SRC, socket.inet_aton(rule.source))
     if rule.link:
-        body += _attribute(FRA_IIFNAME, rule.link.encode() + b"\0")
+        body += attribute(FRA_IIFNAME, rule.link.encode() + b"\0")
     if rule.mark is not None:
-        body += _attribute(FRA_FWMARK, struct.pack("=I", rule.mark))
-        body += _attribute(FRA_FWMASK, struct.pack("=I", MARK_MASK))
+        body += attribute(FRA_FWMARK, struct.pack("=I", rule.mark))
+        body += attribute(FRA_FWMASK, struct.pack("=I", MARK_MASK))
     return body
 
 
@@ -503,11 +503,11 @@ def _selects(kind: int, value: bytes) -> bool:
     return kind in FRA_OTHER_SELECTORS and value != b"\xff" * 4
 
 
-def _text(value: bytes) -> str:
+def text(value: bytes) -> str:
     return value.rstrip(b"\0").decode(errors="replace")
 
 
-def _raise_if_error(body: bytes) -> None:
+def raise_if_error(body: bytes) -> None:
     code = -struct.unpack_from("=i", body)[0] if len(body) >= 4 else 0
     if not 0 <= code <= MAX_ERRNO:  # strerror takes no more than a C int
         raise OSError(errno.EBADMSG, f"the kernel's netlink reply has the invalid error code {code}")

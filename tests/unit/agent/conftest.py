@@ -18,7 +18,7 @@ LIBRARY = Path(__file__).resolve().parents[3] / "agent"
 sys.path[:0] = [str(LIBRARY), str(Path(__file__).parent)]  # ansible-test adds no folder of tests
 CORE = "ansible_collections.evernat.aws.plugins.module_utils._evernat_core"
 # One copy of each, whoever imports it.
-for _name in ("", ".api", ".routes", ".firewalls", ".drift", ".eni_plan", ".eni_move"):
+for _name in ("", ".api", ".routes", ".firewalls", ".drift", ".egress", ".eni_plan", ".eni_move"):
     sys.modules[f"_evernat_core{_name}"] = importlib.import_module(f"{CORE}{_name}")
 
 # A busy machine takes its time, and a folder of the test's serves all of its examples.
@@ -60,6 +60,7 @@ def _keep_signals() -> Iterator[None]:
 def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """What the agents remember goes into the test's folder, and no metadata service answers."""
     from evernat.aws import imds
+    from evernat.egress import files
     from evernat.events import diagnosis, failures, spool
     from evernat.health import snapshot
     from evernat.kernel import data_path
@@ -80,6 +81,9 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     monkeypatch.setattr(moves, "HISTORY_FILE", f"{tmp_path}/moves")
     monkeypatch.setattr(api_errors, "COUNTS_FILE", f"{tmp_path}/errors")
     monkeypatch.setattr(throttling, "STATE_FILE", f"{tmp_path}/throttled")
+    monkeypatch.setattr(data_path, "EGRESS_RULES_FILE", f"{tmp_path}/egress.rules")
+    for name in ("POLICY", "STATUS", "SEEN", "NAMES"):
+        monkeypatch.setattr(files, f"{name}_FILE", f"{tmp_path}/egress.{name.lower()}")
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
 from evernat.main import main
 
 MORE = ["more"]
-COMMANDS = ("cloudwatch", "events", "move", "top", "trace", "updates")
+COMMANDS = ("cloudwatch", "egress", "events", "move", "top", "trace", "updates")
 
 
 @pytest.mark.parametrize(
@@ -30,6 +30,7 @@ COMMANDS = ("cloudwatch", "events", "move", "top", "trace", "updates")
         ("alone", "lifecycle.lone_start", "main", ()),
         ("group", "lifecycle.autoscaling", "main", (MORE,)),
         ("policy", "lifecycle.policy_rc", "main", (MORE,)),
+        ("egress-daemon", "egress.daemon", "main", ()),
         ("deliver", "events.delivery", "deliver", ()),
         ("metrics", "cli.status", "main", (["metrics", *MORE],)),
     ],

@@ -6,7 +6,8 @@ The callers are the switchover (migrate.py) and the watcher, the daemon that pro
 
 The clients of each Elastic IP have their own firewall mark (fwmark). Their packets are mirrored while the nftables set
 `moving_MARK` has an entry. The fast path (flowtable offload) is suspended for them meanwhile, because it would bypass
-the mirroring rule.
+the mirroring rule. The egress filter drops the copies that it cannot verify instead of resetting their connections,
+which the peer may have accepted.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from __future__ import annotations
 import contextlib
 import os
 
-from evernat.kernel.data_path import FAST_PATH_RULES_FILE
+from evernat.kernel.data_path import EGRESS_RULES_FILE, EGRESS_TABLE, FAST_PATH_RULES_FILE
 from evernat.pacemaker.ocf import Failure
 from evernat.util.process import run
 
@@ -25,6 +26,8 @@ ROUTE_CACHE_FLUSH = "/proc/sys/net/ipv4/route/flush"  # forces a new route looku
 
 def enable(mark: int) -> None:
     """Start copying every packet with this mark to the peer. Raise Failure on an error."""
+    if os.path.exists(EGRESS_RULES_FILE):  # a missing table resets nothing, so an error is harmless
+        _nft(f"add element ip {EGRESS_TABLE} moving {{ {mark} timeout {EXPIRY_SECONDS}s }}")
     problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {EXPIRY_SECONDS}s }}")
     if problem:
         raise Failure(f"could not mirror client traffic to the peer: {problem}")
@@ -39,6 +42,8 @@ def disable(mark: int) -> None:
     _nft(f"flush set ip evernat moving_{mark}")
     if os.path.exists(FAST_PATH_RULES_FILE):
         _nft(f"delete element ip evernat_fast moving {{ {mark} }}")
+    if os.path.exists(EGRESS_RULES_FILE):
+        _nft(f"delete element ip {EGRESS_TABLE} moving {{ {mark} }}")
 
 
 def mirror(mark: int, begins: bool) -> str:

@@ -20,12 +20,6 @@ API = Decision(CLIENT, SERVER, 6, 443, "api.example", DNS)
 SCAN = [Decision(CLIENT, SERVER, 6, port, "", PORT) for port in range(1, seen.MAX_ROWS + 1)]
 
 
-@pytest.fixture(autouse=True)
-def _files(monkeypatch, tmp_path):
-    for name in ("STATUS_FILE", "SEEN_FILE", "NAMES_FILE"):
-        monkeypatch.setattr(files, name, str(tmp_path / name))
-
-
 def report(log, *batches):
     reporter = Reporter(log, "enforce", 0)
     for batch in batches:

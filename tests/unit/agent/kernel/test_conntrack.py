@@ -12,7 +12,7 @@ from unittest.mock import MagicMock, Mock
 import pytest
 
 from evernat.kernel import conntrack, conntrack_sample, netlink
-from evernat.kernel.netlink import _attribute as attribute
+from evernat.kernel.netlink import attribute
 
 DONE = struct.pack("=IHHIIi", 20, netlink.NLMSG_DONE, 2, 1, 0, 0)
 

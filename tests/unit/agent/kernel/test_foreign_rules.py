@@ -10,7 +10,7 @@ from unittest.mock import MagicMock, Mock
 import pytest
 
 from evernat.kernel import foreign_rules
-from evernat.kernel.netlink import _attribute as attribute
+from evernat.kernel.netlink import attribute
 
 INET, IP, IP6 = 1, 2, 10
 
@@ -72,3 +72,9 @@ def test_the_kernel_is_asked_for_the_way_of_a_clients_packet(monkeypatch: pytest
     monkeypatch.setattr(foreign_rules, "run", lambda argv, seconds: said[" ".join(argv)])
     assert [foreign_rules.outgoing_link("192.0.2.10", "10.0.2.1", "ens6", mark) for mark in (None, 7)] == ["", "ens7"]
     assert foreign_rules.rules_before(90) == ["7: blackhole"]
+
+
+def test_the_egress_filter_is_not_foreign() -> None:
+    hook = foreign_rules.FORWARD
+    chains = [foreign_rules.Chain("ip", table, "classify", hook, drops=True) for table in ("evernat_egress", "egress")]
+    assert foreign_rules.foreign_drop_chains(chains, [hook]) == ["ip egress classify"]

@@ -123,7 +123,7 @@ def test_the_kernels_errors_are_raised() -> None:
 @pytest.mark.parametrize(("code", "expected"), [(-1, 1), (-4095, 4095), (-(2**31), errno.EBADMSG), (1, errno.EBADMSG)])
 def test_an_error_that_there_is_not_is_an_error_of_the_kernel(code: int, expected: int) -> None:
     with pytest.raises(OSError, match=rf"Errno {expected}\]"):
-        netlink._raise_if_error(struct.pack("=i", code))
+        netlink.raise_if_error(struct.pack("=i", code))
 
 
 def test_an_interrupted_dump_is_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -27,6 +27,7 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     monkeypatch.setattr(mirror, "run", run)
     monkeypatch.setattr(mirror, "FAST_PATH_RULES_FILE", str(tmp_path / "fast"))
     monkeypatch.setattr(mirror, "ROUTE_CACHE_FLUSH", str(tmp_path / "flush"))
+    monkeypatch.setattr(mirror, "EGRESS_RULES_FILE", str(tmp_path / "egress"))
     return commands
 
 
@@ -55,3 +56,15 @@ def test_what_nft_refuses_is_told(told: list[str], monkeypatch: pytest.MonkeyPat
         mirror.enable(MARK)
     assert "could not mirror" in mirror.mirror(MARK, begins=True)
     mirror.disable(MARK)  # the set forgets by itself
+
+
+def test_the_egress_filter_resets_no_copies_while_mirroring(told: list[str], tmp_path: Path) -> None:
+    (tmp_path / "egress").touch()
+    mirror.enable(MARK)
+    mirror.disable(MARK)
+    assert told == [
+        "add element ip evernat_egress moving { 70 timeout 200s }",
+        "add element ip evernat moving_70 { 0.0.0.0/0 timeout 200s }",
+        "flush set ip evernat moving_70",
+        "delete element ip evernat_egress moving { 70 }",
+    ]
