@@ -134,6 +134,7 @@ def chain(hook: str, rule: str = "", policy: str = "accept", priority: int = 10)
         (*chain("forward", policy="drop"), "do not leave this node: the chain 'inet other forward' drops them"),
         (*chain("prerouting", "tcp flags syn drop", priority=-400), "the chain 'inet other prerouting' drops them"),
         (*chain("postrouting", "tcp dport 80 drop", priority=400), "the chain 'inet other postrouting' drops them"),
+        (*chain("forward", "tcp dport 80 reject with tcp reset"), "do not leave this node: the chain 'inet other"),
         (*chain("forward", "tcp sport 80 reject"), "clients get no replies: the chain 'inet other forward' drops them"),
         (
             "ip rule add priority 7 from 10.0.2.0/24 blackhole", "ip rule delete priority 7",
@@ -141,7 +142,10 @@ def chain(hook: str, rule: str = "", policy: str = "accept", priority: int = 10)
         ),
         (f"{FORWARDING}=0", f"{FORWARDING}=1", "net.ipv4.conf/eni/forwarding is 0"),
     ],
-    ids=["nothing is forwarded", "before the pair's rules", "after them", "answers", "a routing rule", "a switch"],
+    ids=[
+        "nothing is forwarded", "before the pair's rules", "after them", "a reset", "answers", "a routing rule",
+        "a switch",
+    ],
 )  # fmt: skip
 def test_it_names_who_is_in_the_way(host: Host, cut: str, mend: str, told: str) -> None:
     host.shell(cut)

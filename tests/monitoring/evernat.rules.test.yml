@@ -235,3 +235,36 @@ tests:
               summary: "NAT cluster nat: nat-b keeps failing and recovering"
               description: "`sudo journalctl -t evernat` on the other instances shows when, and the journal of nat-b shows why."
       - {alertname: EvernatFlapping, eval_time: 31m, exp_alerts: []}
+
+  - name: lasting failures of an enforcing egress filter raise alerts, but monitor mode, a burst and refusals do not
+    interval: 1m
+    input_series:
+      - {series: 'evernat_egress_up{pair="nat", instance="a", mode="enforce"}', values: 1x40}
+      - {series: 'evernat_egress_up{pair="nat", instance="b", mode="monitor"}', values: 1x40}
+      - {series: 'evernat_egress_up{pair="nat", instance="c", mode="enforce"}', values: 1x40}
+      - {series: 'evernat_egress_connections_total{pair="nat", instance="a", reason="unverified"}', values: 0+5x20 100x20}
+      - {series: 'evernat_egress_connections_total{pair="nat", instance="b", reason="unverified"}', values: 0+5x40}
+      - {series: 'evernat_egress_connections_total{pair="nat", instance="c", reason="unverified"}', values: 0 7x40}
+      - {series: 'evernat_egress_connections_total{pair="nat", instance="c", reason="not_listed"}', values: 0+9x40}
+      - {series: 'evernat_egress_overload_packets_total{pair="nat", instance="a", reason="rate"}', values: 0+5x20 100x20}
+      - {series: 'evernat_egress_overload_packets_total{pair="nat", instance="b", reason="rate"}', values: 0+5x40}
+      - {series: 'evernat_egress_overload_packets_total{pair="nat", instance="c", reason="rate"}', values: 0 7x40}
+    alert_rule_test:
+      - {alertname: EvernatEgressUnverified, eval_time: 10m, exp_alerts: []}
+      - alertname: EvernatEgressUnverified
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {pair: nat, instance: a, severity: warning}
+            exp_annotations:
+              summary: "NAT cluster nat: a refuses listed names that it cannot verify"
+              description: "DNS or the servers do not respond. `sudo journalctl -t evernat-egress --grep unverified` shows the names."
+      - {alertname: EvernatEgressUnverified, eval_time: 26m, exp_alerts: []}
+      - {alertname: EvernatEgressOverloaded, eval_time: 10m, exp_alerts: []}
+      - alertname: EvernatEgressOverloaded
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {pair: nat, instance: a, severity: warning}
+            exp_annotations:
+              summary: "NAT cluster nat: a client exceeds the egress filter's limits on a"
+              description: "Its new connections are delayed. `sudo evernat top --by connections` shows the clients."
+      - {alertname: EvernatEgressOverloaded, eval_time: 26m, exp_alerts: []}

@@ -14,6 +14,7 @@ import sys
 import time
 
 from evernat.cli import top
+from evernat.egress import condition
 from evernat.health import snapshot
 from evernat.kernel import conntrack, conntrack_stats, data_path, procfs
 from evernat.kernel.netconfig import find_link
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
     from typing import Any
 
+    from evernat.egress.files import Status
     from evernat.kernel.conntrack import Connection
     from evernat.resources.settings import Settings
 
@@ -37,7 +39,7 @@ CURRENT_RELEASE_LINK = "/usr/lib/ocf/lib/evernat-current"  # symlink to the inst
 PERIOD_SECONDS = 60.0  # the reporting period
 PEAK_SECONDS = 10.0  # the window for peak rates
 SEND_TIMEOUT = 20.0  # seconds
-MAX_QUEUED_ROWS = 900  # CloudWatch accepts 1000 rows per call; one service produces fewer in an hour
+MAX_QUEUED_ROWS = 900  # CloudWatch accepts 1000 rows per call; one service produces this many in about an hour
 # Prefixes of the CloudWatch error codes for which a retry cannot succeed.
 PERMANENT_ERRORS = ("InvalidParameter", "ValidationError", "InvalidFormat", "MissingParameter")
 TCP = 6  # IP protocol number
@@ -203,6 +205,28 @@ class NodeCounters:
         return procfs.link_counter(link.name, name) if link else 0
 
 
+class EgressMeter:
+    """The egress filter's node-wide metrics. No I/O."""
+
+    def __init__(self, egress: condition.Condition | None) -> None:
+        self._before: Status | None = egress.status if egress else None
+
+    def take(self, egress: condition.Condition | None) -> dict[str, int]:
+        """Return the metrics for the time since the last reading, or none if the filter is off."""
+        if egress is None:
+            return {}
+        before, now = self._before, egress.status
+        if now is None:
+            return {"EgressFilterUp": 0}
+        self._before = now
+        allowed, refused = (before.allowed, before.refused) if before and before.started == now.started else (0, 0)
+        return {
+            "EgressFilterUp": 1,
+            "EgressAllowedCount": now.allowed - allowed,
+            "EgressRefusedCount": now.refused - refused,
+        }
+
+
 def _seconds_to_next_minute() -> float:
     """Return the seconds until the next full minute, because CloudWatch aggregates by clock minute."""
     return PERIOD_SECONDS - time.time() % PERIOD_SECONDS
@@ -215,6 +239,7 @@ class Sampler:
         self._settings = settings
         self._ends = ends
         self._meter = TrafficMeter()
+        self._egress = EgressMeter(None)
         self._before: dict[str, dict[str, int]] | None = None  # None until the first minute has a baseline
         self._host_before: dict[str, int] | None = None
 
@@ -229,6 +254,7 @@ class Sampler:
         host = NodeCounters(served[0][1])
         if self._host_before is None:
             self._host_before = host.counters()
+            self._egress = EgressMeter(condition.read())
         if self._before is None:
             self._before = self._total()
         peaks = self._peaks(host)
@@ -236,6 +262,7 @@ class Sampler:
             round(time.time() / PERIOD_SECONDS) * PERIOD_SECONDS - PERIOD_SECONDS / 2
         )  # the middle of the minute that just ended
         now, host_now = self._total(), host.counters()
+        egress = self._egress.take(condition.read())
         found = []
         for service, _unused in served:
             before = {**self._before.get(service.name, {}), **self._host_before}
@@ -244,6 +271,7 @@ class Sampler:
             found += rows(
                 gateway, before, {**now.get(service.name, {ACTIVE_CONNECTIONS_METRIC: 0}), **host_now}, peaks, at
             )
+            found += [(gateway, metric, value, COUNT, at) for metric, value in egress.items()]
         self._before, self._host_before = now, host_now
         return found
 

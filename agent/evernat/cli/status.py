@@ -16,6 +16,7 @@ import sys
 import time
 
 from evernat import __version__
+from evernat.egress.condition import ENFORCE
 from evernat.health import catalog, snapshot, troubles
 
 TYPE_CHECKING = False
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
     from typing import Any
 
+    from evernat.egress.condition import Condition
     from evernat.health.catalog import Trouble
     from evernat.health.snapshot import Snapshot
     from evernat.pacemaker.cluster import Cluster
@@ -81,6 +83,7 @@ def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str
         "connections": first.connections,
         "connections_max": first.connections_max,
         "replicated": sum(each.replication.replicated for each in links if each.replication) if links else None,
+        "egress": first.egress and egress_as_data(first.egress),
         "troubles": [
             {**{name: getattr(each, name) for name in names}, "service": each.service or None} for each in found
         ],
@@ -91,6 +94,11 @@ def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str
         return {**data, "services": [{**name, **service_as_data(seen)} for name, seen in zip(named, snapshots)]}
     known = {name: getattr(first.settings, name, None) for name in ("interface_id", "private_ip")}
     return {**data, **known, **service_as_data(first)}
+
+
+def egress_as_data(egress: Condition) -> dict[str, Any]:
+    counts = {name: getattr(egress.status, name, None) for name in ("allowed", "refused")}
+    return {"mode": egress.mode, "running": egress.status is not None, **counts}
 
 
 def service_as_data(seen: Snapshot) -> dict[str, Any]:
@@ -154,6 +162,7 @@ def format_lines(
             yield f"  {name:12} {roles}{f' ({known})' if known else ''}"
         yield ""
     yield from connections(first)
+    yield from egress_filter(first.egress)
     for seen in snapshots:
         yield from moves(seen)
     if not found and first.cluster:
@@ -233,6 +242,14 @@ def connections(seen: Snapshot) -> Iterator[str]:
         if seen.here and seen.fast_path_yields_to:
             chains = " and ".join(seen.fast_path_yields_to)
             yield f"The fast path is off so that your firewall rules see all packets ({chains})."
+        yield ""
+
+
+def egress_filter(egress: Condition | None) -> Iterator[str]:
+    if egress and (status := egress.status):
+        refused = "refused" if egress.mode == ENFORCE else "would be refused"
+        counts = f"{status.allowed} connections allowed and {status.refused} {refused}"
+        yield f"Egress filter (mode {egress.mode}): {counts} here in {_duration(status.updated - status.started)}."
         yield ""
 
 

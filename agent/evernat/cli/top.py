@@ -16,6 +16,7 @@ import sys
 import time
 
 from evernat.cli import option_parser, usage
+from evernat.egress import condition
 from evernat.health import snapshot
 from evernat.kernel import conntrack, data_path
 
@@ -88,6 +89,7 @@ class Traffic:
         self.uncounted = 0
         self.missed = 0  # connections that disappeared without a destroy event
         self.services: dict[bytes, str | None] = {}
+        self.names: dict[str, str] = {}  # the latest server name at each address, from the egress filter
         self._service_of = service_of
         self._before = {
             key: (entry_id, counts) for key, entry_id, client, _unused, counts in before if self._is_client(client)
@@ -166,11 +168,24 @@ def main(arguments: Sequence[str]) -> int:
         return FAILED
     except KeyboardInterrupt:  # before there is anything to show
         return FAILED
+    traffic.names = _server_names()
     if options.as_json:
         print(json.dumps(as_data(traffic, seconds, is_complete, options), indent=2))
     else:
         print("\n".join(format_lines(traffic, seconds, is_complete, options)))
     return DONE
+
+
+def _server_names() -> dict[str, str]:
+    if not condition.is_on():
+        return {}
+    from evernat.egress import files
+
+    try:
+        return files.read_names()
+    except OSError as error:
+        sys.stderr.write(f"evernat top: could not read the names of destinations: {error}\n")
+        return {}
 
 
 def _options(arguments: Sequence[str]) -> Options | None:
@@ -246,7 +261,7 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
         "seconds": round(seconds, 3),
         "all": vars(traffic.all),
         "clients": clients,
-        "destinations": rows(traffic.destinations),
+        "destinations": [{**each, "name": traffic.names.get(each["address"])} for each in rows(traffic.destinations)],
         "uncounted": traffic.uncounted,
         "whole": is_complete,
     }
@@ -255,13 +270,14 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
 def format_lines(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> Iterable[str]:
     several = len({name for name in traffic.services.values() if name is not None}) > 1
     for title, shares in (("client", traffic.clients), ("destination", traffic.destinations)):
-        yield f"{title:28}" + "".join(f"{name:>12}" for name in COLUMNS)
+        servers = traffic.names if shares is traffic.destinations else {}
+        yield f"{title:28}" + "".join(f"{name:>12}" for name in COLUMNS) + ("  latest name" if servers else "")
         yield f"{'':28}" + "".join(f"{name:>12}" for name in UNITS)
         for address, share in largest(shares, options):
             name = socket.inet_ntoa(address)
             if several and shares is traffic.clients:
                 name = f"{name} ({traffic.services[address]})"
-            yield _row(name, share, seconds)
+            yield f"{_row(name, share, seconds)}  {servers.get(name, '')}".rstrip()
         yield _row(f"all {len(shares)}", traffic.all, seconds)
         yield ""
     yield f"Sampled for {seconds:.1f} s. 'so far': total traffic of the open connections since they were opened."

@@ -13,9 +13,11 @@ import socket
 import sys
 
 from _evernat_core.drift import CUT_OFF, cuts_off
+from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
 from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
-from evernat.health import fixes, snapshot, troubles
+from evernat.egress import condition
+from evernat.health import egress, fixes, snapshot, troubles
 from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import findings, managed
@@ -23,19 +25,22 @@ from evernat.util import parsers
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from evernat.kernel.netconfig import LinkConfig
     from evernat.resources.settings import Settings
 
 
 PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as in `evernat status`
-FALLBACK_URL = "https://checkip.amazonaws.com"  # default target if the EC2 endpoint is inside the VPC
+FALLBACK_URL = "https://checkip.amazonaws.com"  # default target if the EC2 endpoint is unsuitable
 NETFILTER_HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
 MAX_ADDRESSES = 2  # how many of the target's IP addresses to try until one responds
 EXTRA_PROBES = 7  # after one SYN has passed, this many more are sent from other source ports to detect partial loss
 LOSS_THRESHOLD = 2  # the test fails if at least this many of the extra SYNs get no reply
 
+NAMES_UNTESTED = (
+    "Only the handshake was tested. The egress filter may refuse the name: see journalctl -t evernat-egress"
+)
 FIX_ON_NODE = "run evernat-router apply: it also removes what other tools have added to evernat's rules"
 FIX_IN_AWS = "check the network ACL of this node's subnet, its route to the internet gateway and the Elastic IP"
 
@@ -66,8 +71,8 @@ def main(arguments: Sequence[str]) -> int:
     results, reasons, unused = [], [], []
     for service, settings in snapshot.settings_here():
         try:
-            # JSON output covers only the probe: its consumers get drift findings from `status`.
-            blocker = find(settings, url) or (None if as_json else _drift_blocker(settings))
+            # JSON output covers only the probe: its consumers get the other findings from `status`.
+            blocker = find(settings, url) or (None if as_json else _drift_blocker(settings) or _egress_blocker())
         except NoClients:
             unused.append(f"The egress IP of {service.name} has no clients yet.")
             continue
@@ -86,13 +91,17 @@ def main(arguments: Sequence[str]) -> int:
             print(
                 f"A client {whose}reaches the internet." if each["passes"] else f"{each['text']}\n    {each['remedy']}"
             )
-        for line in unused:
+        for line in (*unused, *_untested(results)):
             print(line)
     for reason in reasons:
         print(reason, file=sys.stderr)
     if not all(each["passes"] for each in results):
         return BLOCKED
     return UNKNOWN if reasons else PASSES
+
+
+def _untested(results: Sequence[Mapping[str, object]]) -> list[str]:
+    return [NAMES_UNTESTED] if any(each["passes"] for each in results) and condition.is_enforcing() else []
 
 
 def _server(url: str) -> str:
@@ -116,12 +125,18 @@ def find(settings: Settings, url: str = "") -> Blocker | None:
         stage = syn_probe.connect(settings.mac_address, client, (address, port))
         if stage != syn_probe.UNANSWERED:
             break
+    if stage == syn_probe.REJECTED and port not in WEB_PORTS and condition.is_enforcing():
+        # The refusal is intended, so the default test, which the watcher runs, must not report it as a problem.
+        text = f"the egress filter refuses connections from {client} to {address}, port {port}"
+        fix = f"to allow them, add '{address} tcp/{port}' to router_egress, or NAME:{port} for TLS and HTTP"
+        return Blocker(text, fix) if url else find(settings, FALLBACK_URL)
     if stage == syn_probe.PASSED:
         return _check_partial_loss(settings, client, (address, port), name)
     if stage == syn_probe.UNANSWERED:
         return _in_aws(f"client connections leave this node, but get no replies (server: {name})")
     if stage == syn_probe.UNTRANSLATED:
         return Blocker("client packets leave this node without source NAT, so replies cannot return", FIX_ON_NODE)
+    stage = syn_probe.NOT_FORWARDED if stage == syn_probe.REJECTED else stage
     return _explain(stage, settings.link_config(), client, address)
 
 
@@ -147,6 +162,11 @@ def _drift_blocker(settings: Settings) -> Blocker | None:
     """Return a blocker that the watcher's drift check found in AWS. A probe may have passed by chance."""
     found = [troubles.strip_kind(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
     return Blocker("; ".join(found), troubles.remedy_in_aws(found, managed.read_tool())) if found else None
+
+
+def _egress_blocker() -> Blocker | None:
+    """Return a blocker if the egress filter's daemon is down. Handshakes pass even then."""
+    return Blocker(egress.stalled("", is_active=True).text, fixes.RESTART_EGRESS) if condition.is_stalled() else None
 
 
 def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocker:

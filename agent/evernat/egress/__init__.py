@@ -9,5 +9,5 @@ The firewall rules (roles/router/templates/egress.rules.j2) decide everything el
                                      -> verifier -> proof
                            decision  -> journal, seen -> allow_list
 
-Other commands read the daemon's state through `files`.
+Other commands read the daemon's state through `files` and `condition`.
 """

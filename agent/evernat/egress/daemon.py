@@ -171,5 +171,8 @@ def main(log: Callable[..., None] | None = None) -> int:
         return 1
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, daemon.stop)
+    # systemd restarts the daemon too quickly for a health check to find it down, so crashes leave a record.
+    files.write_starts([*files.read_starts(time.time()), int(time.time())])
     daemon.run()
+    files.write_starts([])
     return 0

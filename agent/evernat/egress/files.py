@@ -13,7 +13,7 @@ import os
 from typing import TYPE_CHECKING, NamedTuple
 
 from _evernat_core.egress import is_name
-from evernat.egress.decision import REASONS
+from evernat.egress.decision import ALLOWING, REASONS
 from evernat.egress.policy import Policy
 from evernat.egress.seen import Row, parse_row
 
@@ -24,6 +24,7 @@ POLICY_FILE = "/etc/evernat/egress.json"  # exists only while the filter is on
 STATUS_FILE = "/run/evernat-egress/status.json"  # world-readable; systemd removes it when the daemon exits
 SEEN_FILE = "/var/lib/evernat-egress/seen"  # this directory is readable only by root and the daemon
 NAMES_FILE = "/var/lib/evernat-egress/names"
+STARTS_SECONDS, MAX_STARTS = 900, 100  # how long, and how many, starts of the daemon are remembered
 STALE_SECONDS = 10.0  # the daemon is hung if its status is older
 
 
@@ -40,6 +41,14 @@ class Status(NamedTuple):
     overflows: int  # packets that exceeded their client's memory budget
     suppressed: int  # connections missing from the log
     evicted: int  # destinations missing from the record
+
+    @property
+    def allowed(self) -> int:
+        return sum(self.connections[reason] for reason in ALLOWING)
+
+    @property
+    def refused(self) -> int:
+        return sum(self.connections.values()) - self.allowed
 
 
 def read_policy() -> Policy:
@@ -70,6 +79,19 @@ def read_names() -> dict[str, str]:
     return {address: name for address, _space, name in pairs if is_name(name) and address.replace(".", "").isdigit()}
 
 
+def read_starts(now: float) -> list[int]:
+    """Return the Unix times of the daemon's recent starts since its last clean exit."""
+    try:
+        return [at for at in map(int, _lines(_starts_file())) if 0 <= int(now) - at <= STARTS_SECONDS]
+    except (OSError, ValueError):
+        return []
+
+
+def write_starts(starts: list[int]) -> None:
+    with contextlib.suppress(OSError):  # a full disk must not stop the filter
+        _replace(_starts_file(), (f"{at}\n" for at in starts[-MAX_STARTS:]))
+
+
 def write_status(status: Status) -> None:
     _replace(STATUS_FILE, [json.dumps(status._asdict())])
 
@@ -77,6 +99,10 @@ def write_status(status: Status) -> None:
 def write_record(lines: Iterable[str], names: Iterable[tuple[str, str]]) -> None:
     _replace(NAMES_FILE, (f"{address} {name}\n" for address, name in names))
     _replace(SEEN_FILE, lines)
+
+
+def _starts_file() -> str:
+    return os.path.join(os.path.dirname(SEEN_FILE), "starts")
 
 
 def _lines(path: str) -> Iterator[str]:

@@ -20,6 +20,7 @@ INFO = "info"  # for states that need no action, such as a replacement in progre
 UNSERVED = "unserved"  # the kind for a cluster without an active node
 ELSEWHERE = "elsewhere"  # the kind that summarizes a problem that another node reports about itself
 EVENTS = "events"  # the kind for undelivered events; it affects neither NAT nor failover
+EGRESS_DOWN, EGRESS = "egress-down", "egress"  # the egress filter blocks allowed traffic, or has a lesser problem
 # The traffic that security groups, network ACLs and local firewalls must allow between the nodes.
 ALLOW_PEER_TRAFFIC_FIX = (
     "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
@@ -38,6 +39,7 @@ KINDS = {
     ),
     "not-forwarding": (CRITICAL, "run evernat trace on that node to find what drops client packets"),
     "cut-off": (CRITICAL, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
+    EGRESS_DOWN: (CRITICAL, fixes.RESTART_EGRESS),
     "no-quorum": (
         CRITICAL,
         "run evernat status on the other node; if it is not active, stop it in EC2, and this node takes over{key}",
@@ -93,6 +95,7 @@ KINDS = {
     ),
     "outdated": (WARNING, fixes.SITE_DEPLOY),
     "no-nat": (WARNING, fixes.SITE_DEPLOY),
+    EGRESS: (WARNING, fixes.RESTART_EGRESS),
     EVENTS: (WARNING, fixes.TEST_EVENTS),
     "change-failed": (
         WARNING,

@@ -28,6 +28,7 @@ REVERT_IN_AWS = "revert the change in AWS with the tool that created the resourc
 TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 TOP_HINT = "evernat top --by connections shows which clients use it"
 TEST_EVENTS = "fix the receiver, its permissions or the settings, then run evernat events --test on that node"
+RESTART_EGRESS = "run systemctl restart evernat-egress on that node; journalctl -u evernat-egress shows why it failed"
 IF_ISOLATED = "if you isolated a client subnet on purpose"
 IF_KEYS_DIFFER = "if /etc/corosync/authkey differs between the nodes"
 SIZING_GUIDE = "docs/planning.md#instance-sizing"

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from typing import Any
 
+    from evernat.egress.condition import Condition
     from evernat.health.snapshot import Snapshot
 
     Samples = Sequence[tuple[Mapping[str, str], float | None]]  # (labels, value); an unknown value is None
@@ -118,6 +119,8 @@ def _families(snapshots: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Sa
     )
     yield from _moves(snapshots)
     yield from _connections(host, snapshot.by_link(snapshots))
+    if host.egress:
+        yield from _egress(host.egress)
     errors: Samples = [({"code": code}, count) for code, count in (host.errors or {api_errors.OTHER_CODE: 0}).items()]
     yield "api_errors_total", COUNTER, "EC2 API errors since this node booted.", errors
 
@@ -212,3 +215,28 @@ def _connections(seen: Snapshot, links: Sequence[Snapshot]) -> Iterator[tuple[st
         "Replication messages that were lost or invalid.",
         summed(each.errors for each in statistics),
     )
+
+
+def _egress(egress: Condition) -> Iterator[tuple[str, str, str, Samples]]:
+    """Yield the egress filter's metrics. No label has a domain name, because clients could create any number."""
+    from evernat.egress.decision import verdict
+
+    status = egress.status
+    yield "egress_up", GAUGE, "Whether the egress daemon responds.", [({"mode": egress.mode}, float(bool(status)))]
+    if status is None:
+        return
+    decided: Samples = [
+        ({"verdict": verdict(reason), "reason": reason}, count) for reason, count in status.connections.items()
+    ]
+    yield "egress_connections_total", COUNTER, "Connections by verdict, which monitor mode does not apply.", decided
+    yield "egress_pending_connections", GAUGE, "Connections that wait for a verdict.", [({}, status.pending)]
+    overload: Samples = [
+        ({"reason": "rate"}, egress.counters.get("throttled")),
+        ({"reason": "memory"}, status.overflows),
+    ]
+    yield "egress_overload_packets_total", COUNTER, "Packets that exceeded a client's inspection limit.", overload
+    unlogged: Samples = [
+        ({"reason": "rate"}, egress.counters.get("unlogged")),
+        ({"reason": "quota"}, status.suppressed),
+    ]
+    yield "egress_unlogged_total", COUNTER, "Verdicts missing from the log; with `rate`, also uncounted.", unlogged

@@ -14,6 +14,7 @@ import json
 import time
 from xml.etree import ElementTree
 
+from evernat.egress import condition
 from evernat.events import diagnosis
 from evernat.health import needs_restart, replacements
 from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig, uptime
@@ -90,6 +91,7 @@ class Snapshot:
         self.in_standby: dict[str, str] = {}
         self.without_pacemaker: list[str] = []
         self.undelivered: list[tuple[str, str]] = []  # why events do not arrive: causes and descriptions
+        self.egress: condition.Condition | None = None  # None while the egress filter is off
         self.settings: Settings | None = None
         self.unseen: list[str] = []
         self.here = False  # the service is active on this node
@@ -159,8 +161,9 @@ def take(is_root: bool) -> list[Snapshot]:
     state = terraform.read() if tool == managed.TERRAFORM else terraform.State()
     has_alert_agent = all(seen.cluster.has_alert_agent for seen in snapshots if seen.cluster)
     undelivered = diagnosis.find(has_alert_agent) if is_root else []
+    egress = condition.read() if is_root else None
     for snapshot in snapshots:
-        snapshot.undelivered = undelivered
+        snapshot.undelivered, snapshot.egress = undelivered, egress
         snapshot.tool, snapshot.terraform, snapshot.sync_ports = tool, state, ports or snapshot.sync_ports
         snapshot.missing_daemons, snapshot.machines, snapshot.outdated, snapshot.restarts = (
             missing,

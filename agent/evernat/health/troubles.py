@@ -11,7 +11,7 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import CUT_OFF, cuts_off, needs_manual_fix
-from evernat.health import fixes, lost_nodes, outage, stale_settings
+from evernat.health import egress, fixes, lost_nodes, outage, stale_settings
 from evernat.health.catalog import (
     ALLOW_PEER_TRAFFIC_FIX,
     CRITICAL,
@@ -82,6 +82,7 @@ def find(snapshot: Snapshot) -> list[Trouble]:
         known = [Trouble("no-cluster", snapshot.name, _no_cluster([snapshot]))] if snapshot.is_root else []
     found: dict[tuple[str, str], Trouble] = {}
     known += stale_settings.find(snapshot)
+    known += egress.find(snapshot)
     for trouble in (*_missing_daemons(snapshot), *_local_troubles(snapshot), *known, *_rollout_troubles(snapshot)):
         found.setdefault((trouble.kind, trouble.host), trouble)
     for trouble in _unready(snapshot, list(found.values())):
@@ -90,7 +91,7 @@ def find(snapshot: Snapshot) -> list[Trouble]:
         others = [trouble for trouble in found.values() if trouble.kind != UNSERVED]
         for trouble in others:
             _find_remedy(trouble, snapshot)
-        outage.explain(found[UNSERVED, ""], pair, [name for name in pair.hosts if is_ready(snapshot, name)], others)
+        outage.explain(found[UNSERVED, ""], pair, [name for name in pair.hosts if _would_start(snapshot, name)], others)
     for trouble in found.values():
         _find_remedy(trouble, snapshot)
     return sorted(found.values(), key=lambda trouble: trouble.level != CRITICAL)
@@ -146,6 +147,12 @@ def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
 
 
 def is_ready(snapshot: Snapshot, name: str) -> bool:
+    """Return whether a node is active, or would take over and give the clients NAT."""
+    is_active = snapshot.cluster is not None and name == snapshot.cluster.holder
+    return _would_start(snapshot, name) and (is_active or not egress.is_stalled(snapshot, name))
+
+
+def _would_start(snapshot: Snapshot, name: str) -> bool:
     """Return whether a node is active, or would take over if the active node were lost now.
 
     Pacemaker's scheduler decides that, with two additions: a node without a watcher would stay barred, and EC2 may
@@ -168,7 +175,7 @@ def _unready(snapshot: Snapshot, known: Sequence[Trouble]) -> Iterator[Trouble]:
         return
     explained = {trouble.host for trouble in known if trouble.kind in NODE_CAUSES}
     for name in pair.hosts:
-        if name in explained or is_ready(snapshot, name):
+        if name in explained or _would_start(snapshot, name):
             continue
         why = f"would not start {pair.service.what} there" if name in pair.takers else "did not respond in time"
         yield Trouble("unready", name, f"{name} could not take over: Pacemaker {why}")

@@ -11,7 +11,16 @@ import socket
 import struct
 
 from evernat.kernel.data_path import EGRESS_TABLE
-from evernat.kernel.netlink import NETLINK_NETFILTER, NFT_MSG_GETRULE, NFT_RULES, Netlink, attribute_list, attributes
+from evernat.kernel.netlink import (
+    NETLINK_NETFILTER,
+    NFT_MSG_GETCHAIN,
+    NFT_MSG_GETRULE,
+    NFTA_CHAIN_NAME,
+    NFTA_CHAIN_TABLE,
+    Netlink,
+    attribute_list,
+    attributes,
+)
 from evernat.util.process import run
 
 TYPE_CHECKING = False
@@ -30,8 +39,7 @@ ACCEPT_CHAINS = {
 }
 
 # From the Linux netfilter headers.
-NFT_MSG_GETCHAIN = NFT_RULES | 4
-NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME, NFTA_CHAIN_HOOK, NFTA_CHAIN_POLICY = 1, 3, 4, 5
+NFTA_CHAIN_HOOK, NFTA_CHAIN_POLICY = 4, 5
 NFTA_HOOK_HOOKNUM = 1
 NFTA_RULE_TABLE, NFTA_RULE_CHAIN, NFTA_RULE_EXPRESSIONS = 1, 2, 4
 NFTA_EXPR_NAME, NFTA_EXPR_DATA = 1, 2

@@ -73,6 +73,7 @@ NFT_RULES = 10 << 8  # subsystem nftables
 NFT_MSG_GETRULE = NFT_RULES | 7
 NFT_MSG_GETGEN = NFT_RULES | 16
 NFT_MSG_GETOBJ = NFT_RULES | 19
+NFT_MSG_GETCHAIN, NFTA_CHAIN_TABLE, NFTA_CHAIN_NAME = NFT_RULES | 4, 1, 3
 NFTA_OBJ_TABLE, NFTA_OBJ_NAME, NFTA_OBJ_DATA = 1, 2, 4
 NFTA_COUNTER_PACKETS = 2
 NFTA_RULE_EXPRESSIONS = 4
@@ -339,6 +340,14 @@ def counters(table: str) -> dict[str, int]:
         bodies = netfilter._dump(NFT_MSG_GETOBJ, struct.pack("=BBH", socket.AF_INET, 0, 0))
     found = [attributes(body, 4) for body in bodies]
     return {text(each[NFTA_OBJ_NAME]): _packets(each) for each in found if text(each[NFTA_OBJ_TABLE]) == table}
+
+
+def chain_names(table: str) -> set[str]:
+    """Return the chains of an IPv4 nftables table; empty if the table does not exist."""
+    with Netlink(NETLINK_NETFILTER) as netfilter:
+        bodies = netfilter._dump(NFT_MSG_GETCHAIN, struct.pack("=BBH", socket.AF_INET, 0, 0))
+    found = [attributes(body, 4) for body in bodies]
+    return {text(each[NFTA_CHAIN_NAME]) for each in found if text(each[NFTA_CHAIN_TABLE]) == table}
 
 
 def _packets(counter: Mapping[int, bytes]) -> int:

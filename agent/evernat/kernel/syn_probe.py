@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 
 # The possible results of a probe.
 NOT_FORWARDED = "stayed"  # the SYN did not leave this node
+REJECTED = "rejected"  # this node answered the SYN with a reset
 UNTRANSLATED = "untranslated"  # the SYN left without SNAT
 UNANSWERED = "unanswered"  # the SYN got no reply
 REPLY_DROPPED = "reply dropped"  # the reply was not forwarded to the client
@@ -66,12 +67,12 @@ class Segment:
 
 
 def classify(seen: Iterable[Segment], client: str) -> str:
-    """Return how far the SYN and its reply got, based on the captured segments. A reset counts as a reply."""
+    """Return how far the SYN and its reply got, from the captured segments. The server's reset counts as a reply."""
     stage = NOT_FORWARDED
     for each in seen:
         if each.flags & ACK:
             if each.leaves and each.destination == client:
-                return PASSED
+                return REJECTED if each.flags & RST and stage == NOT_FORWARDED else PASSED
             stage = REPLY_DROPPED
         elif each.leaves and stage == NOT_FORWARDED:
             stage = UNTRANSLATED if each.source == client else UNANSWERED
@@ -96,7 +97,7 @@ def connect(mac: str, client: str, server: tuple[str, int]) -> str:
                     os.write(file, packet(client, server, port, sequence, SYN))
                     later = [moment for moment in (*SEND_OFFSET_SECONDS, TIMEOUT_SECONDS) if moment > at]
                     seen += _read(wire, client, began + later[0])
-                    if classify(seen, client) == PASSED:
+                    if classify(seen, client) in (PASSED, REJECTED):
                         break
                 os.write(file, packet(client, server, port, sequence + 1, RST))
             finally:
@@ -140,7 +141,7 @@ def _watch(sequence: int) -> socket.socket:
 def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
     """Capture segments until the monotonic time `until`, or until the reply leaves for the client."""
     found: list[Segment] = []
-    while not found or classify(found[-1:], client) != PASSED:
+    while not found or classify(found[-1:], client) not in (PASSED, REJECTED):
         wire.settimeout(max(0.001, until - time.monotonic()))
         try:
             data, where = wire.recvfrom(128)

@@ -13,6 +13,8 @@ import os
 import signal
 import time
 
+from evernat.egress import condition
+from evernat.egress.condition import STALLED
 from evernat.pacemaker import ocf
 from evernat.pacemaker.commands import attrd, attributes_in_cib
 from evernat.pacemaker.names import PATH, REPLICA, WANTED
@@ -209,7 +211,7 @@ def _signal(pid: int, number: signal.Signals) -> None:
 
 
 def _restore_attributes(call: Call) -> None:
-    """Write the daemon's attributes again if they are missing from the CIB.
+    """Write the daemon's attributes again if they are missing from the CIB, and update `stalled`.
 
     pacemaker-attrd loses them when it is restarted on its own. After a brief Corosync outage it may still have them
     while the CIB lacks them permanently, because only a refresh rewrites unchanged values.
@@ -221,9 +223,13 @@ def _restore_attributes(call: Call) -> None:
         missing = {name: value for name, value in missing.items() if still.get(name) == value}
     if not missing:
         return
+    reasons = {
+        call.settings.attribute_like(WANTED): "the switchover has finished",
+        call.settings.attribute_like(STALLED): "the egress filter's daemon has failed or recovered",
+    }
     for name, value in missing.items():
         if attrd(["--name", name, "--update", str(value)], call.deadline)[0]:
-            why = "the switchover has finished" if name.startswith(WANTED) else "Pacemaker had lost it"
+            why = reasons.get(name, "Pacemaker had lost it")
             call.log("notice", action="monitor", attribute=name, value=value, why=why)
     attrd(["--refresh"], call.deadline)
 
@@ -242,6 +248,9 @@ def _missing_attributes(call: Call) -> dict[str, int]:
     wanted = settings.attribute_like(WANTED)
     if known.get(wanted) == "1" and _is_here(settings) and not is_locked(str(settings.service_id)):
         settled[wanted] = 0  # the node that requested the switchover was lost before it could clear the request
+    stalled, is_stalled = settings.attribute_like(STALLED), condition.is_stalled()
+    if is_stalled or stalled in known:  # a node whose egress filter has never failed has no such attribute
+        settled[stalled] = int(is_stalled)
     return {name: value for name, value in settled.items() if known.get(name) != str(value)}
 
 

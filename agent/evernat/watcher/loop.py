@@ -15,6 +15,7 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import ELASTIC_IP
+from evernat.egress import condition
 from evernat.watcher.decision import FREE, DetachDetector, ProbeThresholds, decide
 from evernat.watcher.probes import Probes, pause
 from evernat.watcher.tcp_probe import TcpProbe
@@ -186,7 +187,7 @@ class Watcher:
             whole = self.replica is None or self.replica.attribute.written == 1
             is_current = self.outdated is None or self.outdated.is_current
             is_refused = self.check is not None and self.check.has_trouble()
-            self.failback.tick(here, served, whole and is_current and not is_refused)
+            self.failback.tick(here, served, whole and is_current and not is_refused and not condition.is_stalled())
         for component in (self.check, self.forwarding, self.throttling, self.fast_path, self.outdated):
             if component is not None:
                 component.tick(here)

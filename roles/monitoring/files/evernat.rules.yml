@@ -57,3 +57,26 @@ groups:
         annotations:
           summary: "NAT cluster {{ $labels.pair }}: {{ $labels.instance }} no longer updates its metrics"
           description: "`systemctl status evernat-metrics.timer evernat-metrics.service` on {{ $labels.instance }} shows why."
+
+      # A stopped or crashing egress daemon raises EvernatCritical or EvernatWarning. Refusals of unlisted destinations are normal.
+      - alert: EvernatEgressUnverified
+        expr: >-
+          sum by (pair, instance) (rate(evernat_egress_connections_total{reason="unverified"}[5m])) > 0
+          and on (pair, instance) evernat_egress_up{mode="enforce"}
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "NAT cluster {{ $labels.pair }}: {{ $labels.instance }} refuses listed names that it cannot verify"
+          description: "DNS or the servers do not respond. `sudo journalctl -t evernat-egress --grep unverified` shows the names."
+
+      - alert: EvernatEgressOverloaded
+        expr: >-
+          sum by (pair, instance) (rate(evernat_egress_overload_packets_total[5m])) > 0
+          and on (pair, instance) evernat_egress_up{mode="enforce"}
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "NAT cluster {{ $labels.pair }}: a client exceeds the egress filter's limits on {{ $labels.instance }}"
+          description: "Its new connections are delayed. `sudo evernat top --by connections` shows the clients."

@@ -87,6 +87,13 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
 
 
 @pytest.fixture
+def egress_filter(monkeypatch: pytest.MonkeyPatch) -> Any:
+    from fake_egress import FakeFilter
+
+    return FakeFilter(monkeypatch)
+
+
+@pytest.fixture
 def log() -> Recorder:
     return Recorder()
 

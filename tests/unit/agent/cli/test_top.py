@@ -15,6 +15,7 @@ from unittest.mock import MagicMock, Mock
 import pytest
 
 from evernat.cli import top
+from evernat.egress import files
 from evernat.kernel import conntrack
 from evernat.kernel.data_path import DataPath
 from evernat.kernel.netlink import NLMSG_DONE
@@ -113,7 +114,7 @@ def test_connections_without_counters_are_told() -> None:
     assert any("1 connections are not counted" in line for line in top.format_lines(seen, 5.0, True, top.Options()))
     data = top.as_data(seen, 5.0, True, top.Options())
     assert (data["seconds"], data["uncounted"], data["all"]) == (5.0, 1, vars(seen.all))
-    assert data["destinations"] == [{"address": SERVER, **vars(seen.all)}]
+    assert data["destinations"] == [{"address": SERVER, "name": None, **vars(seen.all)}]
     assert top.INCOMPLETE_WARNING not in top.format_lines(seen, 5.0, True, top.Options())
 
 
@@ -257,3 +258,16 @@ def test_ctrl_c_ends_the_look_early_and_what_was_seen_is_shown(monkeypatch: pyte
     monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
     assert top.main(["--json"]) == top.DONE
     assert json.loads(capsys.readouterr().out)["all"]["sent"] == 600
+
+
+def test_destinations_have_names_from_the_egress_filter(egress_filter: Any, monkeypatch: Any, capsys: Any) -> None:
+    files.write_record([], [(SERVER, "api.example"), (CLIENT, "client.example")])
+    seen = traffic([])
+    seen.close(table((CLIENT, 1, (1, 10, 1, 20))))
+    monkeypatch.setattr(top, "networks_of", lambda served: NETWORKS)
+    monkeypatch.setattr(top, "sample_traffic", lambda *_arguments: (seen, 1.0, True))
+    top.main([])
+    (line,) = (line.split() for line in capsys.readouterr().out.splitlines() if ".example" in line)
+    assert (line[0], line[-1]) == (SERVER, "api.example")
+    top.main(["--json"])
+    assert json.loads(capsys.readouterr().out)["destinations"][0]["name"] == "api.example"

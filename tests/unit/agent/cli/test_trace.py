@@ -171,3 +171,20 @@ def test_routes_are_blamed_for_what_does_not_leave_and_chains_at_each_hook_for_t
     assert trace._explain(syn_probe.NOT_FORWARDED, Mock(mark=70), "10.0.2.1", "192.0.2.1").text.endswith(
         "'theirs' drops them"
     )
+
+
+def test_the_egress_filter_is_named_but_its_refusals_are_no_problem_for_the_watcher(
+    egress_filter: Any, monkeypatch: pytest.MonkeyPatch, settings: Any, capsys: Any
+) -> None:
+    stages = {443: syn_probe.PASSED, 8443: syn_probe.REJECTED}
+    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, to: stages[to[1]])
+    monkeypatch.setattr(trace, "ec2_endpoint", lambda *_settings: "https://ec2.example:8443")
+    monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
+    monkeypatch.setattr(trace, "_resolve", lambda name, port: ["192.0.2.1"])
+    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=""), settings)])
+    assert trace.main(["https://own.example:8443"]) == BLOCKED
+    assert "add '192.0.2.1 tcp/8443' to router_egress" in capsys.readouterr().out
+    assert (trace.main([]), trace.NAMES_UNTESTED in capsys.readouterr().out) == (PASSES, True)
+    egress_filter.stop()
+    assert (trace.main([]), "is stopped or hung" in capsys.readouterr().out) == (BLOCKED, True)
+    assert trace.main(["--json"]) == PASSES

@@ -13,6 +13,7 @@ import pytest
 from recorded import seen, seen_in_zones
 
 from evernat.cli import status
+from evernat.egress.condition import Condition
 from evernat.health import catalog, fixes, outage, snapshot, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker.cluster import Step
@@ -39,6 +40,7 @@ HARMLESS = (
     r"evernat move --from \S+",
     r"terraform (plan|apply)",
     r"systemctl (start (conntrackd|pacemaker|evernat-events\.path)|status .*).*",
+    r"systemctl restart evernat-egress",  # accepted connections do not depend on the daemon
     r"systemctl kill --signal KILL --kill-whom main pacemaker",  # nothing moves: its daemons go on
     r"crm_resource --resource \S+ --meta --delete-parameter (target-role|is-managed)",
     r"crm_resource --resource \S+ --clear",
@@ -108,6 +110,7 @@ def all_wrong(found: Snapshot) -> None:
     found.restarts, found.rights = ["corosync.service"], ["ec2:DescribeNetworkAcls"]
     found.limits, found.updates, found.outdated = ["pps"], ["corosync"], ["its kernel is old"]
     found.outdated_nodes = ["nat-b"]
+    found.egress = Condition("enforce", None)
     found.unserved_subnets = [subnets.Unserved("subnet-1", "10.0.5.0/24", "rtb-1", subnets.NOT_LISTED, True)]
     found.undelivered = [("setup", "evernat-events.path has failed")]
     if found.tool == managed.TERRAFORM:

@@ -18,6 +18,7 @@ from evernat.kernel.syn_probe import ACK, RST, SYN
 MAC, CLIENT, SERVER = "02:00:00:00:00:01", "10.0.2.1", "192.0.2.10"
 ANSWER = syn_probe.packet(SERVER, (CLIENT, 40000), 443, 1, SYN | ACK)
 ASKED, TRANSLATED = (syn_probe.packet(each, (SERVER, 443), 40000, 0, SYN) for each in (CLIENT, "10.0.1.100"))
+RESET = syn_probe.packet(SERVER, (CLIENT, 40000), 443, 0, RST | ACK)
 LEAVES, ARRIVES, SILENCE = ("ens6", 0, socket.PACKET_OUTGOING), ("ens6", 0, socket.PACKET_HOST), socket.timeout()
 
 
@@ -41,6 +42,8 @@ def machine(monkeypatch: pytest.MonkeyPatch) -> Mock:
     ("shown", "stage", "waits"),
     [
         ([SILENCE, (ANSWER, LEAVES)], syn_probe.PASSED, [1.0, 2.0]),
+        ([(ASKED, ARRIVES), (RESET, LEAVES)], syn_probe.REJECTED, [1.0, 1.0]),
+        ([(TRANSLATED, LEAVES), (RESET, ARRIVES), (RESET, LEAVES)], syn_probe.PASSED, [1.0, 1.0, 1.0]),
         ([SILENCE, SILENCE, (ANSWER, ARRIVES), SILENCE], syn_probe.REPLY_DROPPED, [1.0, 2.0, 3.5, 3.5]),
         ([(ANSWER[:9] + b"\x11" + ANSWER[10:], LEAVES), *[SILENCE] * 3], syn_probe.NOT_FORWARDED, [1.0, 1.0, 2.0, 3.5]),
         ([(ANSWER[:30], LEAVES), *[SILENCE] * 3], syn_probe.NOT_FORWARDED, [1.0, 1.0, 2.0, 3.5]),

@@ -181,3 +181,12 @@ def test_only_a_node_with_current_settings_requests_a_failback(is_current: bool)
     loop.round(0.0)
     assert loop.failback.tick.call_args.args == (False, True, is_current)
     assert loop.outdated.tick.call_args.args == (False,)
+
+
+def test_a_node_with_a_stalled_egress_filter_requests_no_failback(egress_filter: Any) -> None:
+    loop = watcher(failback=Mock())
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
+    loop.round(0.0)
+    egress_filter.stop()
+    loop.round(0.0)
+    assert [each.args[2] for each in loop.failback.tick.call_args_list] == [True, False]
