@@ -90,7 +90,7 @@ options:
         type: bool
         default: true
       restart_for:
-        description: Files that the unit reads when it starts.
+        description: Files that the unit reads when it starts. A symlink changes when it is replaced.
         type: list
         elements: path
         default: []
@@ -104,6 +104,11 @@ options:
         description: Whether to apply the item.
         type: bool
         default: true
+  find:
+    description: Paths to report in RV(found), which saves a separate task.
+    type: list
+    elements: path
+    default: []
 """
 
 EXAMPLES = r"""
@@ -133,6 +138,11 @@ files:
   elements: str
 services:
   description: The units that were started, restarted or stopped.
+  returned: success
+  type: list
+  elements: str
+found:
+  description: The paths of O(find) that exist when the task ends.
   returned: success
   type: list
   elements: str
@@ -357,7 +367,7 @@ class Host:
     def _mtime(self, path: str) -> float:
         if self._module.check_mode and path in self.files:
             return float("inf")
-        return os.stat(path).st_mtime if os.path.exists(path) else 0.0
+        return os.lstat(path).st_mtime if os.path.exists(path) else 0.0
 
     def _units(self, names: list[str]) -> dict[str, Unit]:
         if not names:
@@ -405,6 +415,7 @@ def main() -> None:
             "packages": {"type": "list", "elements": "str", "default": []},
             "files": {"type": "list", "elements": "dict", "default": [], "options": FILE_OPTIONS},
             "services": {"type": "list", "elements": "dict", "default": [], "options": SERVICE_OPTIONS},
+            "find": {"type": "list", "elements": "path", "default": []},
         },
         supports_check_mode=True,
         no_log=True,  # or the file contents would be logged to the journal
@@ -423,7 +434,8 @@ def main() -> None:
             module.fail_json(msg=f"{type(error).__name__}: {error}")
     more = {"diff": host.diff} if module._diff else {}
     changed = bool(host.files or host.services)
-    module.exit_json(changed=changed, missing=missing, files=host.files, services=host.services, **more)
+    found = [path for path in module.params["find"] if os.path.exists(path)]
+    module.exit_json(changed=changed, missing=missing, files=host.files, services=host.services, found=found, **more)
 
 
 if __name__ == "__main__":

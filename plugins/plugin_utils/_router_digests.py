@@ -26,6 +26,8 @@ def digests(settings: Mapping[str, Any]) -> dict[str, str]:
     """Return a hash for each service, by its Elastic IP. The key of a floating ENI is the empty string."""
     shared = _without(settings, (*NODE_SETTINGS, "services"))
     shared["conntrack"] = _without(settings.get("conntrack") or {}, NODE_CONNTRACK_KEYS)
+    if (settings.get("egress") or {}).get("mode") in ("off", False):  # YAML reads an unquoted `off` as a boolean
+        del shared["egress"]
     if not settings["services"]:
         return {"": _digest(shared)}
     shared = _without(shared, FLOATING_ENI_SETTINGS)

@@ -11,6 +11,7 @@ from inventories import (
     APPLIED,
     APPLIED_IN_ZONES,
     CONTROLLER,
+    EGRESS,
     EXISTING,
     FENCED,
     FROM_HERE,
@@ -41,6 +42,7 @@ from world import (
 RESTARTS = "restart corosync.service\nrestart conntrackd.service\n"
 UPGRADES = f"has packages to upgrade\nneeds a reboot\n{RESTARTS}"
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # before
+ONE_ROUTER = ["--tags", "router", "--limit", "nat-a"]
 ONCE = {"trial_runs": 1}
 ALL_FAULTS = {"trial_faults": ["planned_move", "reboot", "crash", "stop", "hang"], "trial_hang_seconds": "70"}
 # The playbook that shows what is written on the first host, by the name of its file.
@@ -49,6 +51,7 @@ WRITTEN = {
     "settings": "configure",
     "alternative": "configure-alternative",
     "zones": "configure-zones",
+    "egress": "configure-egress",
 }
 SCENES = {
     "site": Scene("site", inventory=NO_PAIR, is_new=True, cluster=NO_CLUSTER),
@@ -66,6 +69,10 @@ SCENES = {
     "configure-tags-cluster": Scene("configure", ["--tags", "cluster,verify"], {}, EXISTING, cluster=DEBIANS_OWN),
     "configure-one-node": Scene(
         "configure", ["--limit", "nat-a", "--skip-tags", "verify"], WITHOUT_CLIENTS, ZONES, cluster=NO_CLUSTER
+    ),
+    "configure-egress": Scene("configure", ONE_ROUTER, {"router_egress": EGRESS}, EXISTING),
+    "configure-egress-off": Scene(
+        "configure", ONE_ROUTER, {"router_egress": {**EGRESS, "mode": False}}, ZONES, paths=["/etc/evernat/egress.json"]
     ),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),

@@ -137,6 +137,7 @@ class Scene:
     is_made: bool = False  # by now
     cluster: str = AT_WORK
     upgrades: str = ""
+    paths: Sequence[str] = ()  # files that an earlier run left on the nodes
     shown: Sequence[Any] = ()  # the hosts that AWS has, with a host per zone
     applied: Mapping[str, Any] = field(default_factory=dict)  # the variables on the instances of a Terraform cluster
     is_spot: bool = False
@@ -161,7 +162,8 @@ class Scene:
         if name == "host_state":
             if self.is_new and is_first and arguments.get("packages"):
                 return {"missing": arguments["packages"]}
-            return {"files": [each["path"] for each in arguments.get("files", ()) if each.get("when", True)]}
+            files = [each["path"] for each in arguments.get("files", ()) if each.get("when", True)]
+            return {"files": files, "found": [path for path in arguments.get("find", ()) if path in self.paths]}
         if name == "nat_pair_info":
             return {"pairs": [IN_ZONES_TOLD if has_zones else _as_module_tells(holder)]}
         if name in ("ec2_instance", "ec2_instance_info"):

@@ -14,6 +14,7 @@ router_table: 100  # number of the kernel routing table for client traffic
 router_rule_priority: 100  # priority of the first `ip rule` for client traffic
 router_mark: 0x45  # packet mark of client traffic
 router_conntrack: {}  # net.netfilter sysctl settings, such as nf_conntrack_max
+router_egress: {}  # the egress filter's mode and allow lists
 # conntrackd replicates connections between this node (router_sync_address) and its peer.
 router_replication: true
 router_sync_address: ""

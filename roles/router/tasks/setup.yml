@@ -4,6 +4,10 @@
 # Install a node's NAT data path (sysctl settings, firewall rules, policy routing) and conntrackd, which replicates connections to the standby.
 # Used by main.yml and the playbook site. Requires __router_wanted, the validated role variables (see preflight.yml).
 # The lists of files are defined under `vars` below, and the other __router_* variables in vars/main.yml.
+- name: Start the egress filter's daemon
+  ansible.builtin.include_tasks: start_egress.yml
+  when: __router_has_egress
+
 - name: Set up the data path
   evernat.aws.host_state:
     packages: >-
@@ -27,6 +31,8 @@
       - name: evernat-ports.service
         started: "{{ __router_replicates and 'nf_conntrack_tcp_timeout_time_wait' not in __router_conntrack }}"
         restart_for: ["{{ __router_ports_unit }}", "{{ __router_ports_program }}"]
+    find: ["{{ __router_egress_policy }}"]
+  register: __router_installed
   vars:
     __router_replicates: "{{ __router_wanted.replication | bool }}"
     __router_second: "{{ (__router_plan.neighbours[1] | default({})) if __router_replicates else {} }}"
@@ -65,6 +71,10 @@
       - path: "{{ __router_rules }}"
         content: "{{ lookup('ansible.builtin.template', ('services' if __router_wanted.services else __router_firewall) ~ '.rules.j2') }}"
         validate: "{{ __router_validate_rules[__router_firewall] }}"
+      - path: "{{ __router_egress_rules }}"
+        content: "{{ lookup('ansible.builtin.template', 'egress.rules.j2') if __router_has_egress else '' }}"
+        validate: "{{ __router_validate_rules.nftables }}"
+        when: "{{ __router_has_egress }}"
       - path: "{{ __router_fast_path }}"
         content: "{{ lookup('ansible.builtin.template', 'fast-path.rules.j2') }}"
         state: "{{ 'file' if __router_has_fast_path else 'absent' }}"
@@ -112,3 +122,8 @@
       - path: "{{ __router_second_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'conntrackd-2.service.j2') if __router_second else '' }}"
         state: "{{ 'file' if __router_second else 'absent' }}"
+
+# The policy file is written first and removed last, so the next run completes an interrupted removal.
+- name: Remove the egress filter
+  ansible.builtin.include_tasks: remove_egress.yml
+  when: not __router_has_egress and __router_egress_policy in __router_installed.found

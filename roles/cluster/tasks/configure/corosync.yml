@@ -85,6 +85,10 @@
       - name: evernat-handover.service
         started: "{{ __cluster_hands_over }}"
         if_exists: "{{ '/' if __cluster_hands_over else __cluster_handover_unit }}"
+      # The router role's egress daemon runs from the node library, which this role may have replaced.
+      - name: evernat-egress.service
+        restart_for: ["{{ __cluster_ocf }}/lib/evernat-current"]
+        if_exists: /etc/evernat/egress.rules
       - {name: corosync.service, when: "{{ not __cluster_was_started }}"}
       - {name: pacemaker.service, when: "{{ not __cluster_was_started }}"}
   register: __cluster_state
