@@ -21,7 +21,7 @@ import socket
 import threading
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Network
 from types import TracebackType
 
 from lab import netns
@@ -207,6 +207,17 @@ class Fabric:
             )
             self._clients[name] = interface
             self.plug(interface, name, "ens5", configure=True)
+            return space
+
+    def add_internet_network(self, name: str, cidr: str) -> str:
+        """Create a namespace on the internet in which a whole network is local, and return it."""
+        with self._lock:
+            space, device = self._namespace(name), f"to-{name}"
+            self._make_space(space)
+            link = f"link add {device} type veth peer name eth0 netns {space}"
+            namespaces.ip(self.vpc_netns, [link, f"link set {device} master {rules.INTERNET_DEVICE} up"])
+            routes = [f"route add local {cidr} dev lo", f"route add default via {GATEWAY_ADDRESS} dev eth0 onlink"]
+            namespaces.ip(space, [f"address add {IPv4Network(cidr)[1]}/32 dev eth0", "link set eth0 up", *routes])
             return space
 
     def add_endpoint(self, address: str) -> None:

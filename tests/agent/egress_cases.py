@@ -8,14 +8,16 @@ The client needs curl, openssl and python3. The cases with `http3` need Debian 1
 from __future__ import annotations
 
 import contextlib
+import socket
 import ssl
 from typing import NamedTuple
 
-from egress_servers import DATABASE, FOREIGN, GOOD, RELAY, RESOLVER
+from egress_servers import DATABASE, FOREIGN, GOOD, RELAY, RESOLVER, RESPONSE
 
 ALLOW = ["api.example", "*.files.example", f"{DATABASE}:5432", f"{RESOLVER} udp/53"]
 REACHED, REFUSED = "reached", "refused"
 SECONDS = 30
+REQUEST = b"GET / HTTP/1.1\r\nHost: api.example\r\n\r\n"
 SEND = f"""
 import socket, sys, time
 address, port, nodelay, *pieces = sys.argv[1:]
@@ -47,6 +49,15 @@ def outcome(code: int, stderr: str) -> str:
         return REACHED
     signs = ("Connection reset", "Connection refused", "errno=104", "curl: (7)")
     return REFUSED if any(sign in stderr for sign in signs) else f"exit code {code}: {stderr[-300:]}"
+
+
+def is_open(connection: socket.socket) -> bool:
+    """Return False after a reset. A timeout fails the test."""
+    try:
+        connection.sendall(REQUEST)
+        return connection.recv(4096) == RESPONSE
+    except (ConnectionError, ssl.SSLEOFError):
+        return False
 
 
 def client_context() -> ssl.SSLContext:

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The DNS, TLS, HTTP and echo servers for egress_cases.py. Run as `python3 egress_servers.py DIRECTORY`.
 
-It needs a network namespace in which all of NETWORK is local. It writes the CA to DIRECTORY/ca.pem, appends all data
-that reaches RECORDER to DIRECTORY/recorded, and prints a line when it is ready.
+It needs a network namespace in which all of NETWORK is local. It uses the CA in DIRECTORY (ca.pem and ca.key) or creates
+one, appends all data that reaches RECORDER to DIRECTORY/recorded, and prints a line when it is ready.
 """
 
 from __future__ import annotations
@@ -17,17 +17,20 @@ import struct
 import subprocess
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
-NETWORK = "192.0.2.0/24"
-GOOD, ECHO, DATABASE, RESOLVER, FOREIGN, RECORDER, RELAY = (f"192.0.2.{last}" for last in (10, 20, 30, 53, 66, 67, 68))
-CDN = itertools.cycle(f"192.0.2.{last}" for last in range(100, 250))
+NETWORK = "198.18.0.0/24"  # reserved for tests (RFC 2544), and distinct from the lab's own networks
+GOOD, ECHO, DATABASE, RESOLVER, FOREIGN, RECORDER, RELAY = (f"198.18.0.{n}" for n in (10, 20, 30, 53, 66, 67, 68))
+# The CDN's addresses, as RESOLVER and as any second resolver return them.
+CDN, OTHER_CDN = (itertools.cycle([f"198.18.0.{first + n}" for n in range(75)]) for first in (100, 175))
 ADDRESSES = {
     **dict.fromkeys(("api.example", "a.files.example", "b.files.example", "neighbor.example"), GOOD),
     "echo.files.example": ECHO,
 }
 RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\nreached"
-IDLE_SECONDS = 900
+DOWNLOAD_BYTES = 2_000_000  # the size of /download
+DOWNLOAD = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % DOWNLOAD_BYTES + b"." * DOWNLOAD_BYTES
+LIFETIME_SECONDS = 7200
 
 
 def certificate(name: str, options: str) -> ssl.SSLContext:
@@ -38,14 +41,14 @@ def certificate(name: str, options: str) -> ssl.SSLContext:
     return context
 
 
-def resolve(query: bytes) -> bytes:
+def resolve(query: bytes, cdn: Iterator[str] = CDN) -> bytes:
     labels, at = [], 12
     while query[at]:
         labels.append(query[at + 1 : at + 1 + query[at]].decode().lower())
         at += 1 + query[at]
     name, record = ".".join(labels), b""
-    if query[at + 1 : at + 3] == b"\0\1":
-        address = next(CDN) if name == "cdn.files.example" else ADDRESSES.get(name, FOREIGN)
+    if query[at + 1 : at + 3] == b"\0\1" and name.endswith(".example"):
+        address = next(cdn) if name == "cdn.files.example" else ADDRESSES.get(name, FOREIGN)
         record = struct.pack("!HHHIH", 0xC00C, 1, 1, 0, 4) + socket.inet_aton(address)
     return query[:2] + struct.pack("!5H", 0x8180, 1, bool(record), 0, 0) + query[12 : at + 5] + record
 
@@ -70,7 +73,7 @@ def serve_tcp(server: socket.socket, good: ssl.SSLContext, foreign: ssl.SSLConte
 
 def converse(connection: socket.socket, context: ssl.SSLContext) -> None:
     address, port = connection.getsockname()
-    connection.settimeout(IDLE_SECONDS)
+    connection.settimeout(LIFETIME_SECONDS)
     with contextlib.suppress(OSError):
         if address == RECORDER:
             connection.sendall(b"greeting")
@@ -80,14 +83,16 @@ def converse(connection: socket.socket, context: ssl.SSLContext) -> None:
             if address == RECORDER:
                 with open("recorded", "ab") as file:
                     file.write(data)
-            connection.sendall(data if address == ECHO and port == 443 else RESPONSE)
+            response = DOWNLOAD if data.startswith(b"GET /download ") else RESPONSE
+            connection.sendall(data if address == ECHO and port == 443 else response)
     connection.close()
 
 
 def main() -> None:
     os.chdir(sys.argv[1])
     names = "-addext subjectAltName=DNS:api.example,DNS:*.files.example,DNS:neighbor.example"
-    certificate("ca", "-addext keyUsage=keyCertSign")
+    if not os.path.exists("ca.pem"):
+        certificate("ca", "-addext keyUsage=keyCertSign")
     good = certificate("good", f"{names} -addext basicConstraints=CA:false -CA ca.pem -CAkey ca.key")
     foreign = certificate("foreign", names)
     for port in (80, 443, 5432, 8443):
@@ -99,7 +104,7 @@ def main() -> None:
         server.bind(address)
         background(serve_udp, server, respond)
     print("ready", flush=True)
-    threading.Event().wait(3600)
+    threading.Event().wait(LIFETIME_SECONDS)
 
 
 if __name__ == "__main__":

@@ -7,7 +7,6 @@ from __future__ import annotations
 import re
 import signal
 import socket
-import ssl
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -15,14 +14,13 @@ import data_path
 import egress_world
 import pytest
 import yaml
-from egress_cases import ALLOW, CASES, REACHED, REFUSED, curl, hello, send, split
+from egress_cases import ALLOW, CASES, REACHED, REFUSED, REQUEST, curl, hello, is_open, send, split
 from egress_servers import DATABASE, ECHO, FOREIGN, GOOD, RECORDER, RESPONSE
 from egress_world import SECONDS, World, wait_for
 
 pytestmark = pytest.mark.root
 KINDS = ("iptables", "nftables", "services")
 each_kind = pytest.mark.parametrize("node", KINDS, indirect=True)
-REQUEST = b"GET / HTTP/1.1\r\nHost: api.example\r\n\r\n"
 
 
 @pytest.fixture(scope="module")
@@ -35,15 +33,6 @@ def node(request: pytest.FixtureRequest, routers: dict[str, Path]) -> Iterator[W
     kind = getattr(request, "param", "services")
     with egress_world.world(kind, routers[kind]) as made:
         yield made
-
-
-def is_open(connection: socket.socket) -> bool:
-    """Return False after a reset. A timeout fails the test."""
-    try:
-        connection.sendall(REQUEST)
-        return connection.recv(4096) == RESPONSE
-    except (ConnectionError, ssl.SSLEOFError):
-        return False
 
 
 def assert_silent(connection: socket.socket) -> None:

@@ -5,13 +5,17 @@
 from __future__ import annotations
 
 import signal
+import sys
 from collections.abc import Iterator
 
 import pytest
 from names import WORKER, lab_name, purge_labs_of_this_run
 from pair_under_test import PairUnderTest, build, lent
 
+from lab import ROOT
 from lab.lab import QUICK_DELAYS, LabSettings
+
+sys.path.append(str(ROOT / "tests/agent"))  # for the egress filter's cases and servers
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
