@@ -16,12 +16,12 @@ from typing import Any, NamedTuple
 
 from lab import ROOT
 from lab.account import FLOATING_ADDRESS, PRIVATE_CIDR
-from lab.benchmark.instructions import CLIENT, GATEWAY, WIRE, DataPath, Order, Sample
+from lab.benchmark.instructions import CLIENT, GATEWAY, SERVER, WIRE, DataPath, Order, Sample
 from lab.benchmark.results import median, names_of, versions
 from lab.hosts import image
 from lab.lab import LabError
 from lab.pc import disk
-from lab.pc.nat_host import ADDRESS, ELASTIC_IP, SERVICE_ADDRESS, SERVICE_MARK, NatHost, nat_host
+from lab.pc.nat_host import ADDRESS, ELASTIC_IP, SERVICE_ADDRESS, SERVICE_MARK, WITH_SERVICES, NatHost, nat_host
 from lab.pc.pc import PcError
 from lab.report import table
 
@@ -31,6 +31,14 @@ PROGRAM = "lab.benchmark.instructions"
 FOLDER = "/run/packets"
 LIMIT = 7200.0  # seconds; minutes on a machine with nothing else to do
 LOADS = {"out": "packet out", "in": "packet in", "connection": "TCP connection"}
+# A network entry needs no daemon. Once a connection is accepted, its packets take the same rule as with a name.
+EGRESS = {"egress": {"mode": "enforce", "allow": [SERVER]}}
+VARIANTS: Sequence[Mapping[str, Any]] = (
+    {"name": "iptables-egress", **EGRESS},
+    {"name": "fast-egress", "fast_path": True, **EGRESS},
+    {"name": "services-egress", **WITH_SERVICES, **EGRESS},
+    {"name": "services-fast-egress", "fast_path": True, **WITH_SERVICES, **EGRESS},
+)
 
 FORWARDING = [
     "net.ipv4.ip_forward=1",
@@ -84,6 +92,10 @@ PATHS: Mapping[str, DataPath] = {
     "fast-path": _pair("fast"),
     "zones": _zones("services"),
     "zones-fast-path": _zones("services-fast"),
+    "iptables-egress": _pair("iptables-egress"),
+    "fast-path-egress": _pair("fast-egress"),
+    "zones-egress": _zones("services-egress"),
+    "zones-fast-path-egress": _zones("services-fast-egress"),
 }
 
 
@@ -107,6 +119,11 @@ GOALS = (
     Goal("zones-fast-path", "forwarding", "out", 1.0),
     Goal("zones-fast-path", "forwarding", "in", 1.0),
     Goal("zones-fast-path", "zones", "connection", 1.0),
+    *(
+        Goal(f"{path}-egress", path, load, 1.1)
+        for path in ("iptables", "fast-path", "zones", "zones-fast-path")
+        for load in ("out", "in")
+    ),
 )
 
 
@@ -124,7 +141,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 def run(options: argparse.Namespace) -> dict[str, Any]:
     releases, failures = {}, []
     for release in options.releases:
-        with nat_host(release, *COUNTING) as host:
+        with nat_host(release, *COUNTING, variants=VARIANTS) as host:
             kernel = host.shell("uname -r").stdout.strip()
             samples = measure(host, options.runs)
         rows = spent(samples)

@@ -18,6 +18,13 @@
         loop_var: kind
         label: "{{ kind.name }}"
 
+    - name: Keep the rules of the caller's variants
+      ansible.builtin.include_tasks: rules.yml
+      loop: "{{ variants }}"
+      loop_control:
+        loop_var: kind
+        label: "{{ kind.name }}"
+
     - name: Configure NAT routing with iptables
       ansible.builtin.include_role:
         name: evernat.aws.router

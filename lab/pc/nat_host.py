@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 import subprocess
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -40,6 +40,7 @@ INSTANCES = {
 GATEWAY, ADDRESS, PEER = "10.0.1.1", "10.0.1.11", "10.0.1.12"
 # One of a pair in two zones: the address that the host has for it, and its Elastic IP.
 SERVICE_ADDRESS, SERVICE_MARK, ELASTIC_IP = "10.0.1.101", 70, "198.51.100.1"
+WITH_SERVICES = {"services": "{{ services }}"}  # makes a variant multi-AZ
 AGENT = "/usr/lib/ocf/resource.d/evernat/eni"
 RIGHTS = ("DescribeNetworkInterfaces", "AttachNetworkInterface", "DetachNetworkInterface")
 ATTACH_DELAY = 1.5  # seconds: the agent waits for the link by then, as on AWS
@@ -76,8 +77,13 @@ class NatHost:
 
 
 @contextmanager
-def nat_host(release: str, *options: str, architecture: str = "amd64") -> Iterator[NatHost]:
-    """A host of this release, with its roles applied; nobody has the interface. `options`: more of QEMU's."""
+def nat_host(
+    release: str, *options: str, architecture: str = "amd64", variants: Sequence[Mapping[str, Any]] = ()
+) -> Iterator[NatHost]:
+    """A host of this release, with its roles applied; nobody has the interface. `options`: more of QEMU's.
+
+    `variants`: additional router settings whose files the host keeps, in the format of the list in host.yml.
+    """
     slot = Slot()
     with (
         tempfile.TemporaryDirectory(prefix="kernel-", dir=image.cache_root()) as name,
@@ -106,6 +112,7 @@ def nat_host(release: str, *options: str, architecture: str = "amd64") -> Iterat
             "router_client_cidrs": [PRIVATE_CIDR],
             "router_sync_address": ADDRESS,
             "router_sync_peer": PEER,
+            "variants": variants,
             "services": [
                 {
                     "public_ip": ELASTIC_IP,

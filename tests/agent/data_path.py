@@ -51,6 +51,7 @@ def write(out: Path, kinds: Mapping[str, Mapping[str, Any]], release: Path = ROO
         "templates": str(release / "roles/router/templates"),
         "__router_command": f"{out}/{{{{ inventory_hostname }}}}/evernat-router",
         "__router_rules": f"{out}/{{{{ inventory_hostname }}}}/rules",
+        "__router_egress_rules": f"{out}/{{{{ inventory_hostname }}}}/egress.rules",
         "__router_sysctl": f"{out}/{{{{ inventory_hostname }}}}/sysctl.conf",
         "__router_sync_link": "ens5",
         "__router_flows": 65536,

@@ -24,3 +24,10 @@
           "{{ 'services' if __router_wanted.services else __router_firewall }}.rules": "{{ __router_rules }}"
           evernat-router.sh: "{{ __router_command }}"
           sysctl.conf: "{{ __router_sysctl }}"
+
+    - name: Write the egress filter's rules
+      ansible.builtin.template:
+        src: "{{ templates }}/egress.rules.j2"
+        dest: "{{ __router_egress_rules }}"
+        mode: "0644"
+      when: __router_has_egress | default(false)  # earlier releases lack the variable

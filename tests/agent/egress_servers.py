@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The DNS, TLS, HTTP and echo servers for egress_cases.py. Run as `python3 egress_servers.py DIRECTORY`.
 
-It needs a network namespace in which all of NETWORK is local. It uses the CA in DIRECTORY (ca.pem and ca.key) or creates
-one, appends all data that reaches RECORDER to DIRECTORY/recorded, and prints a line when it is ready.
+It needs a network namespace in which all of NETWORK is local. It uses the CA in DIRECTORY (ca.pem and ca.key) or
+creates one, appends all data that reaches RECORDER to DIRECTORY/recorded, and prints a line when it is ready.
 """
 
 from __future__ import annotations

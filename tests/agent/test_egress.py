@@ -25,7 +25,9 @@ each_kind = pytest.mark.parametrize("node", KINDS, indirect=True)
 
 @pytest.fixture(scope="module")
 def routers(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
-    return data_path.write(tmp_path_factory.mktemp("egress"), {kind: data_path.KINDS[kind] for kind in KINDS})
+    variants = {"": {}, "-enforcing": {"router_egress": {"mode": "enforce", "allow": ALLOW}}}
+    kinds = {kind + suffix: data_path.KINDS[kind] | more for kind in KINDS for suffix, more in variants.items()}
+    return data_path.write(tmp_path_factory.mktemp("egress"), kinds)
 
 
 @pytest.fixture
@@ -42,9 +44,12 @@ def assert_silent(connection: socket.socket) -> None:
     connection.settimeout(SECONDS)
 
 
-@each_kind
-def test_the_25_cases(node: World) -> None:
+@pytest.mark.parametrize(("node", "kind"), [(kind, kind) for kind in KINDS], indirect=["node"], ids=KINDS)
+def test_the_25_cases(node: World, kind: str, routers: dict[str, Path]) -> None:
+    """The role's own script loads the rules. `check_egress` then shows that World renders the same ones."""
     node.configure()
+    router = routers[f"{kind}-enforcing"]
+    node.host(f"nft flush ruleset; {router} apply; {router} check")
     assert {c.title: node.attempt(c.argv, c.http3) for c in CASES} == {c.title: c.expected for c in CASES}
     node.wait_for_log(verdict="refused", reason="not_listed", name="bad.example", client=data_path.CLIENTS[0], port=80)
     node.wait_for_log(verdict="refused", reason="port", address=FOREIGN, port=5432)

@@ -4,13 +4,23 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 
 import pytest
 
+from lab import ROOT
 from lab.hosts import image
 from lab.pc import nat_host
 
+sys.path.append(str(ROOT / "tests/agent"))
+from egress_cases import ALLOW
+
+EGRESS_VARIANTS = [
+    {"name": f"{kind}-{mode}", "fast_path": True, "egress": {"mode": mode, "allow": ALLOW}, **topology}
+    for kind, topology in (("fast", {}), ("services-fast", nat_host.WITH_SERVICES))
+    for mode in ("monitor", "enforce")
+]
 # One process for each PC: the emulated EC2 is one for a process, and each PC has a core.
 PCS = [
     pytest.param((release, architecture), id=name, marks=pytest.mark.xdist_group(name))
@@ -23,5 +33,5 @@ PCS = [
 @pytest.fixture(scope="session", params=PCS)
 def host(request: pytest.FixtureRequest) -> Iterator[nat_host.NatHost]:
     release, architecture = request.param
-    with nat_host.nat_host(release, architecture=architecture) as made:
+    with nat_host.nat_host(release, architecture=architecture, variants=EGRESS_VARIANTS) as made:
         yield made

@@ -22,10 +22,10 @@ PROGRAM = "/tmp/fast_path.py"
 TEXT = (Path(__file__).parent / "in_pc" / "fast_path.py").read_text()
 ROUTER = "sh /etc/evernat/evernat-router"
 GIVEN_UP = "/run/evernat-fast-path.given-up"
-# $kind, $mac: the pair's. in_host: in the host's network, with the router's files in their place.
+# $kind, $mac: the pair's. in_host: in the host's network, with the router's $files in their place.
 BEGIN = f"""
 in_client() {{ ip netns exec client python3 {PROGRAM} "$@"; }}
-in_host() {{ ip netns exec host sh -euc "mount --bind {disk.OTHER}/$kind /etc/evernat; $*"; }}
+in_host() {{ ip netns exec host sh -euc "mount --bind $files /etc/evernat; $*"; }}
 slow() {{ in_host nft list counter ip evernat_fast slow | sed -n 's/.*packets \\([0-9]*\\) .*/\\1/p'; }}
 """
 # As in a VPC, all that the host forwards comes and leaves by one link.
@@ -98,9 +98,9 @@ date +%s.%N
 class Fast:
     """A host with the fast path, for a kind of pair, between a client and a server."""
 
-    def __init__(self, host: NatHost, kind: str) -> None:
+    def __init__(self, host: NatHost, kind: str, files: str) -> None:
         self._pc = host.pc
-        self._begin = f"kind={kind} mac={host.parameters['mac_address']}\n{BEGIN}"
+        self._begin = f"kind={kind} files={files} mac={host.parameters['mac_address']}\n{BEGIN}"
 
     def run(self, script: str) -> str:
         done = self._pc.run(["sh", "-euc", self._begin + script], timeout=SECONDS)
@@ -110,7 +110,11 @@ class Fast:
 
 @pytest.fixture(params=[SHARED, SERVICES])
 def fast(host: NatHost, request: pytest.FixtureRequest) -> Iterator[Fast]:
-    made = Fast(host, request.param)
+    yield from connected(host, Fast(host, request.param, f"{disk.OTHER}/{request.param}"))
+
+
+def connected(host: NatHost, made: Fast) -> Iterator[Fast]:
+    """Create the namespaces for a fixture, and delete them afterwards."""
     host.pc.run(["sh", "-c", f'printf %s "$1" >{PROGRAM}', "sh", TEXT])
     try:
         made.run(ONE_LINK + PLUG)

@@ -1,0 +1,269 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test the egress filter on clusters that `site` deploys, in both topologies."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Any
+
+import pytest
+import yaml
+from egress_cases import ALLOW, CASES, REACHED, REFUSED, curl
+from egress_sites import RESET, SECONDS, Connections, attempt, sites
+from names import lab_name
+from pair_under_test import build
+from two_clients import ALL_OF_FEW, FEW, SILENCE
+
+from lab.benchmark.replacements import terminate
+from lab.cluster import wait_for
+from lab.lab import QUICK_DELAYS, LabSettings
+from lab.services import REPLICATED_SECONDS, Services
+from lab.vpc.traffic import Traffic
+
+UNIT = "evernat-egress.service"
+ENFORCED = {"mode": "enforce", "allow": ALLOW}
+LISTED, CDN, UNLISTED = "api.example", "cdn.files.example", "neighbor.example"
+CAP_NET_ADMIN = 1 << 12
+# Without public IPs, a node can check certificates only through its Elastic IP.
+FLOATING_ENI = LabSettings(release="bookworm", private=True, delays=QUICK_DELAYS)
+# The routes move later than the Elastic IP, so the clients' packets also take the tunnel.
+MULTI_AZ = LabSettings(zones=2, delays=replace(QUICK_DELAYS, association=1.0, route=2.0))
+TOPOLOGIES = [
+    pytest.param(FLOATING_ENI, id="floating-eni"),
+    pytest.param(MULTI_AZ, id="multi-az", marks=pytest.mark.zones),
+]
+
+
+class Cluster(Services):
+    """A cluster of either topology. `active` and `standby` refer to the first client's egress IP."""
+
+    @property
+    def is_multi_az(self) -> bool:
+        return self.lab.settings.zones > 1
+
+    @property
+    def active(self) -> str:
+        if not self.is_multi_az:
+            return self.lab.holder()
+        name = self.holders()["nat-a"]
+        return next(node for node in self.lab.pair() if self.pair.name(node) == name)
+
+    @property
+    def standby(self) -> str:
+        return self.lab.peer(self.active)
+
+    def move_command(self, target: str) -> list[str]:
+        return ["evernat", "move", self.pair.name(target), *(["--service=nat-a"] if self.is_multi_az else [])]
+
+    def switch_over(self) -> None:
+        target = self.standby
+        self.pair.run(target, *self.move_command(target), timeout=2 * SECONDS)
+        assert self.active == target
+
+    def apply(self, egress: dict[str, Any]) -> None:
+        self.pair.set_variables({"router_egress": egress})
+        self.pair.playbook("site")
+
+    def fetch(self, *names: str, client: str = "client") -> list[str]:
+        return [attempt(self.lab, curl(f"https://{name}"), client) for name in names]
+
+    def assert_filtering(self) -> None:
+        for zone in self.lab.account.zones:
+            assert self.fetch(LISTED, CDN, UNLISTED, client=zone.client) == [REACHED, REACHED, REFUSED]
+
+    def problems(self, node: str) -> set[str]:
+        return {each["kind"] for each in self.said(node)["troubles"]}
+
+    def daemon_pid(self, node: str) -> str:
+        return self.pair.run(node, "systemctl", "show", "--value", "--property=MainPID", UNIT).strip()
+
+    def wait(self, what: str, condition: Callable[[], bool]) -> None:
+        wait_for(what, condition, SECONDS, self.told)
+
+    def wait_for_output(self, node: str, command: str, text: str) -> None:
+        def output() -> str:
+            return self.pair.run(node, *command.split())
+
+        wait_for(f"`{command}` prints {text}", lambda: text in output(), SECONDS, output)
+
+
+@pytest.fixture(scope="module", params=TOPOLOGIES)
+def deployed(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    settings = replace(request.param, name=lab_name("egress"))
+    with build(settings, "-e", json.dumps({"router_egress": ENFORCED})) as pair, sites(pair.lab):
+        pair.set_variables({"router_egress": ENFORCED})
+        yield Cluster(pair)
+
+
+@pytest.fixture
+def cluster(deployed: Cluster) -> Cluster:
+    deployed.wait_settled()
+    return deployed
+
+
+def test_the_25_cases_are_decided_and_reported(cluster: Cluster) -> None:
+    assert {c.title: attempt(cluster.lab, c.argv) for c in CASES} == {c.title: c.expected for c in CASES}
+    node, client = cluster.active, cluster.lab.account.zones[0].client_address
+    line = f"verdict=refused reason=not_listed client={client} name=bad.example"
+    cluster.wait_for_output(node, "journalctl -t evernat-egress", line)
+    # If DNS failed in the daemon's sandbox, the certificate would have to prove all the names.
+    cluster.wait_for_output(node, "evernat metrics", 'verdict="allowed",reason="certificate"} 2\n')
+    with Connections(cluster.lab, "b.files.example").open(2):
+        cluster.wait_for_output(node, "evernat top --seconds 2", "b.files.example")
+
+
+def test_a_second_run_changes_nothing(cluster: Cluster) -> None:
+    assert not cluster.pair.playbook("site").changed_tasks()
+
+
+def test_refusals_are_not_a_health_problem(cluster: Cluster) -> None:
+    """The watcher suspects a node that receives SYNs and forwards none."""
+    node = cluster.active
+    for _ in range(10):
+        assert attempt(cluster.lab, curl("--rate 10/s http://bad.example:8443/[1-20]")) == REFUSED
+        assert cluster.problems(node) == set()
+    assert cluster.active == node
+
+
+def test_100_connections_survive_a_switchover(cluster: Cluster) -> None:
+    cluster.assert_filtering()
+    with Connections(cluster.lab, LISTED).open(100) as held:
+        cluster.switch_over()
+        assert held.finish() == {REACHED: 100}
+    cluster.assert_filtering()
+
+
+def test_connections_opened_during_a_switchover_are_filtered(cluster: Cluster) -> None:
+    listed, cdn, unlisted = (Connections(cluster.lab, name) for name in (LISTED, CDN, UNLISTED))
+    with listed, cdn, unlisted, listed.opening(0.05), cdn.opening(0.2), unlisted.opening(0.2):
+        cluster.switch_over()
+    outcomes = [each.finish() for each in (listed, cdn, unlisted)]
+    assert list(map(set, outcomes)) == [{REACHED}, {REACHED}, {REFUSED}], outcomes
+
+
+def test_100_connections_survive_a_power_cut_and_the_failback(cluster: Cluster) -> None:
+    lab, node = cluster.lab, cluster.active
+    cluster.assert_filtering()
+    with Connections(lab, LISTED).open(100) as held, Connections(lab, LISTED).open(10) as longer:
+        time.sleep(REPLICATED_SECONDS)
+        lab.power_cut(node)
+        assert held.finish() == {REACHED: 100}
+        cluster.assert_filtering()
+        cluster.wait_settled()
+        if cluster.active != node:
+            cluster.switch_over()
+        assert longer.finish() == {REACHED: 10}
+    cluster.assert_filtering()
+
+
+def test_the_daemon_is_unprivileged_and_restarted_if_it_hangs(cluster: Cluster) -> None:
+    node = cluster.active
+    pid = cluster.daemon_pid(node)
+    status = dict(line.split(":", 1) for line in cluster.pair.run(node, "cat", f"/proc/{pid}/status").splitlines())
+    assert "0" not in status["Uid"].split()
+    assert [int(status[key], 16) for key in ("CapEff", "NoNewPrivs", "Seccomp")] == [CAP_NET_ADMIN, 1, 2]
+    with Connections(cluster.lab, LISTED).open(4) as held:
+        cluster.pair.run(node, "kill", "-STOP", pid)
+        cluster.wait("systemd restarts the daemon", lambda: cluster.daemon_pid(node) not in (pid, "0"))
+        cluster.assert_filtering()
+        assert held.finish() == {REACHED: 4}
+    assert cluster.active == node
+
+
+def test_a_stopped_daemon_holds_back_only_new_connections(cluster: Cluster) -> None:
+    node = cluster.active
+    with Connections(cluster.lab, LISTED).open(4) as held:
+        cluster.pair.run(node, "systemctl", "stop", UNIT)
+        try:
+            assert attempt(cluster.lab, curl(f"-m 3 https://{UNLISTED}")).startswith("exit code 28")  # a timeout
+            cluster.wait("status reports the daemon", lambda: "egress-down" in cluster.problems(node))
+            assert held.finish() == {REACHED: 4}
+        finally:
+            cluster.pair.run(node, "systemctl", "start", UNIT)
+    cluster.assert_filtering()
+
+
+def test_no_switchover_goes_to_a_node_without_the_daemon(cluster: Cluster) -> None:
+    node, standby = cluster.active, cluster.standby
+    cluster.pair.run(standby, "systemctl", "stop", UNIT)
+    try:
+        cluster.wait("the peer reports it", lambda: not all(each["ready"] for each in cluster.said(node)["hosts"]))
+        refusal = cluster.lab.hosts[node].run(cluster.move_command(standby), timeout=2 * SECONDS)
+        assert (refusal.returncode, cluster.active) == (1, node)
+        assert "egress" in refusal.stdout + refusal.stderr
+    finally:
+        cluster.pair.run(standby, "systemctl", "start", UNIT)
+
+
+def test_flushed_rules_are_restored_without_a_gap_in_the_filter(cluster: Cluster) -> None:
+    node = cluster.active
+    with Connections(cluster.lab, UNLISTED) as unlisted, unlisted.opening(0.1):
+        cluster.pair.run(node, "nft", "flush ruleset")
+        cluster.wait_for_output(node, "evernat-router check", "")
+        cluster.assert_filtering()
+    assert set(unlisted.finish()) == {REFUSED}
+
+
+def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
+    """This test leaves the filter off, so it comes last."""
+    lab, revoked_name, added_name = cluster.lab, "a.files.example", "b.files.example"
+    cluster.apply({})
+    traffic = Traffic(lab.fabric, lab.state / "egress.jsonl", settings=replace(FEW, maximum=3600.0))
+    kept, unlisted, revoked = (Connections(lab, name) for name in (LISTED, UNLISTED, revoked_name))
+    with traffic, kept, unlisted, revoked:
+        traffic.start(time.monotonic() + SECONDS)
+        traffic.wait_until_open(time.monotonic() + SECONDS)
+        kept.open(10)
+
+        with kept.opening(2.0):
+            cluster.apply({"mode": "monitor"})
+        assert cluster.fetch(LISTED, CDN, UNLISTED) == [REACHED] * 3
+        for connections in (kept, unlisted, revoked):
+            connections.open(10)
+        cluster.wait_for_output(cluster.active, "evernat egress list", revoked_name)
+        egress = yaml.safe_load(cluster.pair.run(cluster.active, "evernat", "egress", "list"))["router_egress"]
+
+        # From here on, only the replicated marks identify the connections.
+        switchover = time.monotonic()
+        cluster.switch_over()
+        switched = traffic.wait_until_flowing(time.monotonic() + SECONDS, since=time.monotonic())
+
+        with kept.opening(2.0):
+            egress["mode"] = "enforce"
+            egress["allow"].remove(UNLISTED)
+            cluster.apply(egress)
+            assert unlisted.finish() == {RESET: 10}
+            assert cluster.fetch(revoked_name, added_name) == [REACHED, REFUSED]
+            revoked.open(10)
+
+            egress["allow"].remove(revoked_name)
+            egress["allow"].append("https://B.files.example./path")
+            cluster.apply(egress)
+            assert revoked.finish() == {RESET: 20}
+            assert cluster.fetch(revoked_name, added_name) == [REFUSED, REACHED]
+
+        lost, survivor, replacement = cluster.active, cluster.standby, time.monotonic()
+        terminate(cluster, [lost])
+        if cluster.active == survivor:
+            cluster.switch_over()
+        replaced = traffic.wait_until_flowing(time.monotonic() + SECONDS, since=time.monotonic())
+        assert cluster.fetch(revoked_name, added_name) == [REFUSED, REACHED]
+        cluster.assert_filtering()
+
+        with kept.opening(2.0):
+            cluster.apply({"mode": "off"})
+        assert cluster.fetch(UNLISTED) == [REACHED]
+        assert set(kept.finish()) == {REACHED}, kept.finish()
+        traffic.wait_until_flowing(time.monotonic() + SECONDS, since=replaced, probes=SILENCE)
+        record = traffic.stop(minimum_gap=0.0)
+
+    assert record.survived(since=replaced) == ALL_OF_FEW
+    for outage in record.outages:
+        assert switchover - 1 < outage.start < switched or replacement - 1 < outage.start < replaced
+    for node in lab.pair():
+        remains = "nft list ruleset; ps -eo args | grep -v ruleset; ls -R /etc/evernat /etc/systemd /var/lib/private"
+        assert "egress" not in cluster.pair.run(node, "sh", "-c", remains)
