@@ -26,8 +26,6 @@ def digests(settings: Mapping[str, Any]) -> dict[str, str]:
     """Return a hash for each service, by its Elastic IP. The key of a floating ENI is the empty string."""
     shared = _without(settings, (*NODE_SETTINGS, "services"))
     shared["conntrack"] = _without(settings.get("conntrack") or {}, NODE_CONNTRACK_KEYS)
-    if (settings.get("egress") or {}).get("mode") in ("off", False):  # YAML reads an unquoted `off` as a boolean
-        del shared["egress"]
     if not settings["services"]:
         return {"": _digest(shared)}
     shared = _without(shared, FLOATING_ENI_SETTINGS)
@@ -37,16 +35,23 @@ def digests(settings: Mapping[str, Any]) -> dict[str, str]:
     }
 
 
+def canonical_json(values: Mapping[str, Any]) -> str:
+    """Return the same text for settings that differ only in order or in empty values."""
+    return json.dumps(_canonical(values))
+
+
 def _without(values: Mapping[str, Any], names: Collection[str]) -> dict[str, Any]:
     return {name: value for name, value in values.items() if name not in names}
 
 
 def _digest(values: Mapping[str, Any]) -> str:
-    return hashlib.sha256(json.dumps(_canonical(values)).encode()).hexdigest()[:12]
+    return hashlib.sha256(canonical_json(values).encode()).hexdigest()[:12]
 
 
 def _canonical(value: Any) -> Any:
     """Ignore the order of lists, and empty settings, so that a release can add one without changing the hash."""
     if isinstance(value, Mapping):
-        return {name: _canonical(value[name]) for name in sorted(value) if value[name] not in (None, "", [], {})}
-    return sorted(map(_canonical, value), key=json.dumps) if isinstance(value, list) else str(value)
+        return {
+            name: _canonical(value[name]) for name in sorted(value, key=str) if value[name] not in (None, "", [], {})
+        }
+    return sorted(map(_canonical, value), key=json.dumps) if isinstance(value, (list, tuple)) else str(value)

@@ -22,6 +22,15 @@ a host per zone without replication:
   zones: true
   with: {router_replication: false}
   shows: [services.rules.j2, evernat-router.sh.j2]
+the egress filter in monitor mode, in multi-AZ:
+  role: router
+  zones: true
+  with: {router_egress: "mode=monitor"}
+  shows: [fast-path.rules.j2, __router_egress]
+an egress filter that is off but has a list:
+  role: router
+  with: {router_egress: {mode: "off", allow: [a.example]}}
+  shows: [fast-path.rules.j2, evernat-router.sh.j2, __router_has_egress]
 a host with little memory:
   role: router
   with: {ansible_facts: {memtotal_mb: 200, ens5: {device: ens5, ipv4: {address: 10.0.1.11}}}}

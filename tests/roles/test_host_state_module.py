@@ -94,6 +94,16 @@ def test_a_file_that_an_interrupted_run_has_written_is_still_read(play: Play, tm
     assert (tmp_path / "calls").read_text().splitlines() == ["daemon-reload", "restart old.service"]
 
 
+def test_a_switched_symlink_restarts_a_service_although_its_target_is_old(play: Play, tmp_path: Path) -> None:
+    (tmp_path / "previous").mkdir()
+    os.utime(tmp_path / "previous", (1, 1))
+    link = tmp_path / "current"
+    link.symlink_to("previous")
+    service = {"name": "old.service", "restart_for": [str(link)]}
+    [result] = play({"services": [service], "find": [f"{tmp_path}/none", str(link)]})[1]
+    assert (result["services"], result["found"]) == (["old.service"], [str(link)])
+
+
 def test_if_one_file_is_not_valid_none_is_changed(play: Play, tmp_path: Path) -> None:
     files = [{"path": f"{tmp_path}/host/{name}", "content": f"{name}\n", **OWN} for name in ("good", "bad")]
     files[1]["validate"] = "grep -v bad %s"

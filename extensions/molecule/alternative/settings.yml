@@ -8,6 +8,7 @@ router_rule_priority: 150
 router_mark: 0x46
 router_fast_path: false
 router_conntrack: {nf_conntrack_udp_timeout_stream: 100}
+router_egress: {mode: monitor, allow: [checkip.amazonaws.com, 0.0.0.0/0 udp/123]}
 router_replication: false
 cluster_authkey: "{{ 'Molecule' * 32 }}"
 cluster_token: 1500

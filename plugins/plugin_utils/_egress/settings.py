@@ -19,6 +19,7 @@ from ipaddress import IPv4Network
 from typing import Any, NamedTuple, TypeVar
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import entries
+from ansible_collections.evernat.aws.plugins.plugin_utils._router_digests import canonical_json
 
 Parsed = TypeVar("Parsed")
 
@@ -43,7 +44,7 @@ class Egress:
 
     def __init__(self, value: object) -> None:
         self.problems: list[str] = []
-        self._names = 0  # entries as the user counts them: a leading dot yields two patterns
+        self._names = self._networks = 0  # entries as the user counts them: a leading dot yields two patterns
         given = self._mapping(VARIABLE, value, ("mode", "verify", "allow", "groups"))
         if given and "mode" not in given and not self.problems:
             self.problems.append(f"{VARIABLE}.mode is missing. Set it to monitor, enforce or off.")
@@ -98,6 +99,7 @@ class Egress:
     def _allow_list(self, path: str, group: str, clients: list[IPv4Network], given: Mapping[str, Any]) -> AllowList:
         parsed = self._items(f"{path}.allow", given.get("allow", []), entries.parse)
         self._names += sum(isinstance(each[0], entries.Name) for each in parsed)
+        self._networks += sum(isinstance(each[0], entries.Network) for each in parsed)
         unique = {item for each in parsed for item in each}
         names = sorted(item for item in unique if isinstance(item, entries.Name))
         return AllowList(group, clients, names, sorted(item for item in unique if isinstance(item, entries.Network)))
@@ -105,7 +107,7 @@ class Egress:
     def _check_sizes(self) -> None:
         for what, count, limit, fix in (
             ("names", self._names, MAX_NAMES, "Use wildcards"),
-            ("networks", sum(len(each.networks) for each in self.lists), MAX_NETWORKS, "Use larger networks"),
+            ("networks", self._networks, MAX_NETWORKS, "Use larger networks"),
             ("groups", len(self.lists) - 1, MAX_GROUPS, "Merge groups"),
             ("client networks", sum(len(each.clients) for each in self.lists[1:]), MAX_CLIENTS, "Use larger networks"),
         ):
@@ -119,6 +121,14 @@ def problems(value: object) -> list[str]:
     if len(found) > MAX_PROBLEMS:
         found[MAX_PROBLEMS:] = [f"{VARIABLE} has {len(found) - MAX_PROBLEMS} more problems."]
     return found
+
+
+def pack(value: Mapping[str, Any]) -> str:
+    """Return a valid variable as JSON, or "" if the filter is off.
+
+    Ansible copies all variables for each template that it renders, which is slow for long lists but not for a string.
+    """
+    return "" if value.get("mode") in (None, False, "off") else canonical_json(value)
 
 
 def _shown(value: object) -> str:

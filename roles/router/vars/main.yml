@@ -14,9 +14,9 @@ __router_validate_rules:
 # The fast path is an nftables flowtable, kept in tables separate from the NAT rules. See templates/evernat-router.sh.j2.
 __router_has_fast_path: "{{ __router_wanted.fast_path | bool }}"
 __router_fast_path: /etc/evernat/fast-path.rules
-# The egress filter. Only __router_egress parses the allow lists (plugins/plugin_utils/_egress/plan.py), so avoid it in conditions.
-__router_has_egress: "{{ __router_wanted.egress.mode | default('off') in ['monitor', 'enforce'] }}"
-__router_egress: "{{ __router_wanted.egress | evernat.aws.egress_plan(__router_plan.services) }}"
+# The egress filter. __router_wanted.egress is JSON, or empty if the filter is off. See plugins/plugin_utils/_egress/plan.py for __router_egress.
+__router_has_egress: "{{ __router_wanted.egress != '' }}"
+__router_egress: "{{ __router_wanted.egress | from_json | evernat.aws.egress_plan(__router_plan.services) }}"
 __router_egress_rules: /etc/evernat/egress.rules
 __router_egress_policy: /etc/evernat/egress.json
 __router_egress_unit: /etc/systemd/system/evernat-egress.service

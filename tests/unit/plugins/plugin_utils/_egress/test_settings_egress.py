@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""router_egress as people type it."""
+"""router_egress as people type it. tests/terraform/test_egress_input.py gives the same cases to Terraform."""
 
 from __future__ import annotations
+
+import json
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings
@@ -36,7 +38,7 @@ INVALID = {
     "invalid port": ["a.example:0", "a.example:65536", "a.example:", "192.0.2.1:x", "192.0.2.1 tcp/1,2"],
     "not an HTTP(S) URL": ["ssh://a.example"],
     "IPv6": ["2001:db8::/32"],
-    "not an IPv4 address": ["192.0.2", "192.0.2.256", "192.0.2.0/33"],
+    "not an IPv4 address": ["192.0.2", "192.0.2.256", "192.0.2.0/33", "192.0.02.1", "http://192.0.2"],
     "is not a network": ["192.0.2.0/x"],
     "Use 192.0.2.0/24": ["192.0.2.1/24"],
     "unknown protocol": ["192.0.2.1 22", "192.0.2.1 icmp/8", "192.0.2.1 protocol/0"],
@@ -46,6 +48,30 @@ INVALID = {
 
 def enforce(*allow, **more):
     return {"mode": "enforce", "allow": list(allow), **more}
+
+
+WITH_SECRETS = ["https://me:secret@a.example", "me:secret@a.example", "ftp://a.example/secret", "a.example:x?secret"]
+OFF = [None, {}, {"mode": False}, {"mode": "off", "allow": ["a.example"], "groups": None}]
+INVALID_STRUCTURES = [
+    ("monitor", "Use a map"),
+    ({"allow": []}, "mode is missing"),
+    ({"mode": True}, "mode is True"),
+    ({"mod": "enforce"}, "unknown key 'mod'"),
+    (enforce(verify=[]), "verify is []"),
+    ({"mode": "off", "allow": "a.example"}, "Use a list"),
+    (enforce(groups=["ci"]), "Use a map"),
+    (enforce(groups={"ci": {}}), "ci.clients is empty"),
+    (enforce(groups={"c i": {"clients": ["10.0.0.1"]}}), "the name 'c i'"),
+    (enforce(groups={"ci": {"clients": ["subnet-1"]}}), "ci.clients[0]: 'subnet-1'"),
+    (enforce(*(f"n{n}.example" for n in range(10001))), "10001 names, but the limit is 10000"),
+    (enforce(*(f"192.0.2.1:{n + 1}" for n in range(1001))), "1001 networks"),
+    (enforce(groups={n: {"clients": ["10.0.0.1"]} for n in range(33)}), "33 groups"),
+    (enforce(groups={"ci": {"clients": ["10.0.0.1"] * 1001}}), "1001 client networks"),
+    (enforce(groups={"ci": {"client": ["10.0.0.1"]}}), "ci has the unknown key 'client'"),
+    (enforce(groups={"ci": {"clients": ["10.0.0.1:22"]}}), "not an IPv4 address"),
+    (enforce(groups={"ci": {"clients": "10.0.0.1"}}), "Use a list"),
+    (enforce(groups={"ci": ["a.example"]}), "Use a map"),
+]
 
 
 @pytest.mark.parametrize("entry", NAMES)
@@ -66,41 +92,30 @@ def test_an_invalid_entry_is_named(text, entry):
     assert text in problem
 
 
-@pytest.mark.parametrize(
-    "entry", ["https://me:secret@a.example", "me:secret@a.example", "ftp://a.example/secret", "a.example:x?secret"]
-)
+@pytest.mark.parametrize("entry", WITH_SECRETS)
 def test_secrets_in_urls_are_not_shown(entry):
     (problem,) = settings.problems(enforce(entry))
     assert "a.example" in problem
     assert "secret" not in problem
 
 
-@pytest.mark.parametrize(
-    ("value", "text"),
-    [
-        ("monitor", "Use a map"),
-        ({"allow": []}, "mode is missing"),
-        ({"mode": True}, "mode is True"),
-        ({"mod": "enforce"}, "unknown key 'mod'"),
-        (enforce(verify=[]), "verify is []"),
-        ({"mode": "off", "allow": "a.example"}, "Use a list"),
-        (enforce(groups=["ci"]), "Use a map"),
-        (enforce(groups={"ci": {}}), "ci.clients is empty"),
-        (enforce(groups={"c i": {"clients": ["10.0.0.1"]}}), "the name 'c i'"),
-        (enforce(groups={"ci": {"clients": ["subnet-1"]}}), "ci.clients[0]: 'subnet-1'"),
-        (enforce(*(f"n{n}.example" for n in range(10001))), "10001 names, but the limit is 10000"),
-        (enforce(*(f"192.0.2.1:{n + 1}" for n in range(1001))), "1001 networks"),
-        (enforce(groups={n: {"clients": ["10.0.0.1"]} for n in range(33)}), "33 groups"),
-    ],
-)
+@pytest.mark.parametrize(("value", "text"), INVALID_STRUCTURES)
 def test_an_invalid_structure_has_one_error(value, text):
     (problem,) = settings.problems(value)
     assert text in problem
 
 
-@pytest.mark.parametrize("value", [None, {}, {"mode": False}, {"mode": "off", "allow": ["a.example"], "groups": None}])
+@pytest.mark.parametrize("value", OFF)
 def test_off(value):
     assert plan(value, []) == {"mode": "off"}
+    assert settings.pack(value or {}) == ""
+
+
+def test_packing_keeps_the_meaning_and_ignores_the_order():
+    groups = {1: {"clients": ["10.0.2.1"], "allow": []}, "ci": {"clients": ("10.0.3.1",), "allow": [*NETWORKS]}}
+    value = enforce(*NAMES, groups=groups, verify=None)
+    assert plan(json.loads(settings.pack(value)), []) == plan(value, [])
+    assert settings.pack(enforce(*reversed(NAMES), groups=groups)) == settings.pack(value)
 
 
 def test_the_revision_depends_only_on_the_meaning_of_the_lists():
