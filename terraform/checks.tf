@@ -63,6 +63,13 @@ resource "terraform_data" "inputs" {
       condition     = local.setting.cluster_fencing != "aws"
       error_message = "settings.cluster_fencing does not work with this module: Auto Scaling would replace a fenced instance. Remove the setting."
     }
+    precondition {
+      condition = length(local.egress_problems) == 0
+      error_message = join("\n", [
+        for index, problem in local.egress_problems :
+        index < 20 ? "settings.${problem}" : "settings.router_egress has ${length(local.egress_problems) - index} more problems." if index <= 20
+      ])
+    }
     postcondition {
       condition     = length(local.zones) == 0 || self.input == local.topology
       error_message = "This cluster was created with ${self.input}, and cannot change to ${local.topology}: that would interrupt the NAT and can release its Elastic IPs. Restore failover and the number of zones, or create a second cluster and move the routes to it: see \"Change the topology\" in the module's documentation."

@@ -11,8 +11,8 @@ import tofu
 
 from lab import ROOT
 
-# The first two as on a host; the last one has the pair under test.
-for folder in ("terraform/host", "agent/evernat/aws", "tests/e2e"):
+# The first two as on a host; the others have the cluster under test and the egress filter's servers.
+for folder in ("terraform/host", "agent/evernat/aws", "tests/e2e", "tests/agent"):
     sys.path.append(str(ROOT / folder))
 
 

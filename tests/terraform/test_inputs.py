@@ -66,6 +66,16 @@ REFUSED = {
     "setting of the module": (lambda net: one(net, settings={"cluster_nodes": []}), "which the module derives"),
     "fencing": (lambda net: one(net, settings={"cluster_fencing": "aws"}), "cluster_fencing does not work"),
     "port that is no number": (lambda net: one(net, settings={"router_sync_port": "high"}), "router_sync_port must be"),
+    "egress entry": (
+        lambda net: one(
+            net,
+            settings={
+                "router_egress": {"mode": "enforce", "allow": [Expression('sensitive("a.example")'), "a*.example"]},
+                "monitoring_webhook": UNKNOWN,
+            },
+        ),
+        'settings.router_egress.allow[1]: "a*.example" has a misplaced wildcard',
+    ),
     "floating ENI in two AZs": (lambda net: {**net.lists(2), "failover": "floating_eni"}, "needs one subnet, but 2"),
     "neither form": (lambda net: {}, "Set either zones or subnet_ids"),
     "only route tables": (lambda net: {"route_table_ids": net.tables[:2]}, "Set either zones or subnet_ids"),
@@ -157,6 +167,7 @@ ACCEPTED = {
         },
         "image_id": UNKNOWN, "kms_key_id": UNKNOWN, "key_name": UNKNOWN,
         "iam_policy_arns": {"own": UNKNOWN}, "tags": {"Build": UNKNOWN}, "failover": "elastic_ip",
+        "settings": {"router_egress": {"mode": "enforce", "allow": [UNKNOWN, Expression('sensitive("a.example")')]}},
     },
     "Elastic IP failover in an unknown subnet": lambda net: {
         "subnet_ids": [UNKNOWN], "route_table_ids": [UNKNOWN], "external_nat_ip_ids": [UNKNOWN],

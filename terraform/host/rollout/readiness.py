@@ -16,7 +16,15 @@ from rollout.model import ACTIVE, APPLIED, IN_SERVICE, STANDBY, Json, Report, Ta
 
 # If an instance has one of these problems, a failover to it would fail or break connections.
 # "watcher" refers to the daemon that probes the peer, and "replication" to the copying of the conntrack table.
-BLOCKING_PROBLEM_KINDS = {"broken", "egress-down", "no-cluster", "not-forwarding", "replication", "unprepared", "watcher"}
+BLOCKING_PROBLEM_KINDS = {
+    "broken",
+    "egress-down",
+    "no-cluster",
+    "not-forwarding",
+    "replication",
+    "unprepared",
+    "watcher",
+}
 
 
 def _node(status: Json, host: str) -> Json:

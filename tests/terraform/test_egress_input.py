@@ -1,0 +1,89 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare the validation of router_egress in egress.tf with Ansible's. The file is evaluated without a provider."""
+
+from __future__ import annotations
+
+import runpy
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import apply  # noqa: F401 (it puts the node library on the path)
+import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings
+from deployment import Expression, hcl
+from tofu import LAZY_GC, Tofu, install
+
+from evernat.egress import allow_list
+from evernat.egress.decision import CERTIFICATE, NETWORK
+from evernat.egress.seen import Row
+from lab import ROOT
+
+Validate = Callable[..., list[list[str]]]
+CASES = runpy.run_path(str(ROOT / "tests/unit/plugins/plugin_utils/_egress/test_settings_egress.py"))
+enforce = CASES["enforce"]
+WRAPPER = """
+variable "value" {}
+locals { setting = { router_egress = var.value } }
+output "problems" { value = local.egress_problems }
+"""
+
+
+@pytest.fixture
+def validate(installed: None, tmp_path: Path) -> Validate:
+    """Return a function that returns the problems of each value."""
+    (tmp_path / "egress").mkdir()
+    (tmp_path / "egress/main.tf").write_text(WRAPPER)
+    shutil.copy(ROOT / "terraform/egress.tf", tmp_path / "egress")
+    run = Tofu([str(install() / "bin/tofu")], tmp_path, {"HOME": str(tmp_path), "CHECKPOINT_DISABLE": "1", **LAZY_GC})
+
+    def problems(*values: Any) -> list[list[str]]:
+        blocks = [
+            f'module "m{n}" {{\nsource = "./egress"\nvalue = {hcl(value)}\n}}\n'
+            f'output "m{n}" {{ value = module.m{n}.problems }}\n'
+            for n, value in enumerate(values)
+        ]
+        (tmp_path / "main.tf").write_text("".join(blocks), encoding="utf-8")
+        run("init", "-no-color")
+        run.apply()
+        outputs = run.outputs()
+        return [outputs[f"m{n}"] for n in range(len(values))]
+
+    return problems
+
+
+def test_valid_values_are_accepted(validate: Validate) -> None:
+    entries = [*CASES["NAMES"], *CASES["NETWORKS"]]
+    rows = [Row("", "a.example:8443", CERTIFICATE, "10.0.2.1", 2, 3), Row("ci", "192.0.2.1 icmp", NETWORK, "", 4, 5)]
+    pasted = allow_list.render(rows, {"ci": ["10.0.2.0/24"], "idle": ["10.0.3.0/24"]}, "dns", hcl=True)
+    values = [
+        *CASES["OFF"],
+        "",
+        enforce(*entries, verify=None, groups={"ci": {"clients": [" 10.0.2.1", "10.0.3.0/24"], "allow": entries}}),
+        enforce(groups={"unset": None, "ci": {"clients": Expression('toset(["10.0.2.1"])'), "allow": None}}),
+        Expression(f"jsonencode({hcl(enforce('a.example'))})"),
+        Expression(f"{{\n{pasted}}}.router_egress"),
+    ]
+    assert validate(*values) == [[]] * len(values)
+
+
+def test_each_invalid_entry_gets_the_same_error_as_from_ansible(validate: Validate) -> None:
+    entries = [entry for each in CASES["INVALID"].values() for entry in each]
+    [found] = validate(enforce("a.example", *entries))
+    expected = settings.Egress(enforce("a.example", *entries)).problems
+    assert found == [text.replace(repr(entry), hcl(entry), 1) for entry, text in zip(entries, expected, strict=True)]
+
+
+def test_secrets_in_urls_are_not_shown(validate: Validate) -> None:
+    value = enforce(*CASES["WITH_SECRETS"])
+    assert validate(value) == [[text.replace("'", '"') for text in settings.problems(value)]]
+
+
+def test_each_invalid_structure_gets_one_error_with_the_same_fix_as_from_ansible(validate: Validate) -> None:
+    def essence(problems: list[str]) -> list[tuple[str, ...]]:
+        return [(each.split()[0], each.partition(", but ")[2], each.rpartition(". ")[2]) for each in problems]
+
+    values = [value for value, _text in CASES["INVALID_STRUCTURES"]]
+    assert [*map(essence, validate(*values))] == [essence(settings.problems(value)) for value in values]
