@@ -43,7 +43,7 @@ locals {
     can(keys(try(local.egress.groups, {}))) ? "" : "router_egress.groups is not a map. Use a map from group names to their settings.",
     [for name, group in local.egress_groups : [
       can(regex("^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$", name)) ? "" : "router_egress.groups has the name ${jsonencode(name)}. Use 1 to 32 letters, digits, - or _.",
-      try(group.clients == null || group.clients == [], true) ? "router_egress.groups.${name}.clients is empty. List the group's networks, such as 10.0.2.0/24." : "",
+      try(length(group.clients) == 0, true) ? "router_egress.groups.${name}.clients is empty. List the group's networks, such as 10.0.2.0/24." : "",
     ]],
     [for list in local.egress_lists : "${list.path} is not a list. Use a list of strings." if !can(concat(list.items))],
   ]))
