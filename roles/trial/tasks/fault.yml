@@ -32,8 +32,12 @@
     that: item.0.settled or (__trial_wanted.despite_troubles and item.0.probes > 0)
     fail_msg: >-
       {{ item.1 }} {{ 'has no stable connection through the cluster' if item.0.probes else 'has not sent anything' }} after
-      {{ __trial_wanted.timeout }} s. {{ __trial_causes | join(' ') or 'Check its EC2 console output.' }}
+      {{ __trial_wanted.timeout }} s. {{ (__trial_filter_causes + __trial_causes) | join(' ') or 'Check its EC2 console output.' }}
     quiet: true
+  vars:
+    __trial_filter_causes: >-
+      {{ ['The egress filter refuses the test traffic unless its subnet may reach 0.0.0.0/0. Fix: set router_egress.mode to monitor for the trial, and '
+          ~ __trial_apply ~ '.'] if __trial_cluster_report.egress.mode | default('') == 'enforce' else [] }}
   loop: "{{ __trial_before.results | zip(__trial_clients.results | map(attribute='instances') | map('first') | map(attribute='instance_id')) }}"
   loop_control:
     label: "{{ item.1 }}"
