@@ -19,7 +19,7 @@ import struct
 import subprocess
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TypedDict
 
@@ -35,6 +35,8 @@ COMMAND_SECONDS = 60.0
 ANSWER_LIMIT = struct.pack("ll", 10, 0)  # seconds, which the kernel watches: Python's own limit costs a call each time
 AGENTS = "/usr/lib/ocf/lib/evernat-*"
 NETLINK_NETFILTER, CONNECTION_EVENTS, SO_RCVBUFFORCE, EVENT_ROOM = 12, 0b111, 33, 1 << 26
+
+Clock = Callable[[], int]
 
 
 class DataPath(TypedDict):
@@ -83,10 +85,10 @@ class Way:
         self._connect(at_host="host" if path else "vpc")
         if path:
             self._set_up(path)
-        self._client = netns.enter(self._inside("client"), lambda: _datagrams(CLIENT))
-        self._server = netns.enter(self._inside("server"), lambda: _datagrams(SERVER))
-        self._listener = netns.enter(self._inside("server"), lambda: socket.create_server((SERVER, CONNECTION_PORT)))
-        self._events = netns.enter(self._inside("host"), _listen) if path and path["replicated"] else None
+        self._client = netns.enter(self.inside("client"), lambda: _datagrams(CLIENT))
+        self._server = netns.enter(self.inside("server"), lambda: _datagrams(SERVER))
+        self._listener = netns.enter(self.inside("server"), lambda: socket.create_server((SERVER, CONNECTION_PORT)))
+        self._events = netns.enter(self.inside("host"), _listen) if path and path["replicated"] else None
 
     def make_known(self) -> None:
         """Raises RuntimeError if packets don't leave the host as they should."""
@@ -94,28 +96,28 @@ class Way:
         source = self._server.recvfrom(1)[1]
         if source != (self._leaves_as, PACKET_PORT):
             raise RuntimeError(f"{self._name}: packets leave as {source}")
-        self._send_both(FIRST)
+        self.send_both(FIRST)
         time.sleep(UNTIL_KNOWN)
         self._talk(FIRST)
 
     def samples(self, number: int) -> list[Sample]:
         """One of each load, in a round with this number."""
-        self._send_both(FIRST)  # whoever was silent for half a minute has left the fast path
-        out, back = self._send_both(PACKETS)
+        self.send_both(FIRST)  # whoever was silent for half a minute has left the fast path
+        out, back = self.send_both(PACKETS)
         spent = {"out": out, "in": back, "connection": self._talk(CONNECTIONS)}
         return [Sample(round=number, path=self._name, load=load, instructions=value) for load, value in spent.items()]
 
-    def _inside(self, place: str) -> str:
+    def inside(self, place: str) -> str:
         return f"{self._name}-{place}"
 
     def _connect(self, at_host: str) -> None:
         """`at_host`: where the link ends that leads to the host."""
-        client, vpc, host, server = (self._inside(place) for place in ("client", "vpc", "host", "server"))
+        client, vpc, host, server = (self.inside(place) for place in ("client", "vpc", "host", "server"))
         _ip(
             *(f"netns add {each}" for each in (client, vpc, host, server)),
             f"link add clients netns {vpc} type veth peer name eth0 netns {client}",
             f"link add servers netns {vpc} type veth peer name eth0 netns {server}",
-            f"link add host netns {vpc} type veth peer name eni address {self._mac} netns {self._inside(at_host)}",
+            f"link add host netns {vpc} type veth peer name eni address {self._mac} netns {self.inside(at_host)}",
         )
         for end, address, router in ((client, CLIENT, "10.0.2.1"), (server, SERVER, "192.0.2.1")):
             _ip(f"address add {address}/24 dev eth0", "link set eth0 up", f"route add default via {router}", inside=end)
@@ -135,7 +137,7 @@ class Way:
         netns.enter(vpc, lambda: Path("/proc/sys/net/ipv4/ip_forward").write_text("1"))
 
     def _set_up(self, path: DataPath) -> None:
-        host = self._inside("host")
+        host = self.inside("host")
         _run("ip", "netns", "exec", host, "sh", "-euc", path["setup"])
         if path["link"]:
             address, *service = path["link"]
@@ -148,16 +150,16 @@ class Way:
             )
             netns.enter(host, lambda: agents.configure(config))
 
-    def _send_both(self, count: int) -> tuple[float, float]:
+    def send_both(self, count: int, clock: Clock = time.monotonic_ns) -> tuple[float, float]:
         """Smallest packets to the server, then as many to the client."""
         return (
-            _send(count, self._client, self._server, (SERVER, PACKET_PORT)),
-            _send(count, self._server, self._client, (self._leaves_as, PACKET_PORT)),
+            _send(count, self._client, self._server, (SERVER, PACKET_PORT), clock),
+            _send(count, self._server, self._client, (self._leaves_as, PACKET_PORT), clock),
         )
 
     def _talk(self, count: int) -> float:
         """Short connections: a question, an answer, and the end. Returns the instructions for each."""
-        spent = netns.enter(self._inside("client"), lambda: _connect_often(count, self._listener))
+        spent = netns.enter(self.inside("client"), lambda: _connect_often(count, self._listener))
         if self._events:
             _forget(self._events)
         return spent
@@ -170,13 +172,13 @@ def _datagrams(address: str) -> socket.socket:
     return made
 
 
-def _send(count: int, sender: socket.socket, receiver: socket.socket, to: tuple[str, int]) -> float:
-    """Returns the instructions for each packet, there and through the sockets."""
-    began = time.monotonic_ns()
+def _send(count: int, sender: socket.socket, receiver: socket.socket, to: tuple[str, int], clock: Clock) -> float:
+    """Return the clock's nanoseconds per packet, including both sockets."""
+    began = clock()
     for _number in range(count):
         sender.sendto(b"?", to)
         receiver.recv(1)
-    return (time.monotonic_ns() - began) / count
+    return (clock() - began) / count
 
 
 def _connect_often(count: int, listener: socket.socket) -> float:

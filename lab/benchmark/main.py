@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from lab.benchmark import (
+    egress,
     moves,
     packets,
     planned,
@@ -48,6 +49,7 @@ class Benchmark(Protocol):
 DEFAULT = "takeover"
 BENCHMARKS: dict[str, Benchmark] = {
     DEFAULT: takeover,
+    "egress": egress,
     "moves": moves,
     "packets": packets,
     "planned": planned,
