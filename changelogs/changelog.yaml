@@ -95,6 +95,9 @@ releases:
       - Ansible - ``configure`` fails if the inventory has no instances, and ``upgrade``
         fails if an apt source does not respond. A relative ``trial_folder`` is relative
         to the current directory.
+      - Before you enable ``router_egress``, finish the upgrade, and reload the Prometheus
+        rules and the dashboard. Switch it off before a rollback, because earlier
+        releases cannot run or remove the filter.
       - Except with ``--from``, ``evernat move`` refuses a target with outdated settings.
       - Idle UDP other than DNS lasts 350 s, so it holds more conntrack entries and
         source ports. To undo that, set ``nf_conntrack_udp_timeout`` to 30 and ``nf_conntrack_udp_timeout_stream``
@@ -126,6 +129,8 @@ releases:
         blocked by the stopped instance's lease.
       - Reloading ``nftables.service`` or ``netfilter-persistent.service`` several
         times in a row does not cause a failover.
+      - '``evernat trace`` reports a connection as blocked if a firewall rule on the
+        instance resets it.'
       major_changes:
       - A single-AZ cluster can fail over by moving its Elastic IP, which is faster.
         Set ``failover`` (Terraform) or ``provision_failover`` (Ansible) to ``elastic_ip``
@@ -153,6 +158,10 @@ releases:
         New warnings are ``change-failed`` and ``not-syncing``.
       - '``configure`` has tags, and accepts an egress IP without route tables.'
       - '``evernat`` suggests fixes for the tool that deployed the cluster (``cluster_managed_by``).'
+      - '``router_egress`` restricts clients to listed domain names and networks,
+        with Ansible and Terraform. Accepted connections survive failovers. Its monitor
+        mode records destinations, ``evernat egress list`` prints them as an allow
+        list, and ``evernat top`` shows their names. It is off by default.'
       - '``verify``, ``switchover``, ``trial`` and ``upgrade`` accept the Terraform
         output ``inventory``. All but ``trial`` also accept an inventory for ``configure``.'
       release_summary: To upgrade from any release with Ansible, install the collection
@@ -176,6 +185,7 @@ releases:
     fragments:
     - 0.4.0.yml
     - failover.yml
+    - egress.yml
     - owner.yml
     - replacement.yml
     - wording.yml
@@ -189,5 +199,8 @@ releases:
       - description: Collect the source files of the program that runs on the NAT
           instances
         name: agent_files
+        namespace: null
+      - description: Compute a node's configuration of the egress filter
+        name: egress_plan
         namespace: null
     release_date: '2026-12-27'
