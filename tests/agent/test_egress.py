@@ -174,6 +174,27 @@ def test_the_mark_is_reported_and_restores_a_connection_in_a_switchover(node: Wo
     assert connection.recv(4096) == RESPONSE
 
 
+def test_a_switchovers_source_resends_new_connections_until_it_ends(node: World) -> None:
+    node.configure()
+    earlier = node.tls("api.example").getsockname()[1]
+    moving = f"ip evernat moving_{data_path.SERVICE_MARK}"
+    node.host(f"nft add element {moving} {{ 10.9.9.9 }}")  # there is no peer to mirror real clients to
+    node.spawn("host", ["conntrack", "-E", "-e", "UPDATES"], "events")
+    code = f"from evernat.resources.eip.resend import resend; resend{data_path.ELASTIC_IP, data_path.SERVICE_MARK}"
+    source = node.spawn("host", node.python(code), "resend")
+    events, ports = node.folder / "events", []
+
+    def is_repeated() -> bool:
+        ports.append(node.tls("api.example").getsockname()[1])
+        text = events.read_text()
+        return any(text.count(f"sport={port} ") > 3 for port in ports)  # two events are normal
+
+    wait_for(is_repeated, "repeated events")
+    assert f"sport={earlier} " not in events.read_text()
+    node.host(f"nft flush set {moving}")
+    assert source.wait(SECONDS) == 0
+
+
 def test_the_daemon_notifies_systemd_and_keeps_its_policy_if_the_file_is_corrupt(node: World) -> None:
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(str(node.folder / "notify"))

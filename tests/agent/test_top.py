@@ -101,7 +101,7 @@ sys.path[:0] = [sys.argv[1]]
 from evernat.cli import cloudwatch
 from evernat.kernel import conntrack
 cloudwatch._seconds_to_next_minute = lambda: 8.0
-with conntrack.DestroyEvents() as ends:
+with conntrack.Events() as ends:
     told = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, ends).next()
 print(json.dumps({name: value for _gateway, name, value, _unit, _at in told}))
 """

@@ -235,7 +235,7 @@ def _seconds_to_next_minute() -> float:
 class Sampler:
     """A collector that measures traffic one minute at a time."""
 
-    def __init__(self, settings: Mapping[str, Any], ends: conntrack.DestroyEvents) -> None:
+    def __init__(self, settings: Mapping[str, Any], ends: conntrack.Events) -> None:
         self._settings = settings
         self._ends = ends
         self._meter = TrafficMeter()
@@ -313,7 +313,7 @@ def main(arguments: Sequence[str]) -> int:
         return 3
     log, mine = Log("evernat", os.environ), os.path.realpath(CURRENT_RELEASE_LINK)
     sender = Sender(settings, log)
-    with conntrack.DestroyEvents() as ends:
+    with conntrack.Events() as ends:
         sampler = Sampler(settings, ends)
         while os.path.realpath(CURRENT_RELEASE_LINK) == mine:
             try:

@@ -203,7 +203,7 @@ def sample_traffic(seconds: float, service_of: Callable[[bytes], str | None]) ->
 
     Both dumps walk the table in the same order, so every connection is sampled over about the same duration.
     """
-    with conntrack.DestroyEvents() as ends:
+    with conntrack.Events() as ends:
         began = time.monotonic()
         before = conntrack.dump()
         early = ends.receive()

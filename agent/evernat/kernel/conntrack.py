@@ -8,6 +8,7 @@ kept as raw netlink datagrams and parsed afterwards, without creating an object 
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import socket
 import struct
@@ -17,7 +18,7 @@ from evernat.kernel import netlink
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
     # (address and port tuple, conntrack ID, client address, server address, counters). The counters are packets and
     # bytes for each direction, or None if accounting is off.
@@ -26,15 +27,16 @@ if TYPE_CHECKING:
 
 CONNTRACK_SUBSYSTEM = 1 << 8  # the nfnetlink subsystem
 NEW, GET, DELETE = CONNTRACK_SUBSYSTEM | 0, CONNTRACK_SUBSYSTEM | 1, CONNTRACK_SUBSYSTEM | 2  # message types
-DESTROY_EVENT_GROUP = 1 << 2  # the multicast group for destroy events
+UPDATE_EVENT_GROUP, DESTROY_EVENT_GROUP = 1 << 1, 1 << 2  # multicast groups
 TUPLE, COUNTERS, REPLY_COUNTERS, ID = 1, 9, 10, 12  # attribute types (CTA_*)
 COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own header
 MIN_IPV4_TUPLE_BYTES = 24
 SO_RCVBUFFORCE = 33
-EVENT_BUFFER_BYTES = 64 << 20  # holds destroy events until they are read
+EVENT_BUFFER_BYTES = 64 << 20  # holds events until they are read
 DUMP_SECONDS = 20.0  # timeout for reading the whole table
 RECV_BYTES = 1 << 17
 
+IPV4_HEADER = struct.pack("=BBH", socket.AF_INET, 0, 0)
 MESSAGE_HEADER = struct.Struct("=IHH")  # length, type, flags
 ATTRIBUTE_HEADER = struct.Struct("=HH")  # length, type
 COUNTER_VALUES = struct.Struct(">4xQ4xQ")  # packets, bytes
@@ -44,8 +46,7 @@ def dump() -> list[bytes]:
     """Return the whole IPv4 table as raw datagrams for `read`. Raises OSError."""
     datagrams = []
     with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
-        body = struct.pack("=BBH", socket.AF_INET, 0, 0)
-        kernel._send(GET, body, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
+        kernel._send(GET, IPV4_HEADER, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
         deadline = time.monotonic() + DUMP_SECONDS
         while time.monotonic() < deadline:
             datagram = kernel._socket.recv(RECV_BYTES)
@@ -69,23 +70,31 @@ def _is_last_datagram(piece: bytes) -> bool:
     return False
 
 
-class DestroyEvents:
-    """A subscription to conntrack destroy events, which lasts until the context exits.
+def announce(keys: Iterable[bytes]) -> None:
+    """Make the kernel send an update event for each of these tuples from `read` that still exists. Raises OSError."""
+    with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
+        for key in keys:
+            with contextlib.suppress(FileNotFoundError):
+                kernel._request(NEW, IPV4_HEADER + key)  # an update that changes nothing
+
+
+class Events:
+    """A subscription to a group of conntrack events, which lasts until the context exits.
 
     pieces: the datagrams received, for `read`.
     lost: the socket buffer overflowed and events were dropped.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, group: int = DESTROY_EVENT_GROUP) -> None:
         self.pieces: list[bytes] = []
         self.lost = False
         self._socket = socket.socket(
             socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, netlink.NETLINK_NETFILTER
         )
         self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, EVENT_BUFFER_BYTES)
-        self._socket.bind((0, DESTROY_EVENT_GROUP))
+        self._socket.bind((0, group))
 
-    def __enter__(self) -> DestroyEvents:
+    def __enter__(self) -> Events:
         return self
 
     def __exit__(self, *exc: object) -> None:

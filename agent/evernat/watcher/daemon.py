@@ -15,6 +15,7 @@ import signal
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.pacemaker.names import HOLDER, PATH, REPLICA, WANTED, Service
 from evernat.pacemaker.ocf import Call
+from evernat.util.detach import detach
 from evernat.util.lock import is_locked, last_action
 from evernat.watcher.attributes import Attribute, Replica
 from evernat.watcher.checks import drift_scan
@@ -39,31 +40,7 @@ def spawn(call: Call, path: str) -> None:
     call: Pacemaker's invocation of the agent, with the resource's parameters.
     path: the heartbeat file, which the daemon keeps updating to show that it is alive.
     """
-    child = os.fork()
-    if child:
-        os.waitpid(child, 0)
-        return
-    try:
-        os.setsid()
-        if os.fork() == 0:
-            os.setpgid(0, 0)  # so that its children can be killed with it
-            _detach_from_caller()
-            _run_daemon(call, path)
-    except BaseException as error:  # the daemon has no caller to handle the exception
-        call.log("error", action="start", reason=f"{type(error).__name__}: {error}")
-    finally:
-        os._exit(0)
-
-
-def _detach_from_caller() -> None:
-    os.chdir("/")
-    os.umask(0o077)
-    null = os.open("/dev/null", os.O_RDWR)
-    for number in (0, 1, 2):
-        os.dup2(null, number)
-    os.closerange(3, 256)
-    with open("/proc/self/comm", "w") as file:
-        file.write("evernat-watch")
+    detach("evernat-watch", lambda: _run_daemon(call, path), lambda why: call.log("error", action="start", reason=why))
 
 
 def _run_daemon(call: Call, path: str) -> None:

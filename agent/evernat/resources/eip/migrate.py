@@ -20,7 +20,7 @@ from evernat.pacemaker import ocf
 from evernat.pacemaker.names import WANTED
 from evernat.pacemaker.ocf import Call, Failure
 from evernat.replication.conntrackd import ReplicaError
-from evernat.resources.eip import cleanup, mirror
+from evernat.resources.eip import cleanup, mirror, resend
 from evernat.resources.eip.dependencies import Dependencies
 from evernat.resources.eip.mover import EipMover
 from evernat.state import failed_starts, moves
@@ -46,6 +46,8 @@ CALL_SECONDS = 2.0  # timeout of an EC2 call
 def migrate_to(call: Call) -> int:
     """Start mirroring on the source node, which keeps forwarding."""
     mirror.enable(call.settings.mark)  # the firewall mark on the packets of this Elastic IP's clients
+    if call.settings.replication:
+        resend.start(call)
     call.log("notice", action=call.action, rc=0, **call.settings.named, to=_target(call))
     return ocf.OCF_SUCCESS
 

@@ -20,6 +20,7 @@ from evernat.pacemaker.ocf import Failure
 from evernat.util.process import run
 
 EXPIRY_SECONDS = 200  # mirroring expires if it is never disabled; longer than the migration timeout
+VERDICT_SECONDS = 5  # how long after a switchover the egress daemon may still be deciding on a mirrored packet
 NFT_SECONDS = 5.0  # timeout for the `nft` command
 ROUTE_CACHE_FLUSH = "/proc/sys/net/ipv4/route/flush"  # forces a new route lookup, also for offloaded connections
 
@@ -27,7 +28,7 @@ ROUTE_CACHE_FLUSH = "/proc/sys/net/ipv4/route/flush"  # forces a new route looku
 def enable(mark: int) -> None:
     """Start copying every packet with this mark to the peer. Raise Failure on an error."""
     if os.path.exists(EGRESS_RULES_FILE):  # a missing table resets nothing, so an error is harmless
-        _nft(f"add element ip {EGRESS_TABLE} moving {{ {mark} timeout {EXPIRY_SECONDS}s }}")
+        _nft(f"add element ip {EGRESS_TABLE} moving {{ {mark} }}; {_egress_expiry(mark, EXPIRY_SECONDS)}")
     problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {EXPIRY_SECONDS}s }}")
     if problem:
         raise Failure(f"could not mirror client traffic to the peer: {problem}")
@@ -43,7 +44,12 @@ def disable(mark: int) -> None:
     if os.path.exists(FAST_PATH_RULES_FILE):
         _nft(f"delete element ip evernat_fast moving {{ {mark} }}")
     if os.path.exists(EGRESS_RULES_FILE):
-        _nft(f"delete element ip {EGRESS_TABLE} moving {{ {mark} }}")
+        _nft(_egress_expiry(mark, VERDICT_SECONDS))
+
+
+def is_enabled(mark: int) -> bool:
+    """Return whether the packets with this mark are being mirrored."""
+    return '"elem"' in run(["nft", "--json", f"list set ip evernat moving_{mark}"], NFT_SECONDS).stdout
 
 
 def mirror(mark: int, begins: bool) -> str:
@@ -53,6 +59,12 @@ def mirror(mark: int, begins: bool) -> str:
     except Failure as failure:
         return str(failure)
     return ""
+
+
+def _egress_expiry(mark: int, seconds: int) -> str:
+    """Return the nft commands that change a mark's timeout in the egress filter. They fail if it is absent."""
+    element = f"element ip {EGRESS_TABLE} moving"
+    return f"delete {element} {{ {mark} }}; add {element} {{ {mark} timeout {seconds}s }}"
 
 
 def _nft(command: str) -> str:

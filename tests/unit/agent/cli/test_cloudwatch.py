@@ -215,7 +215,7 @@ def test_it_sends_each_minute_until_another_release_is_installed(
     monkeypatch.setattr(cloudwatch, "Log", Mock())
     monkeypatch.setattr(cloudwatch, "Sender", Mock(wraps=cloudwatch.Sender))
     monkeypatch.setattr(cloudwatch, "Sampler", Mock(return_value=minutes))
-    monkeypatch.setattr(cloudwatch.conntrack, "DestroyEvents", MagicMock)
+    monkeypatch.setattr(cloudwatch.conntrack, "Events", MagicMock)
     monkeypatch.setattr(session, "service_client", connect)
     monkeypatch.setattr(time, "sleep", sleep)
     assert cloudwatch.main([]) == 0

@@ -184,7 +184,7 @@ def test_it_shows_what_was_carried_between_two_readings(
     ends.__enter__.return_value = ends
     ends.pieces = [message(CLIENT, 2, (9, 9000, 9, 9000), 2), message(CLIENT, 3, (2, 30, 2, 40), 3)]
     first = [message(CLIENT, 1, (1, 100, 1, 200)), message(CLIENT, 3, (1, 10, 1, 10), 3)]
-    monkeypatch.setattr(conntrack, "DestroyEvents", lambda: ends)
+    monkeypatch.setattr(conntrack, "Events", lambda: ends)
     monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, [message(CLIENT, 1, (2, 600, 2, 900))]]))
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
     monkeypatch.setattr(top.snapshot, "settings_here", list)
@@ -204,7 +204,7 @@ def test_the_screen_has_rates_under_their_names(
     ends = MagicMock(lost=False, pieces=[message(CLIENT, 1, (4, 500_000, 6, 2_000_000))], **{"receive.return_value": 1})
     ends.__enter__.return_value = ends
     first = [message(CLIENT, port, (0, 0, 0, 0)) for port in (1, 2)]
-    monkeypatch.setattr(conntrack, "DestroyEvents", lambda: ends)
+    monkeypatch.setattr(conntrack, "Events", lambda: ends)
     monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, []]))
     monkeypatch.setattr(top, "time", Mock(**{"monotonic.side_effect": [100.0, 100.0, 102.0]}))
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
@@ -251,7 +251,7 @@ def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pyte
 def test_ctrl_c_ends_the_look_early_and_what_was_seen_is_shown(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     ends = MagicMock(lost=False, pieces=[], **{"receive.side_effect": [0, KeyboardInterrupt, 0]})
     ends.__enter__.return_value = ends
-    monkeypatch.setattr(conntrack, "DestroyEvents", lambda: ends)
+    monkeypatch.setattr(conntrack, "Events", lambda: ends)
     monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[[], [message(CLIENT, 1, (2, 600, 2, 900))]]))
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
     monkeypatch.setattr(top.snapshot, "settings_here", list)

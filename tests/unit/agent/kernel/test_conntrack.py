@@ -55,7 +55,7 @@ def test_connections_that_end_are_heard_and_a_loss_of_some_is_told(wire: Mock) -
     other = message("10.0.2.2", conntrack.GET)
     ended = other + message("10.0.2.1", conntrack.DELETE) + other
     wire.recv.side_effect = [ended, socket.timeout(), OSError(errno.ENOBUFS, ""), BlockingIOError(), PermissionError()]
-    with conntrack.DestroyEvents() as ends:
+    with conntrack.Events() as ends:
         wire.bind.assert_called_once_with((0, 4))
         assert socket.socket.call_args.args[::2] == (socket.AF_NETLINK, netlink.NETLINK_NETFILTER)
         wire.setsockopt.assert_called_once_with(

@@ -21,7 +21,7 @@ from _evernat_core.api import ApiError
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
 from evernat.replication.conntrackd import ReplicaError
-from evernat.resources.eip import cleanup, migrate, mirror
+from evernat.resources.eip import cleanup, migrate, mirror, resend
 from evernat.resources.eip.agent import AGENT
 from evernat.state import failed_starts, moves
 from evernat.util import lock
@@ -58,6 +58,7 @@ class Bench:
         outcome = self._step(MOVE[6], 3.0)
         monkeypatch.setattr(migrate, "_wait_for_effect", outcome)
         monkeypatch.setattr(mirror, "enable", self._step(MOVE[0]))
+        monkeypatch.setattr(resend, "detach", self._step("resend"))
         monkeypatch.setattr(mirror, "disable", self._step(MOVE[8]))
         monkeypatch.setattr(netconfig, "read_view", lambda config: SimpleNamespace(link=None))
         monkeypatch.setattr(netconfig, "prepare", self._step(MOVE[1]))
@@ -196,8 +197,14 @@ def test_a_host_that_serves_by_now_goes_on_without_conntrackd(bench: Bench) -> N
 
 def test_the_old_host_shares_the_clients_packets_and_goes_on(bench: Bench) -> None:
     assert migrate.migrate_to(bench.call) == ocf.OCF_SUCCESS
-    assert bench.steps == MOVE[:1]
+    assert bench.steps == [MOVE[0], "resend"]
     assert bench.arguments[MOVE[0]] == (70,)
+
+
+def test_a_failed_fork_does_not_fail_the_switchover(bench: Bench) -> None:
+    bench.fails["resend"] = OSError("no memory")
+    assert migrate.migrate_to(bench.call) == ocf.OCF_SUCCESS
+    assert "may break: no memory" in dict(bench.call.log.lines)["warning"]["reason"]
 
 
 # --- its effect: no call of EC2's tells when the packets follow

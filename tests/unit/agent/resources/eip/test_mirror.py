@@ -62,9 +62,10 @@ def test_the_egress_filter_resets_no_copies_while_mirroring(told: list[str], tmp
     (tmp_path / "egress").touch()
     mirror.enable(MARK)
     mirror.disable(MARK)
+    element = "element ip evernat_egress moving { 70"
     assert told == [
-        "add element ip evernat_egress moving { 70 timeout 200s }",
+        f"add {element} }}; delete {element} }}; add {element} timeout 200s }}",
         "add element ip evernat moving_70 { 0.0.0.0/0 timeout 200s }",
         "flush set ip evernat moving_70",
-        "delete element ip evernat_egress moving { 70 }",
+        f"delete {element} }}; add {element} timeout 5s }}",
     ]
