@@ -151,6 +151,18 @@ def test_new_connections_wait_while_the_daemon_or_its_rule_is_missing(node: Worl
     assert "nftables table" in node.host("nft flush set ip evernat_egress tags_0; check_egress")
 
 
+def test_a_connection_waits_for_missing_nat_rules(node: World, routers: dict[str, Path]) -> None:
+    node.configure()
+    node.host("nft flush ruleset; load_egress")
+    connection = node.path.tcp("client", data_path.CLIENTS[0])
+    with pytest.raises(TimeoutError):
+        connection.connect((GOOD, 80))
+    assert node.host(f"conntrack -L -d {GOOD}") == ""
+    node.path.load(routers["services"])
+    connection.settimeout(SECONDS)
+    assert is_open(connection)
+
+
 def test_the_mark_is_reported_and_restores_a_connection_in_a_switchover(node: World) -> None:
     node.configure()
     node.spawn("host", ["conntrack", "-E", "-e", "UPDATES"], "events")
