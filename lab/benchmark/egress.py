@@ -24,7 +24,7 @@ from lab.account import FLOATING_ADDRESS, PRIVATE_CIDR
 from lab.benchmark import egress_suricata
 from lab.benchmark.egress_turns import MAC, NAMES, WILDCARD, Order, Result
 from lab.benchmark.instructions import CONNECTION_PORT, PACKET_PORT, SERVER, WIRE, DataPath
-from lab.benchmark.packets import Goal, _own_link
+from lab.benchmark.packets import Goal, own_link
 from lab.benchmark.results import summary
 from lab.hosts import image
 from lab.lab import LabError
@@ -137,7 +137,7 @@ def _order(rounds: int) -> Order:
         )
         link: list[int | str] = [FLOATING_ADDRESS]
         if "router_services" in variables:
-            setup = _own_link(ADDRESS) + setup
+            setup = own_link(ADDRESS) + setup
             link = [SERVICE_ADDRESS, SERVICE_MARK, ELASTIC_IP]
         paths[name] = DataPath(setup=setup, leaves_as=str(link[0]), link=link, replicated=True)
     commands = {OURS: DAEMON, LONG_LIST: DAEMON, SURICATA: f"exec {egress_suricata.COMMAND}"}

@@ -57,7 +57,7 @@ iptables -t nat -I POSTROUTING -s {PRIVATE_CIDR} -j SNAT --to {FLOATING_ADDRESS}
 """
 
 
-def _own_link(address: str) -> str:
+def own_link(address: str) -> str:
     return f"ip address add {address}/24 dev eni; ip link set eni up; ip route add default via {GATEWAY}\n"
 
 
@@ -68,7 +68,7 @@ def _pair(kind: str) -> DataPath:
 
 def _zones(kind: str) -> DataPath:
     """The same with a service, which comes to the link that the host has anyway."""
-    setup = _own_link(ADDRESS) + _load(kind)
+    setup = own_link(ADDRESS) + _load(kind)
     link: list[int | str] = [SERVICE_ADDRESS, SERVICE_MARK, ELASTIC_IP]
     return DataPath(setup=setup, leaves_as=SERVICE_ADDRESS, link=link, replicated=True)
 
@@ -79,7 +79,7 @@ def _load(kind: str) -> str:
 
 
 def _other(rules: str, leaves_as: str = FLOATING_ADDRESS, replicated: bool = False) -> DataPath:
-    setup = f"{_own_link(FLOATING_ADDRESS)}sysctl -qw {' '.join(FORWARDING)}\n{rules}"
+    setup = f"{own_link(FLOATING_ADDRESS)}sysctl -qw {' '.join(FORWARDING)}\n{rules}"
     return DataPath(setup=setup, leaves_as=leaves_as, link=[], replicated=replicated)
 
 

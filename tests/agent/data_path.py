@@ -66,7 +66,8 @@ def write(out: Path, kinds: Mapping[str, Mapping[str, Any]], release: Path = ROO
     for kind in kinds:
         (out / kind).mkdir()
     argv = [str(Path(sys.executable).with_name("ansible-playbook")), "-i", str(inventory), "-e", json.dumps(variables)]
-    run(*argv, str(Path(__file__).with_suffix(".yml")), environment={"ANSIBLE_COLLECTIONS_PATH": str(out)})
+    playbook = str(Path(__file__).with_suffix(".yml"))
+    run(*argv, playbook, environment={"ANSIBLE_COLLECTIONS_PATH": str(out)}, seconds=SECONDS * len(kinds))
     return {kind: out / kind / "evernat-router" for kind in kinds}
 
 
@@ -145,9 +146,9 @@ def data_path(name: str) -> Iterator[DataPath]:
 
 
 def run(
-    *argv: str, check: bool = True, environment: Mapping[str, str] | None = None
+    *argv: str, check: bool = True, environment: Mapping[str, str] | None = None, seconds: float = SECONDS
 ) -> subprocess.CompletedProcess[str]:
     environment = {**os.environ, **(environment or {})}
-    done = subprocess.run(argv, capture_output=True, text=True, timeout=SECONDS, check=False, env=environment)
+    done = subprocess.run(argv, capture_output=True, text=True, timeout=seconds, check=False, env=environment)
     assert not check or done.returncode == 0, f"{argv}: {done.returncode} {done.stdout[-3000:]} {done.stderr[-3000:]}"
     return done

@@ -265,5 +265,5 @@ def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
     for outage in record.outages:
         assert switchover - 1 < outage.start < switched or replacement - 1 < outage.start < replaced
     for node in lab.pair():
-        remains = "nft list ruleset; ps -eo args | grep -v ruleset; ls -R /etc/evernat /etc/systemd /var/lib/private"
+        remains = "nft list ruleset; ps -eo args; ls /etc/evernat /var/lib /var/lib/private; ls -R /etc/systemd"
         assert "egress" not in cluster.pair.run(node, "sh", "-c", remains)
