@@ -312,3 +312,27 @@
   old: while response.get("NextToken")
   new: if response.get("NextToken")
   test: tests/unit/plugins/module_utils/_aws/test_client.py::test_reads_are_filtered_and_follow_pages
+
+- mutant: the egress filter's verdict is not replicated, so a failover resets accepted connections
+  file: roles/router/templates/egress.rules.j2
+  old: 'assured,"mark"'
+  new: 'assured'
+  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+
+- mutant: the fast path bypasses the egress filter
+  file: roles/router/templates/fast-path.rules.j2
+  old: '{{ accepted }}flow add'
+  new: 'flow add'
+  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+
+- mutant: a switchover's target resets connections that the source's egress filter has accepted
+  file: roles/router/templates/egress.rules.j2
+  old: 'refuse }} meta mark & {{ marks.routing_mask }} @moving drop'
+  new: 'refuse }} meta mark & {{ marks.routing_mask }} @moving continue'
+  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+
+- mutant: the egress filter's resets leave through the primary ENI, where AWS drops them
+  file: roles/router/templates/egress.rules.j2
+  old: 'type route hook output'
+  new: 'type filter hook output'
+  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
