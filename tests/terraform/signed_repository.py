@@ -8,10 +8,12 @@ import functools
 import hashlib
 import subprocess
 import tempfile
+import threading
 
 from lab.hosts import image
 
 INDEX = "main/binary-amd64/Packages"
+_LOCK = threading.Lock()
 
 
 def sign(release, index):
@@ -33,9 +35,14 @@ def sign(release, index):
             subprocess.run(["gpgconf", "--homedir", home, "--kill", "gpg-agent"], check=False, timeout=60)
 
 
-@functools.cache
 def signed_repository(root, release):
     """Return files for an instance that is booted from the image in `root`, by their paths."""
+    with _LOCK:  # instances boot in parallel, and all must get the same key
+        return _files(root, release)
+
+
+@functools.cache
+def _files(root, release):
     index = (root / image.REPOSITORY / "Packages").read_bytes()
     in_release, key = sign(release, index)
     return {
