@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 import signal
 import socket
+import struct
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -149,6 +150,18 @@ def test_new_connections_wait_while_the_daemon_or_its_rule_is_missing(node: Worl
     node.start()
     assert waiting.recv(4096) == RESPONSE
     assert "nftables table" in node.host("nft flush set ip evernat_egress tags_0; check_egress")
+
+
+def test_a_reused_port_does_not_inherit_the_verdict(node: World) -> None:
+    """After a failover, the entries of recently closed connections appear established."""
+    node.configure()
+    with node.tls("api.example") as closed:
+        assert is_open(closed)
+        address, port = closed.getsockname()
+        closed.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    node.host(f"conntrack -U -f ipv4 -p tcp -d {GOOD} --sport {port} --state ESTABLISHED --timeout 600")
+    assert node.attempt(curl(f"--interface {address} --local-port {port} https://neighbor.example")) == REFUSED
+    node.wait_for_log(reason="not_listed", name="neighbor.example")
 
 
 def test_a_connection_waits_for_missing_nat_rules(node: World, routers: dict[str, Path]) -> None:
