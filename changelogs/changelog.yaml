@@ -184,8 +184,8 @@ releases:
         which exclude resources tagged ``evernat:owner``.'
     fragments:
     - 0.4.0.yml
-    - failover.yml
     - egress.yml
+    - failover.yml
     - owner.yml
     - replacement.yml
     - wording.yml
