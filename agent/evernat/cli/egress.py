@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from evernat.cli import usage
 from evernat.egress import allow_list, files, seen
+from evernat.egress.condition import ENFORCE
 from evernat.health import fixes
 from evernat.state import managed
 
@@ -99,4 +100,6 @@ def _warnings(rows: Sequence[seen.Row], policy: Policy, status: files.Status | N
         yield "This node has recorded no destinations. Only active nodes see traffic, so run this on each node."
     if unknown := sorted({row.group for row in rows} - {"", *policy.groups}):
         yield f"The list omits the destinations of groups that are not in router_egress: {', '.join(unknown)}."
+    if policy.mode == ENFORCE:
+        yield "This value has the mode monitor, so pasting it whole ends enforcement. Copy only the entries you need."
     yield from allow_list.size_problems(rows, policy.groups)

@@ -33,11 +33,12 @@ class FakeFilter:
         monkeypatch.setattr(files, "STALE_SECONDS", float("inf"))
         monkeypatch.setattr(os, "geteuid", lambda: 0)
         Path(data_path.EGRESS_RULES_FILE).touch()
-        lists = [{"group": "ci", "clients": ["10.0.3.0/24"], "names": []}]
-        Path(files.POLICY_FILE).write_text(
-            json.dumps({"mode": "enforce", "verify": "dns", "sources": [], "lists": lists})
-        )
+        self.write_policy("enforce")
         self.start()
+
+    def write_policy(self, mode: str) -> None:
+        lists = [{"group": "ci", "clients": ["10.0.3.0/24"], "names": []}]
+        Path(files.POLICY_FILE).write_text(json.dumps({"mode": mode, "verify": "dns", "sources": [], "lists": lists}))
 
     def start(self, **changes: int) -> None:
         files.write_status(STATUS._replace(**changes))

@@ -22,6 +22,7 @@ SSH = Row("ci", "192.0.2.10 tcp/22", "port", "10.0.3.6", 3, 8)
 
 @pytest.fixture
 def run(egress_filter, capsys):
+    egress_filter.write_policy("monitor")
     return lambda *words: (egress.main(words), *capsys.readouterr())
 
 
@@ -78,6 +79,13 @@ def test_an_incomplete_list_has_warnings(run, egress_filter):
     assert "4 destinations" in run("list")[2]
     egress_filter.stop()
     assert "not running" in run("list")[2]
+
+
+def test_an_enforcing_node_warns_that_the_value_ends_enforcement(run, egress_filter):
+    record(API)
+    egress_filter.write_policy("enforce")
+    code, out, err = run("list")
+    assert (code, 'mode: "monitor"' in out, "ends enforcement" in err) == (0, True, True)
 
 
 @pytest.mark.parametrize("excess", [0, 1])
