@@ -16,6 +16,7 @@ from egress_cases import ALLOW, CASES, REACHED, REFUSED, curl
 from egress_sites import RESET, SECONDS, TIMED_OUT, Connections, attempt, sites
 from names import lab_name
 from pair_under_test import build
+from test_trial import Killed
 from two_clients import ALL_OF_FEW, FEW, SILENCE
 
 from lab.benchmark.replacements import terminate
@@ -64,9 +65,9 @@ class Cluster(Services):
         self.pair.run(target, *self.move_command(target), timeout=2 * SECONDS)
         assert self.active == target
 
-    def apply(self, egress: dict[str, Any]) -> None:
+    def apply(self, egress: dict[str, Any], **options: Any) -> None:
         self.pair.set_variables({"router_egress": egress})
-        self.pair.playbook("site")
+        self.pair.playbook("site", **options)
 
     def fetch(self, *names: str, client: str = "client") -> list[str]:
         return [attempt(self.lab, curl(f"https://{name}"), client) for name in names]
@@ -120,6 +121,19 @@ def test_a_second_run_changes_nothing(cluster: Cluster) -> None:
     assert not cluster.pair.playbook("site").changed_tasks()
 
 
+def test_check_mode_leaves_the_filter_on(cluster: Cluster) -> None:
+    changed = cluster.pair.playbook("site", "--check", "-e", json.dumps({"router_egress": {}})).changed_tasks()
+    assert any("Remove the egress filter" in task for task in changed)
+    cluster.assert_filtering()
+
+
+def test_a_trial_is_refused_before_it_creates_anything(cluster: Cluster) -> None:
+    mark = cluster.lab.aws.calls.mark()
+    run = cluster.pair.playbook("trial", "-e", "trial_confirm=false", check=False)
+    assert (run.rc, "router_egress.mode is enforce" in run.output) == (2, True), run.output[-2000:]
+    assert [call for call in cluster.lab.aws.calls.mutating(mark) if call.host == "operator"] == []
+
+
 def test_refusals_are_not_a_health_problem(cluster: Cluster) -> None:
     """The watcher suspects a node that receives SYNs and forwards none."""
     node = cluster.active
@@ -157,6 +171,13 @@ def test_100_connections_survive_a_power_cut_and_the_failback(cluster: Cluster) 
         if cluster.active != node:
             cluster.switch_over()
         assert longer.finish() == {REACHED: 10}
+    cluster.assert_filtering()
+
+
+def test_connections_survive_a_rolling_reboot(cluster: Cluster) -> None:
+    with Connections(cluster.lab, LISTED).open(10) as held:
+        cluster.pair.playbook("upgrade", "-e", "cluster_boot=always")
+        assert held.finish() == {REACHED: 10}
     cluster.assert_filtering()
 
 
@@ -209,10 +230,17 @@ def test_flushed_rules_are_restored_without_a_gap_in_the_filter(cluster: Cluster
     assert set(unlisted.finish()) - {TIMED_OUT} == {REFUSED}
 
 
+def kill_during_removal(line: str) -> None:
+    if "Unload the egress filter's rules" in line:
+        raise Killed
+
+
 def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
     """This test leaves the filter off, so it comes last."""
     lab, revoked_name, added_name = cluster.lab, "a.files.example", "b.files.example"
     cluster.apply({})
+    assert cluster.pair.playbook("site", "--check", "-e", json.dumps({"router_egress": ENFORCED})).changed_tasks()
+    assert cluster.fetch(UNLISTED) == [REACHED]
     traffic = Traffic(lab.fabric, lab.state / "egress.jsonl", settings=replace(FEW, maximum=3600.0))
     kept, unlisted, revoked = (Connections(lab, name) for name in (LISTED, UNLISTED, revoked_name))
     with traffic, kept, unlisted, revoked:
@@ -256,6 +284,8 @@ def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
         cluster.assert_filtering()
 
         with kept.opening(2.0):
+            with pytest.raises(Killed):
+                cluster.apply({"mode": "off"}, on_line=kill_during_removal)
             cluster.apply({"mode": "off"})
         assert cluster.fetch(UNLISTED) == [REACHED]
         assert set(kept.finish()) == {REACHED}, kept.finish()

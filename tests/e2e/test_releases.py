@@ -13,6 +13,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from egress_cases import ALLOW, REACHED, REFUSED, curl
+from egress_sites import Connections, attempt, sites
 from names import lab_name
 from pair_under_test import PairUnderTest
 from test_connections import ALL, wait_until_recovered, wait_until_replicated
@@ -133,6 +135,21 @@ def test_site_takes_over_a_pair_without_a_lost_packet(commit: str, tmp_path: Pat
             pair.restore()
             record = through(pair, lambda: terminate(Services(pair), [pair.holder]))
             assert record.survived() == ALL, record.died()
+
+
+def test_one_run_can_upgrade_and_enable_the_egress_filter(tmp_path: Path) -> None:
+    with Lab(LabSettings(name=lab_name("releaseegress"), delays=QUICK_DELAYS)) as lab:
+        lab.aws.settings.unseen = ("instance-profile",)
+        pair = PairUnderTest(lab)
+        pair.set_variables({**also_typed(lab.account), **SOON})
+        build(RELEASES[-1], pair, tmp_path)
+        with sites(lab), Connections(lab, "api.example").open(10) as held, pair.moves() as moves:
+            pair.set_variables({"router_egress": {"mode": "enforce", "allow": ALLOW}})
+            pair.playbook("site")
+            assert held.finish() == {REACHED: 10}
+            assert [attempt(lab, curl(f"https://{name}.example")) for name in ("api", "neighbor")] == [REACHED, REFUSED]
+        assert moves == []
+        assert_whole(pair)
 
 
 @pytest.mark.parametrize("commit", WITH_SERVICES)
