@@ -14,6 +14,7 @@ from scaling_group import LAUNCHING, NAME, Group, restored_settings
 
 HOOK = {"LifecycleHookName": "ready", "LifecycleTransition": LAUNCHING}
 NO_ACTION = "No active Lifecycle Action found with instance ID"
+HEARTBEAT_SECONDS = 6.0  # the emulated timeout, longer than the pauses of a busy machine
 
 
 @pytest.fixture
@@ -102,9 +103,10 @@ def test_abandon_replaces_the_instance(group: Group) -> None:
 @pytest.mark.parametrize("result", ["CONTINUE", "ABANDON"])
 def test_heartbeats_postpone_the_default_result(group: Group, result: str) -> None:
     """Source: reference, RecordLifecycleActionHeartbeat."""
-    group.aws.aws.settings.timeout_scale = 1.5 / 30
+    group.aws.aws.settings.timeout_scale = HEARTBEAT_SECONDS / 30
     instance = waiting(group, HeartbeatTimeout=30, DefaultResult=result)
-    for _ in range(10):
+    end = time.monotonic() + HEARTBEAT_SECONDS + 1
+    while time.monotonic() < end:
         group.call("record_lifecycle_action_heartbeat", LifecycleHookName="ready", InstanceId=instance)
         time.sleep(0.2)
     assert group.members() == {instance: "Pending:Wait"}
