@@ -16,9 +16,10 @@ from egress_cases import ALLOW, CASES, REACHED, REFUSED, curl
 from egress_sites import RESET, SECONDS, TIMED_OUT, Connections, attempt, sites
 from names import lab_name
 from pair_under_test import build
-from test_trial import Killed
+from test_trial import Killed, tried
 from two_clients import ALL_OF_FEW, FEW, SILENCE
 
+from lab.account import VPC_CIDR
 from lab.benchmark.replacements import terminate
 from lab.cluster import wait_for
 from lab.lab import QUICK_DELAYS, LabSettings
@@ -233,6 +234,16 @@ def test_flushed_rules_are_restored_without_a_gap_in_the_filter(cluster: Cluster
 def kill_during_removal(line: str) -> None:
     if "Unload the egress filter's rules" in line:
         raise Killed
+
+
+def test_a_trial_can_be_forced_for_clients_that_may_reach_everything(cluster: Cluster) -> None:
+    cluster.apply({**ENFORCED, "groups": {"trial": {"clients": [VPC_CIDR], "allow": ["0.0.0.0/0"]}}})
+    try:
+        _, record = tried(cluster.pair, "-e", "trial_despite_troubles=true", "-e", "trial_faults=planned_move")
+    finally:
+        cluster.apply(ENFORCED)
+    assert record["runs"]
+    assert record["harm"] == []
 
 
 def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
