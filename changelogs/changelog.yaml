@@ -127,6 +127,8 @@ releases:
         to the standby.
       - An Elastic IP failover shortly after a reboot or a network partition is not
         blocked by the stopped instance's lease.
+      - If the target instance fails during an Elastic IP switchover, the source instance's
+        own lease no longer delays the failover by 37 seconds.
       - Reloading ``nftables.service`` or ``netfilter-persistent.service`` several
         times in a row does not cause a failover.
       - '``evernat trace`` reports a connection as blocked if a firewall rule on the
@@ -188,6 +190,7 @@ releases:
     - failover.yml
     - owner.yml
     - replacement.yml
+    - switchover.yml
     - wording.yml
     modules:
     - description: Get the role variables of a node that the playbook site did not
@@ -203,4 +206,4 @@ releases:
       - description: Compute a node's configuration of the egress filter
         name: egress_plan
         namespace: null
-    release_date: '2026-12-27'
+    release_date: '2026-12-28'

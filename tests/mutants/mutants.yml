@@ -76,9 +76,9 @@
 
 - mutant: a node claims an Elastic IP after detecting that the peer has taken it
   file: agent/evernat/watcher/partition/claims.py
-  old: "elif self._asked_in_silence and self._lost:"
+  old: "elif self._asked_in_silence and self._peer_has_it:"
   new: "elif False:"
-  test: tests/unit/agent/watcher/partition/test_claims.py::test_who_knows_that_it_has_lost_it_claims_nothing_and_may_take_it_back
+  test: tests/unit/agent/watcher/partition/test_claims.py::test_the_source_of_a_switchover_writes_no_claim_when_the_target_fails
 
 - mutant: start exits with 7 on an EC2 error, which Pacemaker treats as cleanly stopped
   file: agent/evernat/resources/mover.py

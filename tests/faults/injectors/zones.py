@@ -91,6 +91,18 @@ def route_moved(scene: Scene) -> Iterator[None]:
         _route(scene, service, scene.holder)
 
 
+@injector
+def probes_lost(scene: Scene) -> Iterator[None]:
+    """Drop the standby's replies to the holder's probes of the egress IP. Its primary address still replies."""
+    address = _service(scene).places[scene.standby].address
+    rule = f"type filter hook input priority 0; ip saddr {address} icmp type echo-reply drop;"
+    scene.pair.run(scene.holder, "nft", f"table ip probes_lost {{ chain input {{ {rule} }}; }}")
+    try:
+        yield
+    finally:
+        scene.pair.run(scene.holder, "nft", "delete table ip probes_lost")
+
+
 def _service(scene: Scene) -> Service:
     return cast("ServicesScene", scene).service
 

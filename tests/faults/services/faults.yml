@@ -288,6 +288,14 @@ Z7-new-host-power-cut:
     - power_cut: {at: standby, for: 1, until: flowing}
   expect: {moves: at most 3, holder: any, outage: detection + move, others: detection + move}
 
+Z7-new-host-power-cut-between-probes:
+  title: "The target of a switchover loses power; the last probe that it answers is for its primary address"
+  steps:
+    - planned_move: {head_start: 1.5, and_next: true}
+    - probes_lost: {for: 0.3, and_next: true}
+    - power_cut: {at: standby, for: 1, until: flowing}
+  expect: {moves: at most 3, holder: any, outage: detection + move, others: detection + move}
+
 # The lab's relay between zones loses packets on a busy machine. A move that fails loses 200 and more.
 Z7-planned-move:
   title: A service moves by plan; its association or its route takes effect late

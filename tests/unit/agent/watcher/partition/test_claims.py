@@ -222,15 +222,26 @@ def test_who_has_claimed_what_it_had_lost_leaves_it_alone(world: World, stop: fl
     assert not world.claims.is_claimed()
 
 
-def test_who_knows_that_it_has_lost_it_claims_nothing_and_may_take_it_back(world: World) -> None:
-    """The new host lost its power before the old one had stopped. That one waited 37 s because of its own claim."""
+@pytest.mark.parametrize("primary_only", [0.0, 0.1, 5.0])
+def test_the_source_of_a_switchover_writes_no_claim_when_the_target_fails(world: World, primary_only: float) -> None:
+    """A claim would delay its own failover by 37 s. `primary_only`: seconds that only the primary address replies."""
     world.rounds(1, here=True, host_answers=True)
     world.lost = True
     assert world.rounds(1, here=True, answers=True, host_answers=True)
+    world.rounds(primary_only, here=True, host_answers=True)
     assert world.rounds(3, here=True)
     assert world.claimed == []
     world.rounds(FIRST_QUERY_SECONDS + 0.3, here=False)
     assert not world.claims.is_claimed()
+
+
+def test_an_elastic_ip_that_returned_unnoticed_is_claimed_before_the_peer_checks(world: World) -> None:
+    world.lost = True
+    assert world.rounds(1, here=True, answers=True, host_answers=True)
+    world.rounds(5, here=True, host_answers=True)
+    world.lost = False
+    world.rounds(FIRST_QUERY_SECONDS - 0.2, here=True)
+    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
 
 
 def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
