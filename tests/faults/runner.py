@@ -220,7 +220,7 @@ def _play(stage: Stage, case: Case, out: Path, forget: bool = False, number: int
         return Result(case.id, case.title, case.row, stage.fencing, str(path), seconds, error=told)
     result = results.of(events, str(path), time.monotonic() - began)
     if not result.passed:
-        stage.keep_inputs(path.with_suffix(""), time.monotonic() - began)
+        stage.save_diagnostics(path.with_suffix(""), began)
     return result
 
 

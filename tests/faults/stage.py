@@ -21,6 +21,7 @@ from history import Event, History, closed, write
 from observer import Observer
 from scene import Scene
 
+from lab import journal
 from lab.account import FLOATING_ADDRESS
 from lab.cluster import Stays, wait_for
 from lab.hosts.errors import HostError, HostTimeout
@@ -108,13 +109,14 @@ class Stage:
         write(path, events)
         return events
 
-    def keep_inputs(self, folder: Path, seconds: float) -> None:
-        """Copy what Pacemaker's scheduler was given in that time: `crm_simulate -x` tells why it decided so."""
+    def save_diagnostics(self, folder: Path, began: float) -> None:
+        """Save each node's journal and Pacemaker scheduler inputs since the monotonic time `began`."""
         for instance in self.pair.lab.pair():
-            kept = folder / self.pair.name(instance)
+            host, kept = self.pair.lab.hosts[instance], folder / self.pair.name(instance)
             kept.mkdir(parents=True, exist_ok=True)
-            for file in (self.pair.lab.hosts[instance].disk / SCHEDULER_INPUTS).glob("pe-*.bz2"):
-                if time.time() - file.stat().st_mtime < seconds:
+            (kept / "journal.txt").write_text(host.journal("--output=short-monotonic", journal.since(began)))
+            for file in (host.disk / SCHEDULER_INPUTS).glob("pe-*.bz2"):
+                if time.time() - file.stat().st_mtime < time.monotonic() - began:
                     shutil.copy2(file, kept)
 
     # --- what is served: a pair with services has a subclass ----------------------------------------------------------
