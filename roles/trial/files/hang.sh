@@ -15,7 +15,8 @@ fi
 
 # Where a panic is not possible, freeze the services and disconnect the node.
 trap 'systemctl reboot --force --force' EXIT
-timeout 2 systemctl freeze system.slice || true
+# A running cluster would bring the NAT link up again. Unlike `systemctl freeze`, SIGSTOP needs no cgroup freezer.
+timeout 10 systemctl kill --signal=STOP system.slice || true
 for link in $(ip -oneline link | cut -d : -f 2 | cut -d @ -f 1); do
     ip link set "$link" down || true
 done

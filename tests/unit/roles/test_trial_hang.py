@@ -12,7 +12,7 @@ import pytest
 
 SCRIPT = Path(__file__).resolve().parents[3] / "roles/trial/files/hang.sh"
 DISCONNECT = [
-    "timeout 2 systemctl freeze system.slice",
+    "timeout 10 systemctl kill --signal=STOP system.slice",
     "ip -oneline link",
     "ip link set ens5 down",
     "ip link set ens6 down",
