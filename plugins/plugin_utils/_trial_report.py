@@ -20,7 +20,7 @@ EC2_PHASES = ("describe", "detach", "attach", "link", "disassociate", "associate
 OTHER_AZ_LABEL = "other zone"  # labels the clients in an AZ that the fault should not affect
 READ_LAG_HEADER = ("changed in EC2", "n", "shown after, at the longest", "oldest answer after a newer one")
 FAULTS_HEADER = ("fault", "n", "median", "worst", "EC2's part", "connections alive", "longest pause", "address seen")
-NO_CAUSE_HINT = "The cluster reports no problem. Check the journal on its nodes: journalctl -t 'eni(eni)'."
+NO_CAUSE_HINT = "The cluster reports no problem. Check the journal on its nodes: journalctl --grep 'action='."
 DIAGNOSTICS_HEADING = "For the developers of evernat.aws:"
 LEAD_SECONDS, TAIL_SECONDS = 1.0, 1.0  # the chart's margins before and after the outage
 
