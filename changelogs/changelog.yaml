@@ -131,6 +131,8 @@ releases:
         own lease no longer delays the failover by 37 seconds.
       - Reloading ``nftables.service`` or ``netfilter-persistent.service`` several
         times in a row does not cause a failover.
+      - With Elastic IP failover, an instance keeps forwarding while its primary interface
+        is down. It dropped all client traffic without a failover.
       - '``evernat trace`` reports a connection as blocked if a firewall rule on the
         instance resets it.'
       major_changes:
@@ -190,6 +192,7 @@ releases:
     - failover.yml
     - owner.yml
     - replacement.yml
+    - reverse-path.yml
     - switchover.yml
     - wording.yml
     modules:

@@ -796,6 +796,12 @@ K5-link-down:
     - link_down: {at: holder, for: 8, until: flowing}
   expect: {moves: at most 1, holder: same, outage: monitor + move}
 
+K5-primary-link-down:
+  title: The active node's primary link is set down
+  steps:
+    - primary_link_down: {at: holder, for: 15}
+  expect: {moves: 0}
+
 K5-routes-removed:
   title: "The interface's routing table is emptied"
   steps:

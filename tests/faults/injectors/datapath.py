@@ -55,6 +55,17 @@ def link_down(scene: Scene, instance: str) -> Iterator[None]:
 
 
 @injector
+def primary_link_down(scene: Scene, instance: str) -> Iterator[None]:
+    """Set the primary link down, which empties the main routing table as an expired DHCP lease does."""
+    link = json.loads(scene.pair.run(instance, "ip", "-json", "route", "show", "default"))[0]["dev"]
+    scene.pair.run(instance, "ip", "link", "set", "dev", link, "down")
+    try:
+        yield
+    finally:
+        scene.pair.run(instance, "ip", "link", "set", "dev", link, "up")
+
+
+@injector
 def no_link(scene: Scene, instance: str) -> Iterator[None]:
     """What is attached to the host gets no link in it: EC2 says `attached`, and the kernel never hears of it."""
     scene.lab.linkless.add(instance)

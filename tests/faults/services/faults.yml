@@ -332,6 +332,13 @@ Z9-forwarding-off:
     - sysctl: {at: holder, values: {ipv4/ip_forward: 0}, for: 8}
   expect: {moves: 0, outage: monitor, log: [repaired=]}
 
+# The node still answers probes on its NAT ENI, so there is no failover and it must keep forwarding.
+Z9-primary-link-down:
+  title: The active node's primary link is set down
+  steps:
+    - primary_link_down: {at: holder, for: 15}
+  expect: {moves: 0}
+
 # Without rules the kernel answers what servers push with a RST: such connections die, whoever repairs the rules.
 Z9-rules-flushed:
   title: Every rule of the packet filter is gone
