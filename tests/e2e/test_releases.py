@@ -166,8 +166,9 @@ def test_site_takes_over_a_host_per_zone_without_a_lost_packet(commit: str, tmp_
         mark = lab.aws.calls.mark()
         seen = services.play(lambda: pair.playbook("site"))
         assert all(each.is_unharmed() and each.connects_failed == 0 for each in seen.values()), seen
-        changes = {call.action for call in lab.aws.calls.mutating(mark) if call.host != "operator"}
-        assert changes <= {"CreateTags"}  # the hosts move nothing
+        calls = [call for call in lab.aws.calls.mutating(mark) if call.host != "operator"]
+        # A restarted watcher may confirm its own association. Without reassociation, that call cannot move anything.
+        assert {call.action for call in calls if call.params.get("AllowReassociation") != "false"} <= {"CreateTags"}
         services.wait_settled()
         assert_whole(pair)
 
