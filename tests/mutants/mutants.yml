@@ -76,7 +76,7 @@
 
 - mutant: a node claims an Elastic IP after detecting that the peer has taken it
   file: agent/evernat/watcher/partition/claims.py
-  old: "elif self._asked_in_silence and self._peer_has_it:"
+  old: "elif self._asked_in_silence and self._peer_has_eip:"
   new: "elif False:"
   test: tests/unit/agent/watcher/partition/test_claims.py::test_the_source_of_a_switchover_writes_no_claim_when_the_target_fails
 

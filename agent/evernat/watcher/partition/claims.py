@@ -98,7 +98,7 @@ class Claims:
         # State of the active node.
         self._sure_until = 0.0
         self._claimed_until = self._renewed_at = 0.0  # when this node's claim expires, and when its renewal is due
-        self._peer_has_it = False  # EC2's last answer about the Elastic IP; probes never change it
+        self._peer_has_eip = False  # EC2's last answer about the Elastic IP; probes never change it
         self._lost = self._yields = False  # reasons to stop NAT; `_lost` ends when the peer is reachable but inactive
         self._hidden_until = 0.0  # until then, this node's claim may have overwritten a valid one of the peer
         # State of the standby: the seconds left on the peer's claim, or None if not yet known.
@@ -137,7 +137,7 @@ class Claims:
         is_first = self._here is None  # the daemon has just started; the role itself has not changed
         self._here = here
         self._background = Background()
-        self._lost = self._peer_has_it = False
+        self._lost = self._peer_has_eip = False
         self._peer_claim = None
         self._sure_until = now + (SURE_SECONDS if here and (host_answers or not is_first) else 0.0)
         self._claimed_until = self._renewed_at = 0.0
@@ -181,7 +181,7 @@ class Claims:
             if not self._is_starting():  # a start makes its own query
                 is_patient = self._has_trouble  # no retries before the first error, so that it is noticed at once
                 self._begin(lambda: QueryResult(others=witness.claimed_for(is_patient)))
-        elif self._asked_in_silence and self._peer_has_it:  # a claim would be false and would overwrite the peer's
+        elif self._asked_in_silence and self._peer_has_eip:  # a claim would be false and would overwrite the peer's
             self._due = now + MIN_QUERY_SECONDS
             self._begin(lambda: QueryResult(witness.is_lost(False)))
         elif self._asked_in_silence:
@@ -225,16 +225,16 @@ class Claims:
             self._handle_peer_claim(found.others, now)
         elif found.is_lost:
             if not self._is_starting():
-                self._lost = self._peer_has_it = True
+                self._lost = self._peer_has_eip = True
                 self._sure_until = 0.0
                 if found.claimed:
                     self._hidden_until = self._asked_at + MAX_RENEW_SECONDS + RENEW_MARGIN_SECONDS
                 elif not self._asked_in_silence:
                     self._hidden_until = 0.0
         else:
-            if self._peer_has_it and self._silent_since is not None:  # the Elastic IP is back but not yet claimed
+            if self._peer_has_eip and self._silent_since is not None:  # the Elastic IP is back but not yet claimed
                 self._due = now
-            self._lost = self._peer_has_it = False
+            self._lost = self._peer_has_eip = False
             if found.claimed:
                 self._claimed_until = self._asked_at + found.claimed
             self._sure_until = max(self._sure_until, self._asked_at + found.claimed, now + SURE_SECONDS)
