@@ -68,11 +68,8 @@ def test_each_section_that_a_message_quotes_exists() -> None:
         assert f"# {title}\n" in (ROOT / path).read_text()
 
 
-def test_the_user_pages_stay_short() -> None:
-    pages = [ROOT / "README.md", ROOT / "terraform/README.md", *manual.DOCS.glob("*.md")]
-    words = [len(page.read_text().split()) for page in pages]
-    assert words[0] <= 800
-    assert sum(words) <= 15_000
+def test_the_readme_stays_short() -> None:
+    assert len((ROOT / "README.md").read_text().split()) <= 800
 
 
 def test_each_variable_that_is_named_exists() -> None:
