@@ -9,22 +9,22 @@ a dry run of a failover, to find out in advance whether EC2 would refuse it. dri
 from __future__ import annotations
 
 import time
-from contextlib import contextmanager
 from functools import partial
 
 from _evernat_core import drift
 from _evernat_core.drift import Expected, Finding, Observed
 from _evernat_core.routes import default_route_target
+from evernat.aws.vpc import Reader, reject_malformed
 from evernat.kernel.data_path import DataPath
 from evernat.state import managed
 from evernat.watcher.checks import silent_clients
 from evernat.watcher.checks.forwarding import COUNTERS_PATTERN
-from evernat.watcher.checks.vpc_path import PrimaryInterface, Reader, VpcPath
+from evernat.watcher.checks.vpc_path import PrimaryInterface, VpcPath
 from evernat.watcher.modes.select import mode_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping, Sequence
+    from collections.abc import Callable, Mapping, Sequence
     from typing import Any
 
     from evernat.aws.ec2 import Ec2
@@ -121,7 +121,7 @@ class DriftScanner:
 
     def _find_drift(self, client: Ec2, end: float, own_id: str) -> list[Finding]:
         """Read the ENI and its VPC path, and return the differences from the expected state. Raises ApiError."""
-        with _reject_malformed():
+        with reject_malformed():
             seen, reader = self.read(client, end), Reader(client, lambda: end - self._now())
             path_findings = self._path_check.evaluate(reader, self.expected, seen, self._now())
         return [*drift.compare(self.expected, seen, own_id), *path_findings]
@@ -150,7 +150,7 @@ class DriftScanner:
         """
         end = self._now() + CHECK_SECONDS
         client, _unused = self._connect()
-        with _reject_malformed():
+        with reject_malformed():
             attachment = self.read(client, end).attachment_id
         target = "" if self.expected.may_create_routes else "another target"  # selects CreateRoute or ReplaceRoute
         worst = Observed(True, attachment, "", bool(attachment), "", (), dict.fromkeys(self.expected.tables, target))
@@ -181,17 +181,6 @@ class DriftScanner:
             which = f"{self.expected.interface_id} with the address {self.expected.private_ip}"
             raise ApiError("InvalidNetworkInterfaceID.NotFound", f"EC2 shows no {which}")
         return item
-
-
-@contextmanager
-def _reject_malformed() -> Iterator[None]:
-    """Raise ApiError if an EC2 response cannot be processed, for example because a field is missing or not a number."""
-    from _evernat_core.api import ApiError
-
-    try:
-        yield
-    except (AttributeError, LookupError, TypeError, ValueError) as error:
-        raise ApiError("BadAnswer", f"EC2 described the VPC in an unexpected format: {error!r}") from error
 
 
 def _clock_warning(error: float) -> str:
@@ -244,11 +233,6 @@ def build_scanner(settings: Settings) -> DriftScanner:
 
     path = DataPath(settings.data_path, settings.service_id)
 
-    def clients() -> list[str] | None:
-        """Return the client CIDRs of all services that can run on this node, since its ENI must admit them all."""
-        lines = path.answer("clients")
-        return None if lines is None else sorted({line.split()[0] for line in lines if line.strip()})
-
     def count() -> tuple[int, int] | None:
         found = COUNTERS_PATTERN.search("".join(path.query("counters")))
         return (int(found.group(1)), int(found.group(2))) if found else None
@@ -256,7 +240,7 @@ def build_scanner(settings: Settings) -> DriftScanner:
     def sample_clients() -> list[str]:
         from evernat.kernel.conntrack_sample import client_addresses
 
-        return client_addresses(clients() or [], silent_clients.SAMPLE_SIZE)
+        return client_addresses(path.clients() or [], silent_clients.SAMPLE_SIZE)
 
     def host() -> PrimaryInterface:
         from _evernat_core.api import ApiError
@@ -272,5 +256,5 @@ def build_scanner(settings: Settings) -> DriftScanner:
 
     dry_run = partial(mode_of(settings).dry_run_takeover, settings)
     allowed = settings.repair_drift or ()
-    path_check = VpcPath(clients, host, silent_clients.ActiveClients(count, sample_clients))
+    path_check = VpcPath(path.clients, host, silent_clients.ActiveClients(count, sample_clients))
     return DriftScanner(expected, allowed, connect, dry_run, settings.mac_address, path_check)

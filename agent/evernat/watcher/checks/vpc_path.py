@@ -9,13 +9,9 @@ permission is reported and the remaining checks still run.
 
 from __future__ import annotations
 
-import ipaddress
-
 from _evernat_core import drift, firewalls
-from _evernat_core import routes as core_routes
-from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.drift import Finding
-from evernat.aws.boto_format import from_xml
+from evernat.aws.vpc import Reader, public_access_findings, return_route_findings, vpc_cidrs
 from evernat.state import managed, subnets
 from evernat.watcher.checks import silent_clients
 from evernat.watcher.checks.routed_subnets import SELF_UPDATE_SECONDS, RoutedSubnets
@@ -24,50 +20,10 @@ from evernat.watcher.checks.subnet_baseline import SubnetBaseline, tables_by_sub
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-    from typing import Any
+    from collections.abc import Callable, Iterable, Sequence
 
     from _evernat_core.drift import Expected, Observed
     from _evernat_core.routes import AwsObject
-    from evernat.aws.ec2 import Ec2
-
-
-# The XML element that holds the results of each EC2 action.
-RESULT_ELEMENTS = {
-    "DescribeNetworkAcls": "networkAclSet",
-    "DescribeNetworkInterfaces": "networkInterfaceSet",
-    "DescribeRouteTables": "routeTableSet",
-    "DescribeSecurityGroups": "securityGroupInfo",
-    "DescribeSubnets": "subnetSet",
-    "DescribeVpcBlockPublicAccessExclusions": "vpcBlockPublicAccessExclusionSet",
-}
-
-
-class Reader:
-    """Wrapper for EC2 Describe calls that collects denied actions in `denied` and raises ApiError for other errors."""
-
-    def __init__(self, client: Ec2, left: Callable[[], float]) -> None:
-        """Wrap an EC2 API client. `left` returns the timeout for the next call, in seconds."""
-        self._client = client
-        self._left = left
-        self.denied: list[str] = []
-
-    def read(self, action: str, filters: Mapping[str, Sequence[str]]) -> list[Any]:
-        """Return the resources that match every filter. If a filter has no values, return [] without calling EC2."""
-        if not all(any(values) for values in filters.values()):
-            return []
-        call = {"Action": action}
-        for filter_number, (name, values) in enumerate(filters.items(), 1):
-            call[f"Filter.{filter_number}.Name"] = name
-            call.update({f"Filter.{filter_number}.Value.{number}": value for number, value in enumerate(values, 1)})
-        try:
-            root = self._client.ask(call, self._left())
-        except ApiError as error:
-            if error.code != UNAUTHORIZED_CODE:
-                raise
-            self.denied.append(f"ec2:{action}")
-            return []
-        return [from_xml(item) for item in root.findall(f"./{{*}}{RESULT_ELEMENTS[action]}/{{*}}item")]
 
 
 class PrimaryInterface:
@@ -109,7 +65,7 @@ class VpcPath:
             *_group_findings([group for group in groups if group["GroupId"] in seen.groups], clients),
             *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
             *drift.egress_route_findings(seen.subnet_id, seen.tables, is_of_site=False),
-            *_return_route_findings(seen, clients),
+            *return_route_findings(seen, clients),
             *drift.extra_route_findings(seen.tables, expected.tables, _pair_interfaces(reader, expected, seen)),
             *self._baseline.evaluate(seen.tables, acls, expected.tables, now),
         ]
@@ -118,7 +74,7 @@ class VpcPath:
             found += _gap_findings(drift.SECURITY_GROUPS, firewalls.groups_of_hosts(host_groups, host.others))
         found += _silent_client_findings(reader, seen.vpc_id, self.active_clients.missed)
         if not self.active_clients.are_answered:  # any reply rules out VPC Block Public Access
-            found += _block_public_access(reader, seen)
+            found += public_access_findings(reader, seen)
         denied = " and ".join(dict.fromkeys(reader.denied))
         self.lacking = (
             f"this instance's IAM role may not call {denied}: blocked traffic may go undetected" if denied else ""
@@ -136,16 +92,7 @@ class VpcPath:
         self._routed.update(tables, lambda: reader.read("DescribeSubnets", {"vpc-id": [seen.vpc_id]}), now)
         grace = SELF_UPDATE_SECONDS if managed.read_tool() == managed.TERRAFORM else 0.0
         self.unserved = [*self._routed.unserved(expected, clients, auto_tables, now, grace)]
-        return self._routed.clients_in_use(expected, clients, auto_tables, _vpc_cidrs(seen))
-
-
-def _vpc_cidrs(seen: Observed) -> list[ipaddress.IPv4Network]:
-    """Return the VPC's CIDR blocks, each of which has a local route."""
-    return [
-        ipaddress.IPv4Network(route["DestinationCidrBlock"])
-        for route in core_routes.table_of(seen.subnet_id, seen.tables).get("Routes") or ()
-        if route.get("GatewayId") == "local" and route.get("DestinationCidrBlock")
-    ]
+        return self._routed.clients_in_use(expected, clients, auto_tables, vpc_cidrs(seen))
 
 
 def _pair_interfaces(reader: Reader, expected: Expected, seen: Observed) -> list[str]:
@@ -176,36 +123,6 @@ def _group_findings(groups: Sequence[AwsObject], clients: Sequence[str]) -> list
     tracked = firewalls.tracking_problem(groups)
     found = _gap_findings(drift.SECURITY_GROUPS, firewalls.groups_of_interface(groups, clients))
     return [*found, Finding(drift.SECURITY_GROUPS, tracked)] if tracked else found
-
-
-def _return_route_findings(seen: Observed, clients: Sequence[str]) -> Iterator[Finding]:
-    """Yield findings for clients outside the VPC, such as an office network, that lack a return route."""
-    table = core_routes.table_of(seen.subnet_id, seen.tables)
-    routes = table.get("Routes") or ()
-    own = _vpc_cidrs(seen)
-    for client in map(ipaddress.IPv4Network, clients if own else ()):
-        if not any(client.overlaps(cidr) for cidr in own):
-            problem = core_routes.return_route_problem(
-                client, seen.vpc_id, table["RouteTableId"], seen.subnet_id, routes
-            )
-            if problem:
-                yield Finding(drift.EGRESS_ROUTE, problem, cuts_off=True)
-
-
-def _block_public_access(reader: Reader, seen: Observed) -> Iterator[Finding]:
-    """Yield a finding if VPC Block Public Access blocks the ENI's subnet.
-
-    The Region's exclusions are read only if the feature is on. Without permission to read them, nothing is reported.
-    """
-    routes = core_routes.table_of(seen.subnet_id, seen.tables).get("Routes") or ()
-    leads_to = core_routes.target(core_routes.default_route(routes))
-    for subnet in reader.read("DescribeSubnets", {"subnet-id": [seen.subnet_id]}):
-        if firewalls.block_public_access(subnet, leads_to, ()):
-            before = len(reader.denied)
-            exclusions = reader.read("DescribeVpcBlockPublicAccessExclusions", {})
-            problem = firewalls.block_public_access(subnet, leads_to, exclusions)
-            if problem and len(reader.denied) == before:
-                yield Finding(drift.EGRESS_ROUTE, problem, cuts_off=True)
 
 
 def _silent_client_findings(reader: Reader, vpc_id: str, missed: Sequence[str]) -> list[Finding]:

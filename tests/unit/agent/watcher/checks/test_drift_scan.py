@@ -12,7 +12,7 @@ import pytest
 
 from _evernat_core.api import ApiError
 from _evernat_core.drift import Expected
-from evernat.aws import imds, session
+from evernat.aws import imds, session, vpc
 from evernat.kernel import conntrack_sample
 from evernat.watcher import agent
 from evernat.watcher.checks import drift_scan, silent_clients
@@ -84,7 +84,7 @@ def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.
 
 @pytest.mark.parametrize("error", [AttributeError, KeyError, TypeError, ValueError])
 def test_an_answer_of_another_form_is_an_error_of_ec2s(error: type[Exception]) -> None:
-    with pytest.raises(ApiError, match=r"BadAnswer.*in an unexpected format"), drift_scan._reject_malformed():
+    with pytest.raises(ApiError, match=r"BadAnswer.*in an unexpected format"), vpc.reject_malformed():
         raise error
 
 

@@ -1,0 +1,75 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that this node's own ENI could carry client traffic, before an Elastic IP moves to it.
+
+The standby's drift check and the target of a switchover both use this. Security groups, a network ACL or a route table
+that the peer's ENI shares are not checked: a switchover would make nothing worse, and the active node reports them.
+"""
+
+from __future__ import annotations
+
+import time
+
+from _evernat_core import drift, firewalls, routes
+from evernat.aws import vpc
+from evernat.kernel.data_path import DataPath
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from _evernat_core.routes import AwsObject
+    from evernat.aws.ec2 import Ec2
+
+
+def why_unfit(
+    ec2: Ec2, interface_id: str, private_ip: str, mac: str, timeout: float, *, peer_ip: str, data_path: str | None
+) -> str:
+    """Return why clients would lose NAT on this ENI, or "". Raises ApiError.
+
+    `peer_ip` and `data_path` are the agent's parameters. A read that IAM denies is skipped, because a cluster without
+    the drift check lacks the permissions. With the same security groups, this takes two calls, or five across subnets.
+    """
+    end = time.monotonic() + timeout
+    reader = vpc.Reader(ec2, lambda: end - time.monotonic())
+    with vpc.reject_malformed():
+        found = reader.read("DescribeNetworkInterfaces", {"network-interface-id": [interface_id], "mac-address": [mac]})
+        if not found:
+            return "" if reader.denied else f"EC2 shows no {interface_id}"
+        problems = [f"{interface_id} {problem}" for problem in _interface_problems(found[0], private_ip)]
+        return "; ".join(problems or _path_problems(reader, found[0], peer_ip, DataPath(data_path, None)))
+
+
+def _interface_problems(own: AwsObject, private_ip: str) -> Iterator[str]:
+    if (own.get("Attachment") or {}).get("Status") not in ("attaching", "attached"):
+        yield "is not attached"
+    if own["SourceDestCheck"] == "true":  # not in drift.py's words, which the peer would report as an outage
+        yield "has its source/destination check on"
+    if all(each["PrivateIpAddress"] != private_ip for each in own["PrivateIpAddressesSet"]):
+        yield f"lacks the address {private_ip}"
+
+
+def _path_problems(reader: vpc.Reader, own: AwsObject, peer_ip: str, path: DataPath) -> Iterator[str]:
+    wanted = {"vpc-id": [own["VpcId"]], "addresses.private-ip-address": [peer_ip]}
+    peer: AwsObject = next(iter(reader.read("DescribeNetworkInterfaces", wanted)), {})
+    if _groups(own) != _groups(peer) and (groups := reader.read("DescribeSecurityGroups", {"group-id": _groups(own)})):
+        yield from (gap.text for gap in firewalls.groups_of_interface(groups, path.clients() or ()) if gap.cuts_off)
+    if own["SubnetId"] != peer.get("SubnetId"):
+        yield from _subnet_problems(reader, own, peer.get("SubnetId", ""), path.clients() or ())
+
+
+def _subnet_problems(reader: vpc.Reader, own: AwsObject, peer_subnet: str, clients: Sequence[str]) -> Iterator[str]:
+    subnet, in_vpc = own["SubnetId"], {"vpc-id": [own["VpcId"]]}
+    acls, tables = reader.read("DescribeNetworkAcls", in_vpc), reader.read("DescribeRouteTables", in_vpc)
+    if firewalls.acl_of(subnet, acls) != firewalls.acl_of(peer_subnet, acls):
+        yield from (gap.text for gap in firewalls.acl_of_pair(subnet, acls, clients))
+    seen = drift.Observed(False, "", "", False, "", (), {}, own["VpcId"], subnet, tables)
+    found = [*vpc.public_access_findings(reader, seen)]
+    if routes.table_of(subnet, tables) != routes.table_of(peer_subnet, tables):
+        found += drift.egress_route_findings(subnet, tables, is_of_site=False)
+        found += vpc.return_route_findings(seen, clients)
+    yield from (finding.text for finding in found)
+
+
+def _groups(interface: AwsObject) -> list[str]:
+    return sorted(group["GroupId"] for group in interface.get("Groups") or ())
