@@ -313,16 +313,18 @@ class Fabric:
         one_way: bool = False,
         percent: float = 100.0,
         longer_than: int = 0,
+        all_links: bool = False,
     ) -> int:
         """Lose packets between the primary interfaces of two hosts; returns the fault's number for heal().
 
         `udp_ports`: only those to these UDP ports (the ring alone: [5405]). `one_way`: only from a to b.
         `percent`: how many of them, at random. `longer_than`: only packets of more bytes.
+        `all_links`: between their other interfaces too.
         """
         ports = tuple(udp_ports or ())
-        cuts = [Cut(host_a, host_b, ports, percent, longer_than)]
+        cuts = [Cut(host_a, host_b, ports, percent, longer_than, all_links)]
         if not one_way:
-            cuts.append(Cut(host_b, host_a, ports, percent, longer_than))
+            cuts.append(Cut(host_b, host_a, ports, percent, longer_than, all_links))
         return self._add_fault(cuts)
 
     def isolate(

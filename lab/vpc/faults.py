@@ -22,6 +22,7 @@ class Cut:
     """Packets from one host's primary interface to the other's are lost: all, or those to the given UDP ports.
 
     `longer_than`: only those that have more bytes, with the IP header: a hole in the path's MTU, of which nobody tells.
+    `all_links`: between all interfaces of the two hosts.
     """
 
     from_host: str
@@ -29,6 +30,7 @@ class Cut:
     udp_ports: tuple[int, ...] = ()
     percent: float = 100.0
     longer_than: int = 0
+    all_links: bool = False
 
 
 @dataclass(frozen=True)
@@ -118,7 +120,9 @@ def _cut(fault: Cut, links: Links) -> list[str]:
         return []
     ports = f"udp dport {{ {', '.join(map(str, fault.udp_ports))} }} " if fault.udp_ports else ""
     size = f"ip length > {fault.longer_than} " if fault.longer_than else ""
-    return [f"iifname {_names(source[:1])} oifname {_names(target[:1])} {size}{ports}{_loss(fault.percent)}"]
+    if not fault.all_links:
+        source, target = source[:1], target[:1]
+    return [f"iifname {_names(source)} oifname {_names(target)} {size}{ports}{_loss(fault.percent)}"]
 
 
 def _zone_cut(fault: ZoneCut, links: Links) -> list[str]:

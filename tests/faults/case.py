@@ -8,10 +8,11 @@ several.
 
 from __future__ import annotations
 
+import fnmatch
 import itertools
 import math
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -21,19 +22,21 @@ from conditions import CONDITIONS
 from injectors import REGISTRY, fits
 
 FOLDER = Path(__file__).parent
-GROUPS = {"H": 13, "C": 8, "N": 9, "A": 10, "I": 3, "E": 12, "K": 7, "S": 2, "L": 2}
+GROUPS = {"H": 13, "C": 8, "N": 9, "A": 10, "I": 3, "E": 12, "K": 7, "S": 2, "L": 2, "Z": 8}
 ROWS = tuple(f"{group}{number}" for group, count in GROUPS.items() for number in range(1, count + 1))
-SERVICES = FOLDER / "services"  # cases for a pair whose hosts have clients of their own
-SERVICES_GROUPS = {"Z": 10}
-SERVICES_ROWS = tuple(f"{group}{number}" for group, count in SERVICES_GROUPS.items() for number in range(1, count + 1))
+ELASTIC_IP, ENI, MULTI_AZ = TOPOLOGIES = ("elastic_ip", "eni", "multi_az")
+OTHER_SIZE = {
+    2: "The case needs three nodes: use --topology multi_az --hosts 3.",
+    3: "The case needs exactly two nodes, because a third one changes the outcome.",
+}
 AT = ("holder", "standby", "both", "third", "all")
 HOSTS = (2, 3)  # that a ring may have in the lab
 HOLDERS = ("same", "peer", "any")
 FLOWS = ("all", "any", "moved")
-FENCING = ("off", "on")
 # What an outage may be made of: how long the fault lasts; a dead host's detection; AWS's own time for a move; the
-# interval of the monitor; Pacemaker's wait before it tries again; a boot; the delays of fencing, and what it takes.
-SPANS = ("fault", "detection", "move", "monitor", "retry", "boot", "fence")
+# interval of the monitor; Pacemaker's wait before it tries again; a boot; the delays of fencing, and what it takes;
+# eight EC2 calls at the injected latency.
+SPANS = ("fault", "detection", "move", "monitor", "retry", "boot", "fence", "slow_calls")
 FENCED = ("nobody", "holder", "standby", "one")  # one: either of them, or nobody
 WITHIN = 60.0  # seconds
 CALLS = 60  # EC2 calls of both hosts, in the first half minute of a history; a takeover takes some 10
@@ -93,9 +96,12 @@ class Case:
     row: str
     steps: tuple[Step, ...]
     expect: Mapping[str, Expect]  # by the variant of fencing: off, on
-    ci: bool = False
     traffic: bool = True
     hosts: tuple[int, ...] = HOSTS  # with how many it can be played
+
+    def is_called(self, name: str) -> bool:
+        """Return whether `name` is this case's row, its name with or without the variant, or a matching pattern."""
+        return name in (self.row, self.id, self.id.partition("[")[0]) or fnmatch.fnmatchcase(self.id, name)
 
     @property
     def seconds(self) -> float:
@@ -109,24 +115,39 @@ class Case:
 
 @dataclass(frozen=True)
 class Table:
-    """Every row of the fault table: with cases, left out for a reason, or still to be written."""
+    """The catalogue for one topology.
+
+    excluded, todo: the rows that have no case in any topology.
+    skipped: the reason for each case that does not apply here.
+    subsets: the names and patterns in each subset.
+    """
 
     cases: tuple[Case, ...]
     excluded: Mapping[str, str]
     todo: tuple[str, ...]
+    skipped: Mapping[str, str] = field(default_factory=dict)
+    subsets: Mapping[str, list[str]] = field(default_factory=dict)
 
 
-def load(folder: Path = FOLDER, rows: Sequence[str] = ROWS) -> Table:
-    """Every case of `folder`/faults.yml, and the rows without one. CaseError if a row is missing, or told of twice."""
+def load(topology: str = ELASTIC_IP, hosts: int = 2, folder: Path = FOLDER) -> Table:
+    """Return the catalogue for a topology and a number of nodes. Raise CaseError if the file is invalid."""
     found = read(folder / "faults.yml")
     excluded, todo = found.pop("excluded", {}), found.pop("todo", [])
-    cases = [case for name, data in found.items() for case in parse(data, name)]
-    for case in cases:
-        if case.row not in rows:
-            raise CaseError(f"{case.id}: row {case.row} is of another table than {folder.name}")
-    cases.sort(key=lambda case: rows.index(case.row))
-    table = Table(tuple(cases), excluded, tuple(todo))
-    check(table, rows)
+    subsets = {name: lists[topology] for name, lists in found.pop("subsets", {}).items() if topology in lists}
+    cases, skipped = [], {}
+    for name, data in found.items():
+        variants = parse(data, name, topology)
+        cases += variants
+        if not variants:
+            skipped[name] = data["skip"][topology]
+        elif hosts not in variants[0].hosts:
+            skipped[name] = OTHER_SIZE[hosts]
+    for name in itertools.chain.from_iterable(subsets.values()):
+        if not any(case.is_called(name) for case in cases):
+            raise CaseError(f"faults.yml: a subset lists {name!r}, which matches no case for {topology}")
+    cases = sorted((case for case in cases if hosts in case.hosts), key=lambda case: ROWS.index(case.row))
+    table = Table(tuple(cases), excluded, tuple(todo), skipped, subsets)
+    check(table)
     return table
 
 
@@ -172,34 +193,34 @@ def sweep(case: Case, first: float, last: float, step: float) -> list[Case]:
     return found
 
 
-def check(table: Table, rows: Sequence[str] = ROWS) -> None:
+def check(table: Table) -> None:
     """Nothing is silently missing: every row has a case, or a reason why not, or is still to be written."""
-    covered = {case.row for case in table.cases}
+    covered = {case.row for case in table.cases} | {name.partition("-")[0] for name in table.skipped}
     for row in (*table.excluded, *table.todo):
-        if row not in rows:
+        if row not in ROWS:
             raise CaseError(f"faults.yml: the fault table has no row {row!r}")
     for row, reason in table.excluded.items():
-        if not isinstance(reason, str) or len(reason.split()) < 3:
+        if not _is_reason(reason):
             raise CaseError(f"faults.yml: {row} is left out without a reason")
-    for row in rows:
+    for row in ROWS:
         if row not in covered and row not in table.excluded and row not in table.todo:
             raise CaseError(f"row {row} of the fault table has no case, and faults.yml does not say why")
         if row in table.todo and (row in covered or row in table.excluded):
             raise CaseError(f"faults.yml: row {row} is said to be still to do, but there is a case or a reason")
 
 
-def parse(data: Mapping[str, Any], name: str) -> list[Case]:
-    """The cases that an entry called `name` describes. CaseError: one sentence with the name and what is wrong."""
+def parse(data: Mapping[str, Any], name: str, topology: str = ELASTIC_IP) -> list[Case]:
+    """Return an entry's cases for a topology, or none if it skips that topology. Raise CaseError if it is invalid."""
     if not isinstance(data, dict):
         raise CaseError(f"{name}: there are no words, so nothing is done to the pair")
-    _known(data, {"title", "fencing", "ci", "traffic", "hosts", "vary", "steps", "expect"}, name)
+    _known(data, {"title", "fencing", "skip", "traffic", "hosts", "vary", "steps", "expect", *TOPOLOGIES}, name)
     row = name.partition("-")[0]
-    if row not in (*ROWS, *SERVICES_ROWS):
+    if row not in ROWS:
         raise CaseError(f"{name}: its name begins with {row}, which is no row of the fault table")
-    fencing = _list(data, "fencing", str, ["off"], name)
-    if not fencing or not set(fencing) <= set(FENCING):
-        raise CaseError(f'{name}: fencing is {fencing!r}, not a list of "off" and "on"')
-    expect = _expectations(data.get("expect"), name)
+    if topology in _skips(data, name):
+        return []
+    data = _for_topology(data, topology, name)
+    expect = _expectations(data, topology, name)
     hosts = _list(data, "hosts", int, list(HOSTS), name)
     if not hosts or not set(hosts) <= set(HOSTS):
         raise CaseError(f"{name}: hosts is {hosts}, not a list of {' and '.join(map(str, HOSTS))}")
@@ -209,12 +230,31 @@ def parse(data: Mapping[str, Any], name: str) -> list[Case]:
         title=_text(data, "title", name),
         row=row,
         steps=(),
-        expect={variant: expect[variant] for variant in fencing},
-        ci=_flag(data, "ci", False, name),
+        expect=expect,
         traffic=traffic,
         hosts=tuple(hosts),
     )
     return [_with_steps(base, steps, suffix) for suffix, steps in _varied(data, name)]
+
+
+def _skips(data: Mapping[str, Any], name: str) -> Mapping[str, str]:
+    reasons = _mapping(data, "skip", name)
+    _known(reasons, set(TOPOLOGIES), f"{name}: skip")
+    for topology, reason in reasons.items():
+        if not _is_reason(reason):
+            raise CaseError(f"{name}: {topology} is skipped without a reason")
+    return reasons
+
+
+def _is_reason(text: Any) -> bool:
+    return isinstance(text, str) and len(text.split()) >= 3
+
+
+def _for_topology(data: Mapping[str, Any], topology: str, name: str) -> dict[str, Any]:
+    """Apply a topology's overrides: `vary` and `steps` are replaced, and `expect` is merged by key."""
+    own = _mapping(data, topology, name)
+    _known(own, {"vary", "steps", "expect"}, f"{name}: {topology}")
+    return {**data, **own, "expect": {**_mapping(data, "expect", name), **_mapping(own, "expect", name)}}
 
 
 def _with_steps(base: Case, data: list[Any], suffix: str) -> Case:
@@ -314,13 +354,14 @@ def _step(data: Mapping[str, Any], name: str) -> Step:
     )
 
 
-def _expectations(data: Any, name: str) -> dict[str, Expect]:
-    """What is expected without fencing, and with it: `fencing` has what differs."""
-    if not isinstance(data, dict):
+def _expectations(data: Mapping[str, Any], topology: str, name: str) -> dict[str, Expect]:
+    """Return the expectations without fencing ("off") and with it ("on"), for the variants that the case has."""
+    found = {"off": _expect(data["expect"], name)} if data["expect"] else {}
+    if topology == ENI and "fencing" in data:
+        found["on"] = _expect({**data["expect"], **_mapping(data, "fencing", name)}, f"{name}: with fencing")
+    if not found:
         raise CaseError(f"{name}: there is no expect, so nothing could be wrong")
-    plain = {key: value for key, value in data.items() if key != "fencing"}
-    differing = data.get("fencing", {})
-    return {"off": _expect(plain, name), "on": _expect({**plain, **differing}, f"{name}: with fencing")}
+    return found
 
 
 def _expect(data: Mapping[str, Any], name: str) -> Expect:
@@ -365,7 +406,7 @@ def _expect(data: Mapping[str, Any], name: str) -> Expect:
         holder=_one_of(data, "holder", HOLDERS, name),
         outage=outage,
         lost=lost,
-        outages=_whole(data, "outages", 0, name) if "outages" in data else None,
+        outages=_whole(data, "outages", 0, name) if data.get("outages") is not None else None,
         flows=flows,
         log=tuple(log),
         codes=tuple(_list(data, "codes", int, [], name)),
@@ -408,6 +449,13 @@ def _outage(data: Mapping[str, Any], key: str, name: str) -> tuple[str | float, 
                 f'{name}: {key} is {value!r}, not "keep", nor a sum of {", ".join(SPANS)}, and numbers of seconds'
             )
     return tuple(spans)
+
+
+def _mapping(data: Mapping[str, Any], key: str, name: str) -> dict[str, Any]:
+    value = data.get(key, {})
+    if not isinstance(value, dict):
+        raise CaseError(f"{name}: {key} is {value!r}, not a mapping")
+    return value
 
 
 def _text(data: Mapping[str, Any], key: str, name: str) -> str:

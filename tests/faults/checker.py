@@ -33,7 +33,9 @@ STILL = ("freeze", "pause", "stop_process", "agent_halted")  # faults that stop 
 FENCE = "StopInstances"
 SHUTDOWN = 20.0  # seconds for which a fenced host may live on: 10 for Pacemaker, and a busy machine
 SERVING = ("link", "address", "forwarding")
-DEADLY = ("power_cut", "zone_lost", "reboot", "kill")  # faults after which nobody is left to tell an operation's result
+# Faults after which an operation's result is never logged.
+DEADLY = ("power_cut", "power_cut_at_call", "zone_lost", "reboot", "kill")
+SLOW_CALLS = 8  # sequential EC2 calls that a failover may wait for
 DETACH = "DetachNetworkInterface"
 GRACE = 4.5  # seconds: the agents' grace of a detach (5), less what the log of calls may be off
 FRESH = 8.3  # seconds: the agents' hold-down (10), less what whole seconds of EC2 and the time of an attach make of it
@@ -277,7 +279,9 @@ def one_host(facts: Facts) -> Iterator[str]:
 def outage_bound(facts: Facts, of: str = "outage") -> float:
     """Seconds that the client's outages may last in all; `of`: the word of the expectations that has their sum."""
     fault = Span(facts.zero, max(event["t"] for event in facts.of("heal")))
-    spans = {**facts.run["spans"], "fault": fault.seconds}
+    faults = [event["options"] for event in facts.of("inject", do="api")]
+    latency = max((each["seconds"] for each in faults if each.get("what") == "latency"), default=0.0)
+    spans = {**facts.run["spans"], "fault": fault.seconds, "slow_calls": SLOW_CALLS * latency}
     parts = facts.expect[of]
     return sum(spans[part] if isinstance(part, str) else part for part in parts) + (SLACK if parts else 0.0)
 

@@ -12,11 +12,11 @@ from history import Event
 from lab.journal import Entry
 
 BEGINNING = "evernat-faults"  # under this name the observer writes into each journal that a history begins
-ASKED = re.compile(r"Requesting local execution of ([\w-]+) operation for (\w+) on ")
-ANSWERED = re.compile(r"Result of ([\w-]+) operation for (\w+) on \S+: (.*)$")
+ASKED = re.compile(r"Requesting local execution of ([\w-]+) operation for ([\w-]+) on ")
+ANSWERED = re.compile(r"Result of ([\w-]+) operation for ([\w-]+) on \S+: (.*)$")
 MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]: ([\d ]+)$")
 AGENT = re.compile(r"^action=([\w-]+) rc=(\d+) ")
-OURS = ("eni", "watch", "evernat")  # the agents, and the events
+OURS = ("eni", "eip", "watch", "evernat")  # the agents, and the events
 SUPPRESSED = re.compile(r"^Suppressed \d+ messages from ")
 
 # How Pacemaker's words for a result begin, and the agent's code behind them. Every other word is an error (1), or no

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 
 from scene import Scene
 
-from lab.cluster import Stays, crm_mon, parse, told_by, wait_for
-from lab.hosts.errors import HostError
+from lab.cluster import Stays, crm_mon, parse, told_by, wait_for, wait_settled
+from lab.hosts.errors import HostError, HostTimeout
 from lab.pair import hosts_with
 from lab.services import Services
 from lab.vpc.traffic import Traffic
@@ -86,7 +86,7 @@ def failed(wait: Wait) -> None:
 def stopped(wait: Wait) -> None:
     """The interface's last operation on the holder was a stop, and it has ended, however."""
     host, name = wait.scene.lab.hosts[wait.scene.holder], wait.scene.pair.name(wait.scene.holder)
-    history = f"./node_history/node[@name='{name}']/resource_history[@id='eni']/operation_history"
+    history = f"./node_history/node[@name='{name}']/resource_history[@id='{wait.scene.resource}']/operation_history"
 
     def last() -> str | None:
         operations = crm_mon(host, "--include=operations").findall(history)
@@ -97,12 +97,13 @@ def stopped(wait: Wait) -> None:
 
 def path_known(wait: Wait) -> None:
     """Both hosts' watchers have found the internet."""
+    name = f"path{wait.scene.suffix}"
 
     def told() -> str:
-        query = ("attrd_updater", "--name", "path", "--query", "--all")
+        query = ("attrd_updater", "--name", name, "--query", "--all")
         return wait.scene.pair.run(wait.scene.standby, *query, check=False)
 
-    wait_for("both hosts have found the internet", lambda: len(hosts_with("path", told())) == 2, wait.seconds, told)
+    wait_for("both hosts have found the internet", lambda: len(hosts_with(name, told())) == 2, wait.seconds, told)
 
 
 def waiting(wait: Wait) -> None:
@@ -141,7 +142,56 @@ def told(wait: Wait) -> None:
     wait_for("a host names the cut", is_told, wait.seconds, lambda: f"the troubles {kinds}")
 
 
+def struck(wait: Wait) -> None:
+    """An enclosing fault that waits for an EC2 call has been triggered."""
+    if not wait.scene.struck.wait(wait.seconds):
+        raise HostTimeout(f"no EC2 call triggered the fault within {wait.seconds:g} s")
+
+
+def idle(wait: Wait) -> None:
+    """Pacemaker has no pending action."""
+    try:
+        wait_settled(wait.scene.lab.hosts[wait.scene.holder], wait.seconds)
+    except HostError as error:
+        raise HostTimeout(str(error)) from error
+
+
+def unready(wait: Wait) -> None:
+    """`evernat status` on the holder reports that the standby cannot take over."""
+    services, name = Services(wait.scene.pair), wait.scene.pair.name(wait.scene.standby)
+
+    def is_unready() -> bool:
+        hosts = services.said(wait.scene.holder).get("hosts", [])
+        return any(host["name"] == name and not host["ready"] for host in hosts)
+
+    wait_for("the standby is reported as not ready", is_unready, wait.seconds, services.told)
+
+
+def holder_warns(wait: Wait) -> None:
+    """`evernat status` on the holder warns of the missing peer, instead of expecting AWS to replace it."""
+    _wait_for_warning(wait, [wait.scene.holder])
+
+
+def both_warn(wait: Wait) -> None:
+    """`evernat status` on each node warns of the missing peer."""
+    _wait_for_warning(wait, wait.scene.both)
+
+
+def _wait_for_warning(wait: Wait, instances: list[str]) -> None:
+    services = Services(wait.scene.pair)
+
+    def warns(instance: str) -> bool:
+        troubles = services.said(instance).get("troubles", [])
+        levels = {trouble["level"] for trouble in troubles if trouble["kind"] in ("cut", "host-lost")}
+        return bool(levels) and "info" not in levels
+
+    wait_for("the partition is reported", lambda: all(map(warns, instances)), wait.seconds, services.told)
+
+
 CONDITIONS: dict[str, Callable[[Wait], None]] = {
     condition.__name__: condition
-    for condition in (moved, home, free, flowing, alone, failed, stopped, path_known, waiting, joined, told)
-}
+    for condition in (
+        moved, home, free, flowing, alone, failed, stopped, path_known, waiting, joined, told, struck, idle, unready,
+        holder_warns, both_warn,
+    )
+}  # fmt: skip

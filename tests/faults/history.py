@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The event history of one run, as JSON Lines, with timestamps in seconds on the machine's monotonic clock.
 
-The first line describes the run. The last line counts the preceding lines, so truncation is detectable. For a per-zone
-cluster, "run" has "services", and attachment, path, outage and client events have a "service"; an attachment then means
-that the Elastic IP is associated with the instance. Each line has "t", "kind", and:
+The first line describes the run. The last line counts the preceding lines, so truncation is detectable. With Elastic IP
+failover, "run" has "services", and attachment, path, outage and client events have a "service"; an attachment then
+means that the Elastic IP is associated with the instance. Each line has "t", "kind", and:
 
     run          "case", "title", "row", "fencing" (off, on), "traffic", "forget" (the operator cleans up failed
                  actions), "holder", "standby" (instances), "spans" (seconds for each outage keyword), "timeouts"
-                 (seconds of each operation: {"eni start": 180}), "expect" (of the case)
+                 (seconds of each operation: {"eni start": 180}), "expect" (of the case), "definition" (of the case)
+                 and "settings" (of the runner), which --resume compares
     phase        "name": steady, fault, healed, sound (both members, one holder, replicas synced), clean (no failed
                  action either), over
     inject       "number", "do", "at", "hosts" (instances), "options"; heal: "number", when it is over
@@ -36,7 +37,7 @@ that the Elastic IP is associated with the instance. Each line has "t", "kind", 
     arrived      of a service: "count" of its client's probes that reached the internet
     searched     for secrets: how many "lines" of journals, "commands" and "files", and how many "secrets" are known
     state        at the end: "host", "online", "eni_on", "watchers", "failures", "whole" (its replica), or "error"
-                 Per-zone clusters add "served" (the active hosts of each service) and "troubles" (reported problems)
+                 Elastic IP failover adds "served" (the active hosts of each service) and "troubles" (reported problems)
     end          "events": how many lines there are before this one
 """
 

@@ -88,7 +88,7 @@ class Deck:
 OF_ONE_INTERFACE = Deck(ROW, FAULTS, BACKGROUND)
 # Each host has a service, and they take turns in being the holder.
 OF_SERVICES = Deck(
-    "Z10",
+    ROW,
     (
         Kind("power_cut", HOLDER, 1, 8, until="flowing", moves=1, outage=LOST, flows="moved"),
         Kind("reboot", HOLDER, 3, 6, until="flowing", moves=1, outage=(*LOST, "boot"), flows="moved"),
@@ -97,18 +97,20 @@ OF_SERVICES = Deck(
         Kind("pause", HOLDER, 3, 8, moves=1, outage=("fault", *LOST)),
         Kind("stop_process", HOLDER, 1, 8, {"daemon": ("corosync", "pacemaker-controld", "watcher")}),
         Kind("kill", HOLDER, 4, 8, {"daemon": DAEMONS, "by": ("KILL", "SEGV")}),
-        Kind("cut_zones", NOBODY, 0.5, 10, {"way": ("both", "from holder", "from standby")}),
+        Kind("partition", NOBODY, 0.5, 10, {"way": ("both", "from holder", "from standby")}),
         Kind("isolate", HOLDER, 4, 10, moves=1, outage=("fault", *LOST)),
         Kind("planned_move", NOBODY, 1, 3, moves=1, outage=("move",)),
-        Kind("route_moved", NOBODY, 2, 8, never_during="cut_zones"),  # then the clients' way leads through both zones
+        Kind("route_moved", NOBODY, 2, 8, never_during="partition"),  # then the clients' way leads through both zones
         Kind("sysctl", HOLDER, 7, 9, {"values": ({"ipv4/ip_forward": 0},)}, outage=("monitor",)),
         Kind("rules_flushed", HOLDER, 7, 9, outage=("monitor",), flows="any"),
     ),
     (
         *(kind for kind in BACKGROUND if kind.do != "cut_ring"),
-        Kind("cut_zones", NOBODY, 1, 3, {"percent": (5.0,)}),
+        Kind("partition", NOBODY, 1, 3, {"percent": (5.0,)}),
     ),
 )
+# Single-AZ with Elastic IP failover, which also has an idle standby.
+OF_ONE_ADDRESS = replace(OF_SERVICES, faults=(*OF_SERVICES.faults, *(kind for kind in FAULTS if kind.at == STANDBY)))
 
 OF_A_RING = Deck(
     OF_SERVICES.row,
@@ -116,7 +118,7 @@ OF_A_RING = Deck(
     (
         *(replace(kind, at=("all",)) if kind.at == BOTH else kind for kind in OF_SERVICES.background),
         # Not the holder from its stand-in: it would take over from a holder that stands still, as nobody hears that.
-        Kind("cut_zones", NOBODY, 1, 3, {"between": ("holder, third", "standby, third")}),
+        Kind("partition", NOBODY, 1, 3, {"between": ("holder, third", "standby, third")}),
     ),
     tuple(kind for kind in OF_SERVICES.faults if kind.at == HOLDER and kind.outage != ("fault",)),
 )

@@ -27,7 +27,7 @@ GROUPS = {
     "K": "The kernel's data path",
     "S": "Security",
     "L": "Long runs",
-    "Z": "Hosts in several availability zones, each with clients of its own",
+    "Z": "Leases, routes, failback and Availability Zones",
 }
 COLOURS = {"passed": svg.GREEN, "VIOLATED": svg.RED, "not played": svg.RED}
 STYLE = """

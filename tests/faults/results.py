@@ -55,7 +55,7 @@ def of(events: Sequence[Event], history: str, seconds: float) -> Result:
         return Result(**head, history=history, seconds=seconds, violations=texts, checks=len(judge.INVARIANTS))
     facts = judge.Facts(events)
     clients = facts.of("client")
-    outages = [event for event in facts.of("outage") if event["ended"] is not None]
+    outages = facts.of("outage")
     return Result(
         **head,
         history=history,
@@ -64,7 +64,7 @@ def of(events: Sequence[Event], history: str, seconds: float) -> Result:
         injections=len(facts.injections),
         checks=len(judge.INVARIANTS),
         moves=len(facts.moves()),
-        outage=sum(event["ended"] - event["began"] for event in outages) if clients else None,
+        outage=sum((event["ended"] or facts.end) - event["began"] for event in outages) if clients else None,
         bound=checker.outage_bound(facts),
         lost=sum(client["lost"] for client in clients),
         sent=sum(client["sent"] for client in clients),

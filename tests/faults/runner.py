@@ -10,7 +10,7 @@ reproduce it.
 from __future__ import annotations
 
 import argparse
-import fnmatch
+import contextlib
 import functools
 import json
 import multiprocessing
@@ -24,11 +24,12 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 
 import case as cases
+import history
 import random_runs
 import report
 import results
 import services.stage
-from case import Case, CaseError, Table
+from case import ELASTIC_IP, ENI, MULTI_AZ, Case, CaseError, Table
 from results import Result
 from stage import CONNECTIONS, Stage, StageError, build
 
@@ -52,14 +53,16 @@ class OutOfTime(Exception):
 def main(arguments: Sequence[str] | None = None) -> int:
     options = _options(arguments)
     try:
-        table = cases.load(cases.SERVICES, cases.SERVICES_ROWS) if options.services else cases.load()
-        chosen = [] if options.random else choose(table, options.case, options.subset, options.variant, options.hosts)
+        table = cases.load(options.topology, options.hosts)
+        chosen = [] if options.random else choose(table, options.case, options.subset, options.variant)
         if options.long:
             chosen = long_forms(chosen, options.long)
         if options.sweep:
             chosen = [form for case in chosen for form in cases.sweep(case, *options.sweep)]
+        passed = _passed_before(chosen, options) if options.resume else []
     except CaseError as error:
         sys.exit(f"tests/faults/run: {error}")
+    chosen = [case for case in chosen if case.id not in {result.case for result in passed}]
     if options.list:
         print(listing(table, chosen))
         return 0
@@ -67,22 +70,42 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.exit("tests/faults/run: the lab makes namespaces and hosts: run it as root (sudo ./tests/faults/run).")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # who is ended cleans up, as who is interrupted
     played: list[Result] = []
-    if options.labs == 1:
+    if passed and not chosen:
+        ended = 0
+    elif options.labs == 1:
         play = _random if options.random else functools.partial(_play_all, chosen=chosen)
         ended = _play_on_a_pair(play, played, options)
     else:
         ended = _side_by_side(chosen, played, options)
-    verdict = finish(played, table, options)
+    verdict = finish([*passed, *played], table, options)
     return ended or verdict
+
+
+def _passed_before(chosen: Sequence[Case], options: argparse.Namespace) -> list[Result]:
+    """Return the results of the cases whose saved history passes, with the same settings and expectations."""
+    found = []
+    for case in chosen:
+        path = _history_path(options.out, case, options.topology, options.variant)
+        with contextlib.suppress(FileNotFoundError, history.HistoryError):
+            events = history.read(path)
+            if events and (events[0].get("definition"), events[0].get("settings")) == (repr(case), _settings(options)):
+                found.append(results.of(events, str(path), events[-1]["t"] - events[0]["t"]))
+    return [result for result in found if result.passed]
+
+
+def _history_path(out: Path, case: Case, topology: str, fencing: str, number: int = 1) -> Path:
+    return out / "faults" / f"{case.id}-{topology}{'-fencing' if fencing == 'on' else ''}-{number}.jsonl"
 
 
 def _play_on_a_pair(play: Callable[..., None], played: list[Result], options: argparse.Namespace) -> int:
     """Build a pair and play on it; returns the exit code for how that ended."""
     try:
-        make = functools.partial(services.stage.build, hosts=options.hosts) if options.services else build
+        zones = options.hosts if options.topology == MULTI_AZ else 1
+        make = build if options.topology == ENI else functools.partial(services.stage.build, zones=zones)
         with make(options.name, options.variant, options.release, options.extra_vars) as stage:
             stage.answer_late(options.old_answers)
             stage.connections = options.connections
+            stage.settings = _settings(options)
             play(stage, played=played, options=options)
     except OutOfTime as over:
         print(f"tests/faults/run: {over}", file=sys.stderr)
@@ -137,34 +160,45 @@ def _play_part(chosen: Sequence[Case], options: argparse.Namespace, tell: Connec
     tell.send((_play_on_a_pair(functools.partial(_play_all, chosen=chosen), played, options), played))
 
 
-def finish(played: Sequence[Result], table: Table, options: argparse.Namespace) -> int:
-    """Write the results down and say the counts."""
-    about = {
+def _settings(options: argparse.Namespace) -> dict[str, object]:
+    """Return the options that affect a case's outcome."""
+    return {
+        "topology": options.topology,
         "fencing": options.variant,
         "release": options.release,
         "seed": options.seed if options.random else None,
         "old_answers": options.old_answers or None,
         "connections": None if options.connections == CONNECTIONS else options.connections,
-        "hosts": options.hosts if options.services else None,
+        "hosts": options.hosts if options.topology == MULTI_AZ else None,
         "extra_vars": " ".join(options.extra_vars) or None,
     }
+
+
+def finish(played: Sequence[Result], table: Table, options: argparse.Namespace) -> int:
+    """Write the results, print the totals and return the exit code."""
+    about = _settings(options)
     path = options.out / "faults.json"
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(json.dumps(results.as_json(played, table.todo, **about), indent=2) + "\n")
     words = ", ".join(f"{name}: {value}" for name, value in about.items() if value is not None)
-    path.with_suffix(".html").write_text(report.page(played, table.excluded, table.todo, words))
+    path.with_suffix(".html").write_text(report.page(played, {**table.skipped, **table.excluded}, table.todo, words))
     print(f"\n{results.summary(played, table.todo)}\nwritten: {path} and .html")
     return 0 if played and all(result.passed for result in played) else 1
 
 
-def choose(table: Table, names: Sequence[str], subset: str | None, variant: str, hosts: int = 2) -> list[Case]:
-    """The cases that a command line means; a name may be a row ("C1"), or a pattern ("C1-*"). CaseError for nothing."""
-    found = [case for case in table.cases if variant in case.expect and (subset is None or case.ci)]
-    found = [case for case in found if hosts in case.hosts]
+def choose(table: Table, names: Sequence[str], subset: str | None, variant: str) -> list[Case]:
+    """Return the selected cases; a name may be a row ("C1") or a pattern ("C1-*"). Raise CaseError if there is none."""
+    found = [case for case in table.cases if variant in case.expect]
+    if subset is not None:
+        if subset not in table.subsets:
+            raise CaseError(f"this topology has no subset {subset!r}: use {' or '.join(table.subsets)}")
+        found = [case for case in found if any(map(case.is_called, table.subsets[subset]))]
     for name in names:
-        if not any(_is_called(case, name) for case in found):
-            raise CaseError(f"there is no case {name!r} with fencing {variant} on {hosts} hosts: --list shows them")
-    found = [case for case in found if not names or any(_is_called(case, name) for name in names)]
+        if reason := table.skipped.get(name.partition("[")[0]):
+            raise CaseError(f"{name} does not apply to this topology. {reason}")
+        if not any(case.is_called(name) for case in found):
+            raise CaseError(f"there is no case {name!r} for this topology with fencing {variant}: --list shows them")
+    found = [case for case in found if not names or any(map(case.is_called, names))]
     if not found:
         raise CaseError(f"no case is chosen: of {len(table.cases)} none is what was asked for")
     return found
@@ -178,12 +212,12 @@ def long_forms(chosen: Sequence[Case], seconds: float) -> list[Case]:
     return found
 
 
-def _is_called(case: Case, name: str) -> bool:
-    return case.row == name or fnmatch.fnmatchcase(case.id, name) or case.id == name
-
-
 def listing(table: Table, chosen: Sequence[Case]) -> str:
-    lines = [f"{case.id:50} {'ci' if case.ci else '  '}  {','.join(case.expect):6}  {case.title}" for case in chosen]
+    def subsets(case: Case) -> str:
+        return ",".join(subset for subset, names in table.subsets.items() if any(map(case.is_called, names)))
+
+    lines = [f"{case.id:50} {subsets(case):8}  {case.title}" for case in chosen]
+    lines += [f"{name:50} does not apply: {reason}" for name, reason in table.skipped.items()]
     lines += [f"{row:50} left out: {reason}" for row, reason in table.excluded.items()]
     if table.todo:
         lines.append(f"rows of the table still to do: {len(table.todo)} ({', '.join(table.todo)})")
@@ -211,14 +245,15 @@ def _play_all(stage: Stage, chosen: Sequence[Case], played: list[Result], option
 
 
 def _play(stage: Stage, case: Case, out: Path, forget: bool = False, number: int = 1) -> Result:
-    path = out / "faults" / f"{case.id}-fencing-{stage.fencing}-{number}.jsonl"
+    path = _history_path(out, case, stage.topology, stage.fencing, number)
     began = time.monotonic()
     try:
         events = stage.play(case, path, forget)
     except Exception as error:  # whatever it was, it is no reason to leave out the others
         seconds, told = time.monotonic() - began, f"the case could not be played: {type(error).__name__}: {error}"
-        return Result(case.id, case.title, case.row, stage.fencing, str(path), seconds, error=told)
-    result = results.of(events, str(path), time.monotonic() - began)
+        result = Result(case.id, case.title, case.row, stage.fencing, str(path), seconds, error=told)
+    else:
+        result = results.of(events, str(path), time.monotonic() - began)
     if not result.passed:
         stage.save_diagnostics(path.with_suffix(""), began)
     return result
@@ -239,8 +274,8 @@ def _random(stage: Stage, played: list[Result], options: argparse.Namespace) -> 
 
 
 def _deck(options: argparse.Namespace) -> random_runs.Deck:
-    if not options.services:
-        return random_runs.OF_ONE_INTERFACE
+    if options.topology != MULTI_AZ:
+        return random_runs.OF_ONE_INTERFACE if options.topology == ENI else random_runs.OF_ONE_ADDRESS
     return random_runs.OF_SERVICES if options.hosts == 2 else random_runs.OF_A_RING
 
 
@@ -259,7 +294,7 @@ def _shrink(stage: Stage, faults: Sequence[Case], options: argparse.Namespace) -
     size = shrink(len(faults), fails)
     last = options.after + len(faults)
     print(f"seed {options.seed}: the check failed after fault {last}. The last {size} of the {len(faults)} are enough:")
-    kind = f"--services --hosts {options.hosts} " if options.services else ""
+    kind = f"--topology {options.topology} --hosts {options.hosts} "
     print(f"    tests/faults/run {kind}--seed {options.seed} --random {last} --after {last - size}")
     for case in faults[-size:]:
         print(f"    {case.id}: {case.title}")
@@ -279,14 +314,16 @@ def shrink(length: int, fails: Callable[[int], bool]) -> int:
 def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/faults/run", description=__doc__)
     parser.add_argument("case", nargs="*", help="names of cases, rows of the table, or patterns; all by default")
-    parser.add_argument("--subset", choices=("ci",), help="only the cases that are part of CI")
+    parser.add_argument("--subset", help="only the cases of a subset in faults.yml: quick, ci or zones")
     parser.add_argument("--list", action="store_true", help="show the cases, and what is left out, and play none")
+    parser.add_argument("--topology", choices=cases.TOPOLOGIES, help="default: elastic_ip, or eni with --fencing")
     parser.add_argument(
-        "--services", action="store_true", help="on hosts in several availability zones, each with clients: other cases"
+        "--services", action="store_true", help="--topology multi_az, with --subset zones unless you select cases"
     )
+    parser.add_argument("--resume", action="store_true", help="skip the cases that have a passing history in --out")
     parser.add_argument(
         "--hosts", type=int, choices=cases.HOSTS, default=2,
-        help="of --services: how many; three have cases of their own, too; default: %(default)s",
+        help="the number of nodes and AZs in multi_az; default: %(default)s",
     )  # fmt: skip
     parser.add_argument("--fencing", action="store_true", help="with fencing; without it by default")
     parser.add_argument(
@@ -308,7 +345,7 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     )
     parser.add_argument(
         "--connections", type=int, default=CONNECTIONS, metavar="N",
-        help="the client's long ones, through a shared interface; default: %(default)s",
+        help="the client's long-lived connections, for the topology eni; default: %(default)s",
     )  # fmt: skip
     parser.add_argument(
         "--minutes", type=float, default=600.0, help="begin no other case after so long, and fail; default: %(default)s"
@@ -327,6 +364,13 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--after", type=int, default=0, metavar="N", help="of them, leave out the first N")
     parser.add_argument("--seed", type=int, default=1, help="of --random; default: %(default)s")
     options = parser.parse_args(arguments)
+    if options.services and options.topology not in (None, MULTI_AZ):
+        parser.error(f"--services means --topology {MULTI_AZ}, not {options.topology}")
+    options.topology = options.topology or (MULTI_AZ if options.services else ENI if options.fencing else ELASTIC_IP)
+    if options.services and not (options.case or options.subset or options.random):
+        options.subset = "zones"
+    if options.resume and (options.random or options.times != 1):
+        parser.error("--resume cannot be combined with --random or --times")
     if options.random < 0 or not 0 <= options.after <= max(0, options.random - 1):
         parser.error(f"--random {options.random} --after {options.after} leaves no fault")
     if options.random and (options.case or options.subset or options.long):
@@ -335,12 +379,12 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
         parser.error(f"--long is {options.long:g}: a number of seconds, such as 600")
     if options.sweep and not (0 < options.sweep[0] <= options.sweep[1] and options.sweep[2] > 0):
         parser.error(f"--sweep is {options.sweep}: the first and the last length, and the step from one to the next")
-    if options.hosts != 2 and not options.services:
-        parser.error(f"--hosts {options.hosts} goes with --services")
-    if options.services and options.fencing:
-        parser.error("--services is played without --fencing")
-    if options.connections < 2 or (options.services and options.connections != CONNECTIONS):
-        parser.error(f"--connections is {options.connections}: 2 or more, and not with --services")
+    if options.hosts != 2 and options.topology != MULTI_AZ:
+        parser.error(f"--hosts {options.hosts} goes with --services or --topology multi_az")
+    if options.fencing and options.topology != ENI:
+        parser.error("--fencing needs --topology eni")
+    if options.connections < 2 or (options.topology != ENI and options.connections != CONNECTIONS):
+        parser.error(f"--connections is {options.connections}: 2 or more, and only with --topology eni")
     if options.old_answers < 0:
         parser.error(f"--old-answers is {options.old_answers:g}: a number of seconds, such as 2")
     if options.labs < 1 or (options.labs > 1 and options.random):

@@ -4,9 +4,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import threading
+from dataclasses import dataclass, field
 from typing import Any
 
+from lab.account import FLOATING_ADDRESS, Zone
+from lab.aws.snapshot import InterfaceRecord
 from lab.lab import Lab
 from lab.pair import Pair
 
@@ -16,12 +19,16 @@ class Scene:
     """`holder` and `standby` are instance ids, and do not follow a move.
 
     `variables` are those of the playbook that built the pair: without them the next one would change it.
+    `struck` is set when a fault that waits for an EC2 call has been triggered.
     """
 
     pair: Pair
     holder: str
     standby: str
     variables: tuple[str, ...] = ()
+    struck: threading.Event = field(default_factory=threading.Event, init=False, compare=False)
+
+    agent = "eni"  # the resource agent that provides NAT
 
     @staticmethod
     def of(pair: Pair, variables: tuple[str, ...] = ()) -> Scene:
@@ -48,6 +55,38 @@ class Scene:
         """The instances that a case calls by one of its words."""
         words = {"holder": [self.holder], "standby": [self.standby], "both": self.both}
         return {**words, "third": self.third, "all": self.everyone}[at]
+
+    @property
+    def suffix(self) -> str:
+        """The suffix of the resource and attribute names that belong to the holder's egress IP."""
+        return ""
+
+    @property
+    def resource(self) -> str:
+        return self.agent + self.suffix
+
+    @property
+    def zone(self) -> Zone:
+        """The AZ of the holder's clients."""
+        return self.lab.account.zones[0]
+
+    @property
+    def snat_address(self) -> str:
+        """The address that conntrack translates the holder's clients to."""
+        return FLOATING_ADDRESS
+
+    def interface(self, instance: str) -> InterfaceRecord:
+        """Return the NAT ENI that a node uses while it is active."""
+        return self.lab.interface()
+
+    def address(self, instance: str) -> str:
+        """Return the private address behind the Elastic IP while a node is active."""
+        return FLOATING_ADDRESS
+
+    def assign(self, instance: str) -> None:
+        """Give the unattached ENI to an instance, as an operator would."""
+        interface = self.lab.interface().id
+        self.lab.ec2.attach_network_interface(NetworkInterfaceId=interface, InstanceId=instance, DeviceIndex=1)
 
     def told(self) -> dict[str, Any]:
         """What a history says of the pair beyond its hosts."""

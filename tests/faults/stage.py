@@ -15,7 +15,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from case import Case, Step
+from case import ENI, Case, Step
 from conditions import CONDITIONS, Wait
 from history import Event, History, closed, write
 from observer import Observer
@@ -61,6 +61,7 @@ class Timing:
 class Stage:
     """Plays cases on one pair. `fencing` (on or off) and `extra_vars` are what the pair was built with."""
 
+    topology = ENI
     forget_failures = ("crm_resource", "--cleanup")
 
     def __init__(self, pair: Pair, fencing: str, extra_vars: Sequence[str] = ()) -> None:
@@ -68,6 +69,7 @@ class Stage:
         self.fencing = fencing
         self.extra_vars = extra_vars
         self.connections = CONNECTIONS
+        self.settings: dict[str, object] = {}  # the runner's, for the history
         self.timing = self.read_timing()
 
     def answer_late(self, seconds: float) -> None:
@@ -82,12 +84,13 @@ class Stage:
         Raises HostError, LabError or TrafficError if the case could not be played.
         """
         self._forget_repairs()
-        scene, history = self.set(), History()
+        scene, history = self.set(case), History()
         expect = case.expect[self.fencing]
         history.add(
             "run", time.monotonic(), case=case.id, title=case.title, row=case.row, fencing=self.fencing,
             traffic=case.traffic, forget=forget, holder=scene.holder, standby=scene.standby,
             spans=self.timing.spans, timeouts=self.timing.timeouts, expect=asdict(expect), **scene.told(),
+            definition=repr(case), settings=self.settings,
         )  # fmt: skip
         try:
             flowing = self.traffic(case) if case.traffic else contextlib.nullcontext()
@@ -112,7 +115,7 @@ class Stage:
     def save_diagnostics(self, folder: Path, began: float) -> None:
         """Save each node's journal and Pacemaker scheduler inputs since the monotonic time `began`."""
         for instance in self.pair.lab.pair():
-            host, kept = self.pair.lab.hosts[instance], folder / self.pair.name(instance)
+            host, kept = self.pair.lab.hosts[instance], folder / instance
             kept.mkdir(parents=True, exist_ok=True)
             (kept / "journal.txt").write_text(host.journal("--output=short-monotonic", journal.since(began)))
             for file in (host.disk / SCHEDULER_INPUTS).glob("pe-*.bz2"):
@@ -124,7 +127,7 @@ class Stage:
     def read_timing(self) -> Timing:
         return timing(self.pair)
 
-    def set(self) -> Scene:
+    def set(self, case: Case) -> Scene:
         """Wait for a sound pair, and say who is who."""
         self.pair.wait_sound()
         self.pair.wait_replicated()

@@ -10,26 +10,25 @@ from typing import Any
 
 import case
 import pytest
+import runner
 import yaml
 from case import ROWS, CaseError, Expect, Step, Table
 from injectors import REGISTRY
 
 from lab import ROOT
 
+CLUSTERS = [("elastic_ip", 2), ("eni", 2), ("multi_az", 2), ("multi_az", 3)]
 GOOD = """
 title: The holder loses its power
-ci: true
+traffic: true
 steps:
   - power_cut: {at: holder, for: 1, until: flowing}
 expect: {moves: 1, holder: peer, outage: detection + move + 2.5}
 """
 
 
-BOTH = 'fencing: ["off", "on"]'
-
-
-def parsed(text: str) -> list[case.Case]:
-    return case.parse(yaml.safe_load(text), "H1-power-cut")
+def parsed(text: str, topology: str = "eni") -> list[case.Case]:
+    return case.parse(yaml.safe_load(text), "H1-power-cut", topology)
 
 
 def complaint(text: str) -> str:
@@ -43,7 +42,7 @@ def complaint(text: str) -> str:
 def test_a_case() -> None:
     (one,) = parsed(GOOD)
     assert one.id == "H1-power-cut"
-    assert (one.row, one.ci, one.traffic) == ("H1", True, True)
+    assert (one.row, one.traffic) == ("H1", True)
     assert one.steps == (Step("power_cut", "holder", {}, seconds=1, until="flowing"),)
     assert one.expect == {"off": Expect(least_moves=1, most_moves=1, holder="peer", outage=("detection", "move", 2.5))}
 
@@ -58,7 +57,7 @@ def test_each_playbook_that_is_waited_for_has_its_task() -> None:
 def test_the_readme_tells_what_a_case_can_say() -> None:
     example = (case.FOLDER / "README.md").read_text().partition("```yaml\n")[2].partition("```")[0]
     ((name, data),) = yaml.safe_load(example).items()
-    first, second = case.parse(data, name)
+    first, second = case.parse(data, name, "eni")
     assert [step.options.get("by") for step in (*first.steps, *second.steps)] == [
         *["KILL"] * 3,
         None,
@@ -75,14 +74,14 @@ def test_what_is_not_said_is_the_strictest() -> None:
 
 
 def test_with_fencing_some_things_differ() -> None:
-    (one,) = parsed(GOOD.replace("ci: true", BOTH).replace("2.5}", "2.5, fencing: {outage: 20}}"))
+    (one,) = parsed(GOOD + "fencing: {outage: 20}")
     assert one.expect["off"].outage == ("detection", "move", 2.5)
     assert one.expect["on"].outage == (20.0,)
     assert one.expect["on"].holder == "peer"
 
 
 def test_who_is_fenced_is_said_for_the_variant_with_fencing() -> None:
-    (one,) = parsed(GOOD.replace("ci: true", BOTH).replace("2.5}", "2.5, fencing: {fenced: holder}}"))
+    (one,) = parsed(GOOD + "fencing: {fenced: holder}")
     assert (one.expect["off"].fenced, one.expect["on"].fenced) == ("nobody", "holder")
     with pytest.raises(CaseError, match="fenced is 'both', not one of nobody, holder, standby, one"):
         parsed(GOOD.replace("2.5}", "2.5, fenced: both}"))
@@ -132,14 +131,16 @@ def test_most_cases_have_no_long_form() -> None:
     ("old", "new", "words"),
     [
         ("title: The holder loses its power", 'title: ""', "title is '', not a text"),
-        ("ci: true", "ci: 1", "ci is 1, not true or false"),
-        ("ci: true", "sea: salt", "'sea' is not known; known are ci, expect"),
-        ("ci: true", "fencing: [maybe]", 'not a list of "off" and "on"'),
-        ("ci: true", "fencing: []", 'not a list of "off" and "on"'),
-        ("ci: true", "traffic: false", 'until traffic is "flowing", but the case has no traffic'),
-        ("ci: true", "vary: {speed: [1]}", "vary: no step takes 'speed'"),
-        ("ci: true", "vary: {at: []}", "vary: at is [], not a list of values"),
-        ("power_cut", "powercut", "there is no injector 'powercut'; there are address_moved,"),
+        ("traffic: true", "traffic: 1", "traffic is 1, not true or false"),
+        ("traffic: true", "sea: salt", "'sea' is not known; known are elastic_ip, eni, expect"),
+        ("traffic: true", "fencing: [maybe]", "fencing is ['maybe'], not a mapping"),
+        ("traffic: true", "skip: {eni: true}", "eni is skipped without a reason"),
+        ("traffic: true", "skip: {moon: It is far.}", "skip: 'moon' is not known"),
+        ("traffic: true", "eni: {moves: 1}", "eni: 'moves' is not known"),
+        ("traffic: true", "traffic: false", 'until traffic is "flowing", but the case has no traffic'),
+        ("traffic: true", "vary: {speed: [1]}", "vary: no step takes 'speed'"),
+        ("traffic: true", "vary: {at: []}", "vary: at is [], not a list of values"),
+        ("power_cut", "powercut", "there is no injector 'powercut'; there are address_moved_away,"),
         ("power_cut: {", "power_cut: 1 #", "a step is {'power_cut': 1}, not an injector with its options"),
         ("at: holder", "at: client", "at is 'client', not one of holder, standby, both"),
         ("at: holder, ", "", "at is None, not one of"),
@@ -204,9 +205,9 @@ def test_a_fault_that_is_done_to_no_host_takes_none() -> None:
 
 def test_every_row_is_a_case_or_has_its_reason() -> None:
     table = case.load()
-    covered = {one.row for one in table.cases}
+    covered = {one.row for cluster in CLUSTERS for one in case.load(*cluster).cases}
     assert covered | set(table.excluded) | set(table.todo) == set(ROWS)
-    assert len(ROWS) == 66
+    assert len(ROWS) == 74
 
 
 def test_no_two_cases_have_one_name() -> None:
@@ -219,10 +220,37 @@ def test_cases_come_in_the_order_of_the_table() -> None:
     assert rows == sorted(rows)
 
 
-def test_the_subset_of_ci_has_each_group_that_is_begun() -> None:
-    table = case.load()
-    groups = {one.row[0] for one in table.cases if one.ci}
-    assert groups >= {"H", "C", "N", "A", "E", "K"}
+@pytest.mark.parametrize(("topology", "groups"), [("elastic_ip", "HCNA"), ("eni", "HCNAEK"), ("multi_az", "HN")])
+def test_the_subset_of_ci_has_each_group_that_is_begun(topology: str, groups: str) -> None:
+    assert {one.row[0] for one in runner.choose(case.load(topology), [], "ci", "off")} >= set(groups)
+
+
+@pytest.mark.parametrize(("topology", "hosts"), CLUSTERS)
+def test_each_case_applies_or_is_listed_with_a_reason(topology: str, hosts: int) -> None:
+    table = case.load(topology, hosts)
+    names = set(case.read(case.FOLDER / "faults.yml")) - {"subsets", "excluded", "todo"}
+    assert names - {one.id.partition("[")[0] for one in table.cases} == set(table.skipped)
+    listed = " ".join(runner.listing(table, table.cases).split())
+    assert all(f"{name} does not apply: {reason}" in listed for name, reason in table.skipped.items())
+
+
+@pytest.mark.parametrize(("topology", "hosts"), CLUSTERS)
+def test_no_two_cases_have_the_same_steps(topology: str, hosts: int) -> None:
+    steps = [repr(one.steps) for one in case.load(topology, hosts).cases]
+    assert [each for each in steps if steps.count(each) > 1] == []
+
+
+def test_selecting_a_skipped_case_gives_the_reason() -> None:
+    with pytest.raises(CaseError, match=r"E2-no-link does not apply to this topology\. Each node keeps"):
+        runner.choose(case.load(), ["E2-no-link"], None, "off")
+
+
+def test_a_topology_replaces_steps_and_merges_expectations() -> None:
+    text = GOOD + "eni: {steps: [cut_ring], expect: {moves: 2}}\nskip: {multi_az: It has no standby.}"
+    assert parsed(text, "elastic_ip") == parsed(GOOD)
+    assert parsed(text, "multi_az") == []
+    (one,) = parsed(text, "eni")
+    assert (one.steps, one.expect["off"].most_moves, one.expect["off"].holder) == ((Step("cut_ring"),), 2, "peer")
 
 
 def _full(**other: Any) -> Table:
@@ -244,7 +272,7 @@ def test_a_row_that_is_missing_is_told(row: str) -> None:
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        (lambda lists: lists.update(todo=("Z1",)), "no row 'Z1'"),
+        (lambda lists: lists.update(todo=("Y1",)), "no row 'Y1'"),
         (lambda lists: lists.update(todo=("H1",)), "H1 is said to be still to do, but"),
         (lambda lists: lists["excluded"].update(H1="no"), "H1 is left out without a reason"),
         (lambda lists: lists["excluded"].update(H1=""), "H1 is left out without a reason"),
@@ -262,13 +290,14 @@ def test_a_table_that_contradicts_itself_is_told(change: Callable[[dict[str, Any
     [
         ("H1-a: [", "faults.yml is not YAML"),
         ("H1-a: {}\nH1-b: {}\nH1-a: {}\n", "faults.yml: H1-a is there twice"),
+        ("subsets: {ci: {elastic_ip: [H1]}}", "a subset lists 'H1', which matches no case for elastic_ip"),
         ("", "faults.yml has no cases"),
     ],
 )
 def test_a_file_that_cannot_be_read_is_told(tmp_path: Path, text: str, words: str) -> None:
     (tmp_path / "faults.yml").write_text(text)
     with pytest.raises(CaseError, match=words):
-        case.load(tmp_path)
+        case.load(folder=tmp_path)
 
 
 # --- the registry -------------------------------------------------------------------------------------------------
@@ -278,13 +307,7 @@ def test_every_injector_says_what_it_does() -> None:
     assert [name for name, one in REGISTRY.items() if not one.begin.__doc__] == []
 
 
-def test_a_case_of_the_other_table_is_refused(tmp_path: Path) -> None:
-    (tmp_path / "faults.yml").write_text(yaml.safe_dump({"H1-power-cut": yaml.safe_load(GOOD)}))
-    with pytest.raises(CaseError, match="H1-power-cut: row H1 is of another table than"):
-        case.load(tmp_path, case.SERVICES_ROWS)
-
-
 def test_every_injector_has_a_case() -> None:
-    tables = case.load(), case.load(case.SERVICES, case.SERVICES_ROWS)
+    tables = [case.load(*cluster) for cluster in CLUSTERS]
     used = {step.do for table in tables for one in table.cases for step in one.steps}
     assert set(REGISTRY) - used == set()

@@ -425,7 +425,7 @@ def test_what_is_not_known_is_no_figure() -> None:
 
 
 def test_every_group_of_the_table_has_a_name() -> None:
-    assert set(report.GROUPS) == {*case.GROUPS, *case.SERVICES_GROUPS}
+    assert set(report.GROUPS) == set(case.GROUPS)
 
 
 def test_the_page_quotes_what_it_shows() -> None:
@@ -480,11 +480,20 @@ def test_what_was_called_is_counted_by_the_hosts() -> None:
 
 def test_random_faults_of_services_are_cases_of_their_table() -> None:
     drawn = random_runs.plan(1, 300, random_runs.OF_SERVICES)
-    assert {one.row for one in drawn} == {"Z10"}
-    assert {"cut_zones", "planned_move"} <= {step.do for one in drawn for step in one.steps}
+    assert {one.row for one in drawn} == {"L2"}
+    assert {"partition", "planned_move"} <= {step.do for one in drawn for step in one.steps}
 
 
 def test_no_route_leads_clients_through_a_bad_way() -> None:
     drawn = [{step.do for step in one.steps} for one in random_runs.plan(1, 500, random_runs.OF_SERVICES)]
     assert {"route_moved", "api"} in drawn
-    assert {"route_moved", "cut_zones"} not in drawn
+    assert {"route_moved", "partition"} not in drawn
+
+
+def test_the_operations_of_an_elastic_ip_resource_are_recorded() -> None:
+    lines = [
+        Entry(moment=1.0, source="controld", text="Requesting local execution of start operation for eip-nat-a on b"),
+        Entry(moment=3.0, source="controld", text="Result of start operation for eip-nat-a on b: ok"),
+    ]
+    operation = next(cluster_log.events("i-b", lines))
+    assert (operation["kind"], operation["resource"], operation["began"]) == ("operation", "eip-nat-a", 1.0)

@@ -86,7 +86,7 @@ def test_a_newer_library_differs_in_its_version_alone() -> None:
 
 
 def test_a_parameter_is_put_back(scene: Scene, pair: PretendedPair) -> None:
-    options = {"resource": "eni", "name": "holddown", "value": "12"}
+    options = {"resource": "nat", "name": "holddown", "value": "12"}
     with REGISTRY["parameter"].on(scene, None, options):
         assert pair.commands[-1].endswith("--set-parameter holddown --parameter-value 12")
     # What it was before is what the query printed.
@@ -119,7 +119,7 @@ def test_networkd_is_told_of_the_floating_link_and_restarted(scene: Scene, pair:
         ("agent_killed", "task", ["start", "stop", "monitor"], ["reload", None]),
         ("agent_halted", "seconds", [1, 0.5], ["1", True]),
         ("state_disk", "trouble", ["full", "read-only", "frozen"], ["slow", True]),
-        ("parameter", "resource", ["eni", "watch"], ["fence", None]),
+        ("parameter", "resource", ["nat", "watch"], ["fence", None]),
         ("parameter", "value", ["12"], [12]),
     ],
 )

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from injectors import DAEMONS, REGISTRY, clients, fits
+from injectors import DAEMONS, REGISTRY, fits
 from scene import Scene
 
 from lab.account import FLOATING_ADDRESS, make_account, make_key
@@ -109,7 +109,7 @@ def test_the_interface_is_detached_and_stays_so(scene: Scene, force: bool) -> No
 
 
 def test_the_interface_is_moved_to_the_standby(scene: Scene) -> None:
-    with REGISTRY["eni_moved"].on(scene, None, {}):
+    with REGISTRY["moved_by_hand"].on(scene, None, {}):
         assert scene.lab.holder() == scene.standby
     assert scene.lab.holder() == scene.standby
 
@@ -129,7 +129,7 @@ def test_a_pair_that_takes_the_interface_from_a_stranger_is_told(scene: Scene) -
     with (
         pytest.raises(LabError, match="the pair took the interface"),
         REGISTRY["eni_moved_away"].on(scene, None, {}),
-        REGISTRY["eni_moved"].on(scene, None, {}),
+        REGISTRY["moved_by_hand"].on(scene, None, {}),
     ):
         pass
 
@@ -158,18 +158,6 @@ def test_a_host_without_links_is_known_to_the_lab(scene: Scene) -> None:
     with REGISTRY["no_link"].on(scene, "standby", {}):
         assert scene.lab.linkless == {scene.standby}
     assert scene.lab.linkless == set()
-
-
-def test_what_iptables_has_dropped() -> None:
-    listing = """Chain INPUT (policy ACCEPT 10 packets, 800 bytes)
-    pkts      bytes target     prot opt in     out     source               destination
-       3      252 ACCEPT     icmp --  *      *       0.0.0.0/0            10.0.1.100           icmptype 8
-      12      720 DROP       all  --  *      *       0.0.0.0/0            10.0.1.100
-       7      420 DROP       udp  --  *      *      !10.0.1.12            0.0.0.0/0            udp dpt:3780
-"""
-    assert clients.dropped_in(listing, "10.0.1.100") == 12
-    with pytest.raises(LabError, match=r"no rule drops what is for 169\.254\.0\.0/16"):
-        clients.dropped_in(listing, "169.254.0.0/16")
 
 
 def test_a_setting_of_the_emulated_aws_is_put_back(scene: Scene) -> None:

@@ -229,7 +229,7 @@ def test_what_happens_meanwhile_is_in_the_history(pair: PretendedPair, tmp_path:
 @pytest.mark.parametrize("fencing", ["off", "on"])
 def test_with_fencing_the_operator_starts_who_was_stopped(pair: PretendedPair, tmp_path: Path, fencing: str) -> None:
     data = {"title": "The ring is cut", "steps": ["cut_ring"], "expect": {"moves": 0}}
-    (cut,) = case.parse({**data, "fencing": ["off", "on"]}, "N1-ring-cut")
+    (cut,) = case.parse({**data, "fencing": {}}, "N1-ring-cut", "eni")
     events = Stage(pair, fencing).play(cut, tmp_path / "history.jsonl")
     assert checker.check(events) == []
     assert bool(pair.lab.started) == (fencing == "on")
@@ -294,8 +294,8 @@ def command(pair: PretendedPair, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(runner, "build", built)
     monkeypatch.setattr(runner.os, "geteuid", lambda: 0)
     monkeypatch.setattr(runner.signal, "signal", lambda number, handler: None)
-    monkeypatch.setattr(runner.cases, "load", lambda: case.Table((ring_cut(),), {}, ()))
-    return lambda *arguments: runner.main(["--out", str(tmp_path), *arguments])
+    monkeypatch.setattr(runner.cases, "load", lambda *cluster: case.Table((ring_cut(),), {}, ()))
+    return lambda *arguments: runner.main(["--topology", "eni", "--out", str(tmp_path), *arguments])
 
 
 def test_the_command_plays_and_writes(command: Callable[..., int], tmp_path: Path) -> None:
@@ -303,6 +303,24 @@ def test_the_command_plays_and_writes(command: Callable[..., int], tmp_path: Pat
     written = json.loads((tmp_path / "faults.json").read_text())
     assert [row["verdict"] for row in written["results"]] == ["passed", "passed"]
     assert "N1-ring-cut" in (tmp_path / "faults.html").read_text()
+
+
+def test_resume_repeats_only_what_failed_or_changed(
+    command: Callable[..., int], pair: PretendedPair, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def run(second: case.Case, *options: str) -> tuple[int, int]:
+        table = case.Table((ring_cut(), dataclasses.replace(second, id="N1-second")), {}, ())
+        monkeypatch.setattr(runner.cases, "load", lambda *cluster: table)
+        pair.lab.cuts.clear()
+        return command("--resume", *options), pair.lab.cuts.count("cut")
+
+    assert run(ring_cut(moves=1)) == (1, 2)
+    assert run(ring_cut(moves=1)) == (1, 1)
+    assert run(ring_cut()) == (0, 1)
+    assert run(ring_cut()) == (0, 0)
+    assert json.loads((tmp_path / "faults.json").read_text())["cases"] == 2
+    assert run(ring_cut(calls=5)) == (0, 1)
+    assert run(ring_cut(calls=5), "--old-answers", "2") == (0, 2)
 
 
 def test_a_run_that_leaves_out_a_case_fails(
@@ -317,7 +335,7 @@ def test_several_pairs_share_the_cases(
     command: Callable[..., int], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     shared = tuple(dataclasses.replace(ring_cut(), id=f"N1-{number}") for number in range(3))
-    monkeypatch.setattr(runner.cases, "load", lambda: case.Table(shared, {}, ()))
+    monkeypatch.setattr(runner.cases, "load", lambda *cluster: case.Table(shared, {}, ()))
     assert command("--labs", "2") == 0
     written = json.loads((tmp_path / "faults.json").read_text())
     assert sorted(row["case"] for row in written["results"]) == ["N1-0", "N1-1", "N1-2"]

@@ -41,7 +41,7 @@ def route(of: str, t: float, host: str) -> Event:
     return {"t": t, "kind": "route", "service": NAMES[of], "table": f"rtb-{of}", "target": f"eni-{host}"}
 
 
-def keep(expect: Expect | None = None, fault: str = "cut_zones") -> list[Event]:
+def keep(expect: Expect | None = None, fault: str = "partition") -> list[Event]:
     """Each host serves its own."""
     events: list[Event] = []
     for event in histories.keep(expect, fault):
@@ -144,7 +144,7 @@ def test_a_service_that_went_nowhere_though_it_should() -> None:
 
 
 def test_a_service_that_is_taken_from_a_host_that_serves() -> None:
-    events = [{**event, "do": "cut_zones"} if event["kind"] == "inject" else event for event in takeover()]
+    events = [{**event, "do": "partition"} if event["kind"] == "inject" else event for event in takeover()]
     assert broken(whole(events)) == {"I13": "i-b took nat-a at +1.70 s, while i-a served it"}
     assert broken(_with(events, replace(TAKEOVER, taken=True))) == {}
     planned = [{**event, "do": "planned_move"} if event["kind"] == "inject" else event for event in events]
@@ -178,7 +178,7 @@ def test_a_host_that_wakes_up_as_its_service_is_taken() -> None:
 
 def test_a_planned_move_that_outlasts_its_fault() -> None:
     """EC2 was throttled, and the migration waited."""
-    events = [{**event, "do": "cut_zones"} if event["kind"] == "inject" else event for event in takeover()]
+    events = [{**event, "do": "partition"} if event["kind"] == "inject" else event for event in takeover()]
     tasks = (("migrate_to", A, FAULT + 0.1), ("migrate_from", B, FAULT + 8))
     told = {"kind": "agent", "resource": "eip", "rc": 0, "text": ""}
     agents = [{**told, "t": t, "host": host, "task": task} for task, host, t in tasks]
@@ -296,3 +296,15 @@ def test_connections_may_die_only_where_the_case_says() -> None:
 
 def _with(events: list[Event], expect: Expect) -> list[Event]:
     return changed(events, "run", expect=asdict(expect))
+
+
+def test_only_a_route_write_that_changes_the_target_is_a_change() -> None:
+    write = call(A, 13.0, "ReplaceRoute", RouteTableId=f"rtb-{A}", NetworkInterfaceId=f"eni-{A}")
+    assert broken(whole([*keep(), write])) == {}
+    assert set(broken(whole([*keep(), route(A, 12.0, B), write, route(A, 13.02, A)]))) == {"I6"}
+
+
+def test_the_downtime_limit_grows_with_the_injected_latency() -> None:
+    events = keep(Expect(outage=("slow_calls",)), "api")
+    slow = [{**each, "options": {"what": "latency", "seconds": 7}} for each in events]
+    assert checker.outage_bound(checker.Facts(slow)) == 8 * 7 + 10

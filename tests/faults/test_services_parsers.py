@@ -106,7 +106,7 @@ def test_any_two_zones_can_be_cut_from_each_other(options: dict[str, Any], cut: 
     instances = {host: SimpleNamespace(zone=f"zone-{host}") for host in "abc"}
     aws = SimpleNamespace(snapshot=lambda: SimpleNamespace(instances=instances))
     scene = scene_of("a", "a", "b", "c", pair=SimpleNamespace(lab=SimpleNamespace(fabric=fabric, aws=aws)))
-    with REGISTRY["cut_zones"].on(scene, None, options):
+    with REGISTRY["partition"].on(scene, None, options):
         assert cuts == [cut]
     assert cuts == [cut, "healed"]
 
@@ -149,8 +149,8 @@ def test_a_clients_probe_is_told_from_other_packets() -> None:
 def test_the_command_builds_a_pair_with_services(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def build(name: str, variant: str, release: str, extra_vars: list[str], hosts: int) -> None:
-        raise LabError(f"no room for {name} with {hosts} hosts and {extra_vars}")
+    def build(name: str, variant: str, release: str, extra_vars: list[str], zones: int) -> None:
+        raise LabError(f"no room for {name} with {zones} hosts and {extra_vars}")
 
     monkeypatch.setattr(runner.services.stage, "build", build)
     monkeypatch.setattr(runner.os, "geteuid", lambda: 0)
@@ -167,20 +167,19 @@ def test_more_hosts_are_for_services(capsys: pytest.CaptureFixture[str]) -> None
 
 
 def test_a_ring_of_three_has_cases_of_its_own() -> None:
-    table = case.load(case.SERVICES, case.SERVICES_ROWS)
-    two, three = ({one.id for one in runner.choose(table, [], None, "off", hosts)} for hosts in (2, 3))
+    two, three = ({one.id for one in runner.choose(case.load("multi_az", n), [], "zones", "off")} for n in (2, 3))
     assert len(two & three) > 50
     assert "Z3-two-of-three-cut[standby, third]" in three - two
-    assert "Z3-zones-cut" in two - three
-    with pytest.raises(case.CaseError, match=r"there is no case 'Z1-neighbours-power-cut' .* on 2 hosts"):
-        runner.choose(table, ["Z1-neighbours-power-cut"], None, "off", 2)
+    assert "N3-nothing-between" in two - three
+    with pytest.raises(case.CaseError, match=r"Z1-neighbours-power-cut does not apply .* needs three nodes"):
+        runner.choose(case.load("multi_az"), ["Z1-neighbours-power-cut"], None, "off")
 
 
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
         ({}, r"a step is about the third host: say hosts: \[3\]"),
-        ({"steps": [{"cut_zones": {"between": "holder, third"}}]}, "a step is about the third host"),
+        ({"steps": [{"partition": {"between": "holder, third"}}]}, "a step is about the third host"),
         ({"hosts": [3, 4]}, r"hosts is \[3, 4\], not a list of 2 and 3"),
         ({"hosts": []}, r"hosts is \[\], not a list"),
     ],
@@ -198,7 +197,7 @@ def test_random_faults_of_a_ring_hit_one_host_or_two_neighbours() -> None:
     drawn = random_runs.plan(1, 1000, random_runs.OF_A_RING)
     two = [one for one in drawn if {"holder", "standby"} <= {step.at for step in one.steps}]
     assert 250 < len(two) < 400
-    cuts = {step.options.get("between") for one in drawn for step in one.steps if step.do == "cut_zones"}
+    cuts = {step.options.get("between") for one in drawn for step in one.steps if step.do == "partition"}
     assert cuts == {None, "holder, third", "standby, third"}  # the holder is another host each time
     assert {one.expect["off"].third for one in drawn} == {()}
 
@@ -216,4 +215,4 @@ def test_of_two_hosts_that_are_lost_the_seconds_clients_are_served() -> None:
 def test_services_are_played_without_fencing(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit):
         runner.main(["--services", "--fencing", "--list"])
-    assert "--services is played without --fencing" in capsys.readouterr().err
+    assert "--fencing needs --topology eni" in capsys.readouterr().err

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from typing import Literal
 
 from scene import Scene
 
 from injectors.registry import injector
-from lab.account import FLOATING_ADDRESS
 from lab.aws.settings import DEBIAN_13_AMI
 from lab.hosts.wait import wait_until
 from lab.lab import STRANGER, LabError
@@ -18,19 +18,28 @@ from lab.lab import STRANGER, LabError
 DETACH_SECONDS = 60.0  # a polite detach may take its time
 ATTACH_SECONDS = 60.0
 
+Node = Literal["holder", "standby"]
+
 
 @injector
 def eni_detached(scene: Scene, *, force: bool = False) -> Iterator[None]:
-    """Somebody detaches the interface."""
+    """Detach the holder's NAT ENI. Unless it is a floating ENI, attach it again at the end."""
     _detach(scene, force)
-    yield
+    try:
+        yield
+    finally:
+        interface = scene.interface(scene.holder)
+        if scene.agent == "eip" and interface.attachment is None:
+            ec2 = scene.lab.ec2
+            ec2.attach_network_interface(NetworkInterfaceId=interface.id, InstanceId=scene.holder, DeviceIndex=1)
 
 
 @injector
-def eni_moved(scene: Scene) -> Iterator[None]:
-    """Somebody moves the interface to the standby."""
-    _free(scene)
-    attach(scene, scene.standby)
+def moved_by_hand(scene: Scene) -> Iterator[None]:
+    """Move the floating ENI or the Elastic IP to the standby."""
+    if scene.agent == "eni":
+        _free(scene)
+    scene.assign(scene.standby)
     yield
 
 
@@ -48,9 +57,9 @@ def eni_moved_away(scene: Scene) -> Iterator[None]:
     )["Instances"][0]["InstanceId"]
     try:
         _free(scene)
-        attach(scene, stranger)
+        scene.assign(stranger)
         yield
-        attachment = scene.lab.interface().attachment
+        attachment = scene.interface(scene.holder).attachment
         if attachment is None or attachment.instance_id != stranger:
             raise LabError(f"the pair took the interface from {stranger}, which is none of its own: {attachment}")
         _detach(scene, force=False)
@@ -61,7 +70,7 @@ def eni_moved_away(scene: Scene) -> Iterator[None]:
 @injector
 def eni_deleted(scene: Scene) -> Iterator[None]:
     """Somebody deletes the interface. At the end it is there again, which is more than AWS could do."""
-    interface = scene.lab.interface().id
+    interface = scene.interface(scene.holder).id
     _free(scene)
     with scene.lab.aws.without(interface):
         yield
@@ -92,13 +101,7 @@ def more_interfaces(scene: Scene, instance: str, *, count: int) -> Iterator[None
 def _free(scene: Scene) -> None:
     """Take the interface off its holder. The pair is not to take it back before this returns."""
     _detach(scene, force=False)
-    _wait_for_status(scene, scene.lab.interface().id, "available", DETACH_SECONDS)
-
-
-def attach(scene: Scene, instance_id: str) -> None:
-    """The interface, which is free, goes to an instance."""
-    interface = scene.lab.interface().id
-    scene.lab.ec2.attach_network_interface(NetworkInterfaceId=interface, InstanceId=instance_id, DeviceIndex=1)
+    _wait_for_status(scene, scene.interface(scene.holder).id, "available", DETACH_SECONDS)
 
 
 def _wait_for_status(scene: Scene, interface: str, status: str, seconds: float) -> None:
@@ -110,7 +113,7 @@ def _wait_for_status(scene: Scene, interface: str, status: str, seconds: float) 
 
 
 def _detach(scene: Scene, force: bool) -> None:
-    attachment = scene.lab.interface().attachment
+    attachment = scene.interface(scene.holder).attachment
     if attachment is None:
         raise LabError("the interface is attached to no instance: nothing to detach")
     scene.lab.ec2.detach_network_interface(AttachmentId=attachment.id, Force=force)
@@ -118,23 +121,24 @@ def _detach(scene: Scene, force: bool) -> None:
 
 @injector
 def eip_off(scene: Scene) -> Iterator[None]:
-    """The Elastic IP is taken off the interface, and put back at the end."""
-    ec2, interface = scene.lab.ec2, scene.lab.interface().id
-    filters = [{"Name": "network-interface-id", "Values": [interface]}]
-    (address,) = ec2.describe_addresses(Filters=filters)["Addresses"]
+    """Disassociate the holder's Elastic IP, and associate it again at the end if it is still free."""
+    ec2, interface, private = scene.lab.ec2, scene.interface(scene.holder), scene.address(scene.holder)
+    public = interface.public_ips[private]
+    (address,) = ec2.describe_addresses(PublicIps=[public])["Addresses"]
     ec2.disassociate_address(AssociationId=address["AssociationId"])
     try:
         yield
     finally:
-        ec2.associate_address(
-            AllocationId=address["AllocationId"], NetworkInterfaceId=interface, PrivateIpAddress=FLOATING_ADDRESS
-        )
+        if "AssociationId" not in ec2.describe_addresses(PublicIps=[public])["Addresses"][0]:
+            ec2.associate_address(
+                AllocationId=address["AllocationId"], NetworkInterfaceId=interface.id, PrivateIpAddress=private
+            )
 
 
 @injector
-def source_dest_check_on(scene: Scene) -> Iterator[None]:
+def source_dest_check_on(scene: Scene, *, of: Node = "holder") -> Iterator[None]:
     """EC2 drops what the interface forwards, until the end."""
-    ec2, interface = scene.lab.ec2, scene.lab.interface().id
+    ec2, interface = scene.lab.ec2, scene.interface(*scene.hosts(of)).id
     ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, SourceDestCheck={"Value": True})
     try:
         yield
@@ -145,21 +149,21 @@ def source_dest_check_on(scene: Scene) -> Iterator[None]:
 @injector
 def delete_on_termination(scene: Scene) -> Iterator[None]:
     """The interface would go with the holder's instance, until the end."""
-    attachment = scene.lab.interface().attachment
+    attachment = scene.interface(scene.holder).attachment
     if attachment is None:
         raise LabError("the interface is attached to no instance: nothing to change")
     _delete_on_termination(scene, attachment.id, True)
     try:
         yield
     finally:
-        now = scene.lab.interface().attachment
+        now = scene.interface(scene.holder).attachment
         if now is not None and now.id == attachment.id:
             _delete_on_termination(scene, attachment.id, False)
 
 
 def _delete_on_termination(scene: Scene, attachment_id: str, wanted: bool) -> None:
     scene.lab.ec2.modify_network_interface_attribute(
-        NetworkInterfaceId=scene.lab.interface().id,
+        NetworkInterfaceId=scene.interface(scene.holder).id,
         Attachment={"AttachmentId": attachment_id, "DeleteOnTermination": wanted},
     )
 
@@ -167,20 +171,20 @@ def _delete_on_termination(scene: Scene, attachment_id: str, wanted: bool) -> No
 @injector
 def route_gone(scene: Scene) -> Iterator[None]:
     """The clients' default route goes, and comes back at the end."""
-    table, everywhere = scene.lab.account.private_route_table_id, "0.0.0.0/0"
+    table, everywhere = scene.zone.private_route_table_id, "0.0.0.0/0"
     scene.lab.ec2.delete_route(RouteTableId=table, DestinationCidrBlock=everywhere)
     try:
         yield
     finally:
         scene.lab.ec2.create_route(
-            RouteTableId=table, DestinationCidrBlock=everywhere, NetworkInterfaceId=scene.lab.interface().id
+            RouteTableId=table, DestinationCidrBlock=everywhere, NetworkInterfaceId=scene.interface(scene.holder).id
         )
 
 
 @injector
-def security_group_closed(scene: Scene) -> Iterator[None]:
+def security_group_closed(scene: Scene, *, of: Node = "holder") -> Iterator[None]:
     """The interface has a group that lets nobody in, until the end."""
-    ec2, interface = scene.lab.ec2, scene.lab.interface()
+    ec2, interface = scene.lab.ec2, scene.interface(*scene.hosts(of))
     name = f"closed-{time.monotonic_ns()}"
     group = ec2.create_security_group(GroupName=name, Description="lets nobody in", VpcId=scene.lab.account.vpc_id)
     ec2.modify_network_interface_attribute(NetworkInterfaceId=interface.id, Groups=[group["GroupId"]])

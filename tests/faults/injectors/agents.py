@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inject faults into the process of an agent action at its most critical point.
 
-For a start, that is after EC2 has reported the ENI as available and before the agent reads the response. For a stop, it
-is while EC2 detaches the ENI and has not yet responded. A monitor has no such point and is hit as soon as it appears.
+That point is an EC2 call that has taken effect, and whose response the agent has not read yet: see CRITICAL_CALLS.
+A monitor has no such point and is hit as soon as it appears.
 """
 
 from __future__ import annotations
@@ -13,12 +13,11 @@ import os
 import signal
 import threading
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Literal
 
 from scene import Scene
 
-from injectors import account
 from injectors.registry import injector
 from lab.aws.calls import Call
 from lab.aws.hooks import Hooks
@@ -28,7 +27,15 @@ from lab.lab import LabError
 MONITOR_SECONDS = 60.0  # one comes every few seconds
 LOOK_SECONDS = 0.002  # a monitor is over in some 20 ms
 
-Move = Literal["start", "stop"]
+READ_ENI = "DescribeNetworkInterfaces"  # counts only if it reports the ENI as available
+CRITICAL_CALLS = {
+    ("eni", "start"): READ_ENI,
+    ("eni", "stop"): "DetachNetworkInterface",
+    ("eip", "start"): "DisassociateAddress",
+    ("eip", "migrate_from"): "AssociateAddress",
+}
+
+Move = Literal["start", "stop", "migrate_from"]
 
 
 @injector
@@ -57,7 +64,7 @@ def agent_overtaken(scene: Scene, instance: str) -> Iterator[None]:
     def overtake(pid: int) -> None:
         os.kill(pid, signal.SIGSTOP)
         try:
-            account.attach(scene, elsewhere)
+            scene.assign(elsewhere)
         finally:
             _go_on(pid)
 
@@ -81,31 +88,42 @@ def agent_killed(scene: Scene, instance: str, *, task: Literal[Move, "monitor"])
     yield
 
 
+@injector
+def power_cut_at_call(scene: Scene, instance: str, *, action: str) -> Iterator[None]:
+    """Cut the node's power when EC2 has carried out its next call of this kind. The node boots at the end."""
+
+    def cut() -> bool:
+        scene.lab.power_cut(instance)
+        return True
+
+    try:
+        with _at_call(scene, instance, action, cut, f"the {action} of {instance}"):
+            yield
+    finally:
+        scene.lab.power_on(instance)
+
+
 def actions(commands: Mapping[int, list[str]], task: str) -> list[int]:
     """Pure: of processes and their command lines, the agent's own with this action (its starter is a shell's)."""
-    return [pid for pid, command in commands.items() if command[-2:] == ["eni", task]]
+    return [pid for pid, command in commands.items() if command[-2:] in (["eni", task], ["eip", task])]
 
 
 class _Moment(Hooks):
     """Strikes once, at the moment of the action."""
 
-    def __init__(self, scene: Scene, instance: str, task: str, strike: Callable[[], bool]) -> None:
+    def __init__(self, scene: Scene, instance: str, action: str, strike: Callable[[], bool]) -> None:
         self.struck = False
         self.failure: Exception | None = None
-        self._lab = scene.lab
+        self._scene = scene
         self._instance = instance
-        self._task = task
+        self._action = action
         self._strike = strike
         self._lock = threading.Lock()
 
     def call_ended(self, call: Call) -> None:
-        if call.host != self._instance:
+        if (call.host, call.action) != (self._instance, self._action):
             return
-        if self._task == "stop":
-            comes = call.action == "DetachNetworkInterface"
-        else:
-            comes = call.action == "DescribeNetworkInterfaces" and self._lab.interface().attachment is None
-        if comes:
+        if call.mutates or (call.action == READ_ENI and self._scene.lab.interface().attachment is None):
             self._come()
 
     def _come(self) -> None:
@@ -114,12 +132,20 @@ class _Moment(Hooks):
                 self.struck = self.struck or self._strike()
             except Exception as error:  # told at the block's end: the emulator only logs it
                 self.failure = error
+            if self.struck:
+                self._scene.struck.set()
+
+
+def _struck(scene: Scene, instance: str, task: str, blow: Callable[[int], None]) -> AbstractContextManager[None]:
+    """Return a context in which the next action of this kind is struck at its critical call."""
+    action, what = CRITICAL_CALLS[scene.agent, task], f"the {task} of the agent on {instance}"
+    return _at_call(scene, instance, action, lambda: _strike(scene, instance, task, blow), what)
 
 
 @contextmanager
-def _struck(scene: Scene, instance: str, task: str, blow: Callable[[int], None]) -> Iterator[None]:
-    """The block in which the next action of this kind is struck. LabError at its end if none came to its moment."""
-    moment = _Moment(scene, instance, task, lambda: _strike(scene, instance, task, blow))
+def _at_call(scene: Scene, instance: str, action: str, strike: Callable[[], bool], what: str) -> Iterator[None]:
+    """Run `strike` at each such call until it returns True. Raise LabError at the end if it never did."""
+    moment = _Moment(scene, instance, action, strike)
     scene.lab.taps.append(moment)
     try:
         yield
@@ -127,7 +153,7 @@ def _struck(scene: Scene, instance: str, task: str, blow: Callable[[int], None])
         scene.lab.taps.remove(moment)
     if moment.failure or not moment.struck:
         why = moment.failure or "none came to its moment"
-        raise LabError(f"the {task} of the agent on {instance} could not be struck: {why}")
+        raise LabError(f"{what} could not be struck: {why}")
 
 
 def _strike(scene: Scene, instance: str, task: str, blow: Callable[[int], None]) -> bool:

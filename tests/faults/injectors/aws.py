@@ -29,13 +29,16 @@ def api(
     seconds: float = 0.0,
     code: str = "InternalFailure",
     count: int | None = None,
+    dry_runs: bool = True,
 ) -> Iterator[None]:
     """EC2 fails for this host: `what` is one of the emulator's kinds.
 
-    A `count` is for the calls of a move. The regular check's dry runs would use it up.
+    A `count` is for the calls of a move. The regular check's dry runs would use it up, so they are then spared, as
+    they are with `dry_runs: false`.
     """
     faults = scene.lab.aws.faults
-    number = faults.add(Fault(what, action, instance, count, probability, seconds, code, spares_dry_runs=bool(count)))
+    spared = bool(count) or not dry_runs
+    number = faults.add(Fault(what, action, instance, count, probability, seconds, code, spares_dry_runs=spared))
     try:
         yield
     finally:

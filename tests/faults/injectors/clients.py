@@ -4,19 +4,19 @@
 
 from __future__ import annotations
 
+import json
 import re
 import select
 import socket
 import time
-from collections.abc import Iterator
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 
 from scene import Scene
 
 from injectors.network import REPLICATION_PORT
 from injectors.registry import injector
 from lab import faults, netns
-from lab.account import CLIENT_ADDRESS, FLOATING_ADDRESS
 from lab.hosts.wait import wait_until
 from lab.lab import LabError
 from lab.vpc import namespaces, segment
@@ -32,7 +32,6 @@ DOORS = (
     (socket.SOCK_DGRAM, REPLICATION_PORT),
     (socket.SOCK_STREAM, PCSD_PORT),
 )
-LINK_LOCAL = "169.254.0.0/16"
 REQUESTS = 5  # for the host's credentials
 COUNT_SECONDS = 10.0
 SILENCE_SECONDS = 0.5
@@ -54,49 +53,52 @@ PORTS = range(1024, 65536)
 def hostile_client(scene: Scene, instance: str) -> Iterator[None]:
     """A client tries the ring, the replication and pcsd of the pair, and asks the metadata service through the host.
 
-    The host has the interface. What came as far as the host is dropped there and counted, and nothing is answered.
+    The packets must reach the active node, none may pass its firewall, and none may be answered.
     """
     lab = scene.lab
-    client, records = lab.fabric.namespace("client"), lab.aws.snapshot().instances
-    addresses = [FLOATING_ADDRESS, *(str(records[each].private_ip) for each in scene.both)]
-    knocks, requests = _dropped(scene, instance)
-    with netns.enter(client, _packet_socket) as ear:
+    client, records = lab.fabric.namespace(scene.zone.client), lab.aws.snapshot().instances
+    addresses = [scene.address(instance), *(str(records[each].private_ip) for each in scene.both)]
+    with _counting(scene, instance) as count, netns.enter(client, _packet_socket) as ear:
         for address in addresses:
             for kind, port in DOORS:
                 _knock(client, kind, address, port)
         _ask_metadata(scene)
         wait_until(
-            f"{len(DOORS)} packets to the interface and {REQUESTS} to the metadata service are counted as dropped",
-            lambda: _are_counted(_dropped(scene, instance), (knocks + len(DOORS), requests + REQUESTS)),
+            f"{len(DOORS)} packets to the NAT address and {REQUESTS} to the metadata service have reached the node",
+            lambda: count("arrived") >= len(DOORS) + REQUESTS,
             COUNT_SECONDS,
-            lambda: f"{knocks} and {requests} before, {_dropped(scene, instance)} now",
+            lambda: f"{count('arrived')} packets",
             interval=0.2,
         )
         answers = _heard(ear, {*addresses, METADATA_ADDRESS})
+        if passed := count("passed"):
+            raise LabError(f"{passed} forbidden packets of a client passed the firewall of {instance}")
     if answers:
         raise LabError(f"a client that may not got {len(answers)} answers, from {', '.join(sorted(set(answers)))}")
     yield
 
 
-def _are_counted(now: tuple[int, int], wanted: tuple[int, int]) -> bool:
-    return now[0] >= wanted[0] and now[1] >= wanted[1]
+@contextmanager
+def _counting(scene: Scene, instance: str) -> Iterator[Callable[[str], int]]:
+    """Count the client's packets to non-public addresses, before ("arrived") and after ("passed") the firewall."""
+    # With Elastic IP failover, a packet to the NAT address is rewritten to the Elastic IP, and leaves like any other.
+    public = [*SERVER_ADDRESSES, *scene.interface(instance).public_ips.values()]
+    match = f"ip saddr {scene.zone.client_address} ip daddr != {{ {', '.join(public)} }}"
+    hooks = (("prerouting", -400, "arrived"), ("input", 400, "passed"), ("forward", 400, "passed"))
+    chains = "".join(
+        f"chain {hook} {{ type filter hook {hook} priority {priority}; {match} counter name {name}; }}\n"
+        for hook, priority, name in hooks
+    )
 
+    def count(name: str) -> int:
+        listing = scene.pair.run(instance, "nft", "--json", "list counter ip hostile", name)
+        return int(json.loads(listing)["nftables"][-1]["counter"]["packets"])
 
-def _dropped(scene: Scene, instance: str) -> tuple[int, int]:
-    """Packets that the host's rules have dropped: to the interface's address, and to link-local ones through it."""
-    counts = []
-    for chain, target in (("evernat-input", FLOATING_ADDRESS), ("evernat-forward", LINK_LOCAL)):
-        listing = scene.pair.run(instance, "iptables", "--table=filter", "-nvxL", chain)
-        counts.append(dropped_in(listing, target))
-    return counts[0], counts[1]
-
-
-def dropped_in(listing: str, target: str) -> int:
-    """Pure: what `iptables -nvxL` counts for the rules that drop all to a target. LabError if there is none."""
-    found = re.findall(rf"^ *(\d+) +\d+ +DROP .* {re.escape(target)} *$", listing, re.MULTILINE)
-    if not found:
-        raise LabError(f"no rule drops what is for {target}: {listing}")
-    return sum(map(int, found))
+    scene.pair.run(instance, "nft", f"table ip hostile {{\ncounter arrived {{ }}\ncounter passed {{ }}\n{chains}}}")
+    try:
+        yield count
+    finally:
+        scene.pair.run(instance, "nft", "delete table ip hostile")
 
 
 def _packet_socket() -> socket.socket:
@@ -112,9 +114,9 @@ def _knock(client: str, kind: socket.SocketKind, address: str, port: int) -> Non
 
 
 def _ask_metadata(scene: Scene) -> None:
-    lab, interface = scene.lab, scene.lab.interface()
+    lab, interface = scene.lab, scene.interface(scene.holder)
     for number in range(REQUESTS):
-        packet = segment.syn((CLIENT_ADDRESS, FIRST_PORT + number), (METADATA_ADDRESS, HTTP_PORT))
+        packet = segment.syn((scene.zone.client_address, FIRST_PORT + number), (METADATA_ADDRESS, HTTP_PORT))
         segment.send(lab.fabric.vpc_netns, interface.id, interface.mac, packet)
 
 
@@ -133,14 +135,14 @@ def ports_exhausted(scene: Scene, instance: str, *, ports: int = 100) -> Iterato
 
     The kernel has 64 512 of its own: it is the rule's range that is narrow here, not what happens at its end.
     """
-    target = ["--protocol", "udp", "--destination", SERVER, "--dport", str(ECHO_PORT)]
-    source = f"{FLOATING_ADDRESS}:{FIRST_PORT}-{FIRST_PORT + ports - 1}"
-    rule = ["evernat-postrouting", *target, "--jump", "SNAT", "--to-source", source, "--random-fully"]
-    scene.pair.run(instance, "iptables", "--table", "nat", "--insert", *rule)
+    source = f"{scene.snat_address}:{FIRST_PORT}-{FIRST_PORT + ports - 1}"
+    rule = f"ip daddr {SERVER} udp dport {ECHO_PORT} snat to {source} fully-random"
+    chain = f"chain narrow {{ type nat hook postrouting priority srcnat - 1; {rule}; }}"
+    scene.pair.run(instance, "nft", f"table ip ports_exhausted {{ {chain}; }}")
     try:
         with ExitStack() as flows:
             made = [
-                flows.enter_context(netns.enter(scene.lab.fabric.namespace("client"), _datagram_socket))
+                flows.enter_context(netns.enter(scene.lab.fabric.namespace(scene.zone.client), _datagram_socket))
                 for _ in range(ports * FLOWS_FOR_A_PORT)
             ]
             before, answered = _without_port(scene, instance), _answered(made)
@@ -151,7 +153,7 @@ def ports_exhausted(scene: Scene, instance: str, *, ports: int = 100) -> Iterato
                 raise LabError(f"{counted} flows were counted as having no port, of {len(made) - answered}")
             yield
     finally:
-        scene.pair.run(instance, "iptables", "--table", "nat", "--delete", *rule)
+        scene.pair.run(instance, "nft", "delete table ip ports_exhausted")
         # The flows would hold all these ports for 350 s, and a repeated fault would find none free.
         flows_to_server = ["--proto", "udp", "--orig-dst", SERVER, "--dport", str(ECHO_PORT)]
         scene.pair.run(instance, "conntrack", "--delete", *flows_to_server, check=False)
@@ -190,7 +192,7 @@ def table_full(scene: Scene, instance: str) -> Iterator[None]:
         raise LabError(f"nf_conntrack_max of this machine is {most}: at most {MOST_ENTRIES} can be filled in time")
     namespaces.sysctl(space, {"netfilter/nf_conntrack_udp_timeout": KEPT_SECONDS})
     try:
-        _fill(scene.lab.fabric.namespace("client"), space, round(most * FULL))
+        _fill(scene.lab.fabric.namespace(scene.zone.client), space, round(most * FULL))
         yield
     finally:
         namespaces.sysctl(space, {"netfilter/nf_conntrack_udp_timeout": timeout})

@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from scene import Scene
 
 from injectors.registry import injector
-from lab.account import FLOATING_ADDRESS
 from lab.lab import LabError
 from lab.vpc import namespaces
 
@@ -33,24 +32,24 @@ def sysctl(scene: Scene, instance: str, *, values: dict[str, int]) -> Iterator[N
 
 @injector
 def address_removed(scene: Scene, instance: str) -> Iterator[None]:
-    """The floating address is taken off its link."""
-    scene.pair.run(instance, "ip", "address", "flush", "dev", _floating_link(scene, instance))
+    """The NAT address is taken off its link."""
+    scene.pair.run(instance, "ip", "address", "flush", "dev", _nat_link(scene, instance))
     yield
 
 
 @injector
 def routes_removed(scene: Scene, instance: str) -> Iterator[None]:
     """The table by which the interface's packets leave is empty."""
-    rule = ["ip", "-json", "rule", "show", "from", FLOATING_ADDRESS]
-    (found,) = json.loads(scene.pair.run(instance, *rule))
+    routes = ["ip", "-4", "-json", "route", "show", "default", "table", "all", "dev", _nat_link(scene, instance)]
+    (found,) = json.loads(scene.pair.run(instance, *routes))
     scene.pair.run(instance, "ip", "route", "flush", "table", found["table"])
     yield
 
 
 @injector
 def link_down(scene: Scene, instance: str) -> Iterator[None]:
-    """The floating link is set down."""
-    scene.pair.run(instance, "ip", "link", "set", "dev", _floating_link(scene, instance), "down")
+    """The NAT link is set down."""
+    scene.pair.run(instance, "ip", "link", "set", "dev", _nat_link(scene, instance), "down")
     yield
 
 
@@ -77,22 +76,22 @@ def no_link(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def networkd(scene: Scene, instance: str) -> Iterator[None]:
-    """systemd-networkd is told to take the floating link in hand, and is restarted."""
-    for link in _floating_links(scene, instance):
+    """systemd-networkd is told to take the NAT link in hand, and is restarted."""
+    for link in _nat_links(scene, instance):
         scene.pair.run(instance, "networkctl", "reconfigure", link, check=False)  # refused for what it leaves alone
     scene.pair.run(instance, "systemctl", "restart", NETWORKD)
     yield
 
 
-def _floating_link(scene: Scene, instance: str) -> str:
+def _nat_link(scene: Scene, instance: str) -> str:
     """The name of the host's link with the interface's MAC."""
-    for link in _floating_links(scene, instance):
+    for link in _nat_links(scene, instance):
         return link
-    raise LabError(f"host {instance} has no link with the MAC {scene.lab.interface().mac}")
+    raise LabError(f"host {instance} has no link with the MAC {scene.interface(instance).mac}")
 
 
-def _floating_links(scene: Scene, instance: str) -> list[str]:
+def _nat_links(scene: Scene, instance: str) -> list[str]:
     """The same; empty where there is none."""
-    mac = scene.lab.interface().mac
+    mac = scene.interface(instance).mac
     lines = scene.pair.run(instance, "ip", "-oneline", "link").splitlines()
     return [line.split(": ")[1].partition("@")[0] for line in lines if mac in line]

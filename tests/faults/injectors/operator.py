@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
 import xml.etree.ElementTree as ET
@@ -12,14 +11,14 @@ from collections.abc import Iterable, Iterator
 from concurrent import futures
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from subprocess import CompletedProcess
 from typing import Literal
 
 from scene import Scene
 
 from injectors.registry import injector
 from lab.cluster import wait_for
-from lab.hosts.errors import HostError
-from lab.lab import CHECK_IP_NAME
+from lab.lab import CHECK_IP_NAME, LabError
 from lab.vpc.fabric import SERVER_ADDRESSES
 
 PATH_TARGETS = f"{SERVER_ADDRESSES[0]}:80,{CHECK_IP_NAME}:443"
@@ -46,16 +45,19 @@ def standby_mode(scene: Scene, instance: str) -> Iterator[None]:
 
 
 @injector
-def planned_move(scene: Scene, *, head_start: float | None = None) -> Iterator[None]:
-    """The operator moves what the holder has to the standby: in vain while EC2 refuses it.
+def planned_move(scene: Scene, *, head_start: float | None = None, fails: bool = False) -> Iterator[None]:
+    """Run `evernat move` to the standby. Raise LabError if its exit code misreports the result.
 
-    head_start: seconds after which the next step begins, counted from EC2's answer, if the move is not done by then.
-    Default: it begins when the move is done.
+    head_start: the next step begins so many seconds after EC2 has made the change, instead of after the command.
+    fails: the command must exit with 1, which means that the switchover failed and NAT still works.
     """
     with ThreadPoolExecutor(1) as pool:
         move = pool.submit(_move, scene)
         if head_start is None:
-            move.result()
+            done = move.result()
+            if (fails and done.returncode != 1) or (done.returncode == 0 and not scene.is_moved()):
+                output = (done.stdout + done.stderr).strip()
+                raise LabError(f"evernat move exited with {done.returncode}, and {scene.where()}: {output}")
         else:
             wait_for("EC2 has moved it", scene.is_moved, MOVE_SECONDS, scene.where)
             futures.wait([move], head_start)
@@ -63,11 +65,9 @@ def planned_move(scene: Scene, *, head_start: float | None = None) -> Iterator[N
         move.result()
 
 
-def _move(scene: Scene) -> None:
-    service = getattr(scene, "service", None)  # of several
-    move = ("evernat", "move", scene.pair.name(scene.standby), f"--service={service.name if service else ''}")
-    with contextlib.suppress(HostError):
-        scene.pair.run(scene.lab.pair()[0], *move, f"--timeout={MOVE_SECONDS}", timeout=MOVE_SECONDS + 60)
+def _move(scene: Scene) -> CompletedProcess[str]:
+    move = ["evernat", "move", scene.pair.name(scene.standby), f"--service={scene.suffix.removeprefix('-')}"]
+    return scene.lab.hosts[scene.holder].run([*move, f"--timeout={MOVE_SECONDS}"], timeout=MOVE_SECONDS + 120)
 
 
 @injector
@@ -134,7 +134,7 @@ def _systemctl(scene: Scene, instance: str, verb: str, unit: str) -> None:
 
 
 @injector
-def parameter(scene: Scene, *, resource: Literal["eni", "watch"], name: str, value: str) -> Iterator[None]:
+def parameter(scene: Scene, *, resource: Literal["nat", "watch"], name: str, value: str) -> Iterator[None]:
     """An operator changes a parameter of a resource, and changes it back."""
     with _parameter(scene, resource, name, value):
         yield
@@ -142,6 +142,7 @@ def parameter(scene: Scene, *, resource: Literal["eni", "watch"], name: str, val
 
 @contextmanager
 def _parameter(scene: Scene, resource: str, name: str, value: str) -> Iterator[None]:
+    resource = scene.resource if resource == "nat" else resource + scene.suffix
     change = ("crm_resource", "--resource", resource)
     before = scene.pair.run(scene.standby, *change, "--get-parameter", name, check=False).strip()
     scene.pair.run(scene.standby, *change, "--set-parameter", name, "--parameter-value", value)

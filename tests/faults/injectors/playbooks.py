@@ -22,7 +22,7 @@ ON_HOST = "/usr/lib/ocf/lib/evernat-current/evernat/__init__.py"
 VERSION = re.compile(r'^__version__ = "(.*?)"', re.MULTILINE)
 REACHED_SECONDS = 900.0  # as long as a playbook may take: minutes, on a busy machine
 ATTEMPTS = 3  # a playbook that was refused may be refused again while a host boots
-HOLDDOWNS = ("10", "11")  # the default, and something else
+INTERVALS = ("10", "9")  # of the drift check: the value that the cluster is built with, and another
 
 
 @injector
@@ -45,8 +45,8 @@ def pushed(scene: Scene, *, task: str) -> Iterator[None]:
 
     It may refuse because of what happens meanwhile; run again, it does not.
     """
-    present = _holddown(scene)
-    value = next(other for other in HOLDDOWNS if other != present)
+    present = _check_interval(scene)
+    value = next(other for other in INTERVALS if other != present)
     reached = threading.Event()
 
     def listen(line: str) -> None:
@@ -54,7 +54,7 @@ def pushed(scene: Scene, *, task: str) -> Iterator[None]:
             reached.set()
 
     def push() -> PlaybookRun:
-        setting = ("-e", f"cluster_holddown={value}")
+        setting = ("-e", f"cluster_check_interval={value}")
         return scene.pair.playbook("site", *scene.variables, *setting, check=False, on_line=listen)
 
     with ThreadPoolExecutor(1) as pool:
@@ -66,9 +66,9 @@ def pushed(scene: Scene, *, task: str) -> Iterator[None]:
         runs = [first.result()]
     while runs[-1].rc and len(runs) < ATTEMPTS:
         runs.append(push())
-    if runs[-1].rc or _holddown(scene) != value:
-        told = f"its runs ended with {[run.rc for run in runs]}, and it is {_holddown(scene)}"
-        raise LabError(f"the playbook was to set cluster_holddown to {value}: {told} ({runs[-1].log})")
+    if runs[-1].rc or _check_interval(scene) != value:
+        told = f"its runs ended with {[run.rc for run in runs]}, and it is {_check_interval(scene)}"
+        raise LabError(f"the playbook was to set cluster_check_interval to {value}: {told} ({runs[-1].log})")
 
 
 def version_of(library: str) -> str:
@@ -92,6 +92,6 @@ def _version(scene: Scene, instance: str) -> str:
     return version_of(scene.pair.run(instance, "cat", ON_HOST))
 
 
-def _holddown(scene: Scene) -> str:
-    query = ("crm_resource", "--resource", "eni", "--get-parameter", "holddown")
+def _check_interval(scene: Scene) -> str:
+    query = ("crm_resource", "--resource", f"watch{scene.suffix}", "--get-parameter", "check_interval")
     return scene.pair.run(scene.standby, *query).strip()

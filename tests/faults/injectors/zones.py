@@ -1,36 +1,40 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Inject faults into the Availability Zones, Elastic IPs and routes of a per-zone cluster."""
+"""Inject faults into the Availability Zones, Elastic IPs and routes of a cluster with Elastic IP failover."""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any, Literal, cast
+from typing import TYPE_CHECKING, Literal, cast
 
 from scene import Scene
 
 from injectors.registry import injector
+from lab.lab import LabError
 
 if TYPE_CHECKING:
     from services.scene import Service, ServicesScene
 
-DEFAULT_ROUTE = "0.0.0.0/0"
 HOME_SECONDS = 5
 
 
 @injector
-def cut_zones(
+def partition(
     scene: Scene,
     *,
     between: Literal["holder, standby", "holder, third", "standby, third"] = "holder, standby",
     way: Literal["both", "from holder", "from standby"] = "both",
     percent: float = 100.0,
 ) -> Iterator[None]:
-    """So many packets between two zones' private addresses are lost: both ways, or those from one zone alone."""
+    """Drop packets between two nodes' private addresses. In multi-AZ, drop them between the nodes' whole AZs."""
     words = sorted(between.split(", "), key=lambda word: way != f"from {word}")  # the one that they come from is first
-    first, second = (_zone(scene, *scene.hosts(word)) for word in words)
-    number = scene.lab.fabric.cut_zones(first, second, way != "both", percent)
+    nodes = [scene.hosts(word)[0] for word in words]
+    first, second = (_zone(scene, node) for node in nodes)
+    if first == second:
+        number = scene.lab.fabric.cut(*nodes, one_way=way != "both", percent=percent, all_links=True)
+    else:
+        number = scene.lab.fabric.cut_zones(first, second, way != "both", percent)
     try:
         yield
     finally:
@@ -53,30 +57,26 @@ def _zone(scene: Scene, instance: str) -> str:
 
 
 @injector
-def address_off(scene: Scene) -> Iterator[None]:
-    """Somebody takes the holder's Elastic IP off its interface, and puts it back at the end if nobody else has."""
+def address_moved_away(scene: Scene) -> Iterator[None]:
+    """Associate the Elastic IP with an ENI outside the cluster until the end. Raise LabError if a node takes it."""
     ec2, service = scene.lab.ec2, _service(scene)
-    ec2.disassociate_address(AssociationId=_association(scene, service)["AssociationId"])
+    other = ec2.create_network_interface(SubnetId=scene.zone.public_subnet_id)["NetworkInterface"]["NetworkInterfaceId"]
     try:
+        ec2.associate_address(AllocationId=service.allocation, NetworkInterfaceId=other, AllowReassociation=True)
         yield
+        if scene.lab.aws.snapshot().associations.get(service.elastic_ip, ("", ""))[0] != other:
+            raise LabError(f"the cluster took the Elastic IP from {other}, which is not its own: {scene.where()}")
     finally:
-        if "AssociationId" not in _association(scene, service):
-            _lead(scene, service, scene.holder)
-
-
-@injector
-def address_moved(scene: Scene) -> Iterator[None]:
-    """Somebody has the holder's Elastic IP lead to the standby."""
-    _lead(scene, _service(scene), scene.standby)
-    yield
+        scene.assign(scene.holder)
+        ec2.delete_network_interface(NetworkInterfaceId=other)
 
 
 @injector
 def address_swapped(scene: Scene, *, seconds: float) -> Iterator[None]:
-    """The same, and `seconds` later it leads to the holder again."""
-    _lead(scene, _service(scene), scene.standby)
+    """Associate the Elastic IP with the standby, and `seconds` later with the holder again."""
+    scene.assign(scene.standby)
     time.sleep(seconds)
-    _lead(scene, _service(scene), scene.holder)
+    scene.assign(scene.holder)
     yield
 
 
@@ -84,11 +84,11 @@ def address_swapped(scene: Scene, *, seconds: float) -> Iterator[None]:
 def route_moved(scene: Scene) -> Iterator[None]:
     """Somebody has the default routes of the holder's clients lead to the standby, until the end."""
     service = _service(scene)
-    _route(scene, service, scene.standby)
+    service.route(scene.lab.ec2, scene.standby)
     try:
         yield
     finally:
-        _route(scene, service, scene.holder)
+        service.route(scene.lab.ec2, scene.holder)
 
 
 @injector
@@ -105,30 +105,6 @@ def probes_lost(scene: Scene) -> Iterator[None]:
 
 def _service(scene: Scene) -> Service:
     return cast("ServicesScene", scene).service
-
-
-def _association(scene: Scene, service: Service) -> dict[str, Any]:
-    (address,) = scene.lab.ec2.describe_addresses(AllocationIds=[service.allocation])["Addresses"]
-    return cast("dict[str, Any]", address)
-
-
-def _lead(scene: Scene, service: Service, host: str) -> None:
-    place = service.places[host]
-    scene.lab.ec2.associate_address(
-        AllocationId=service.allocation,
-        NetworkInterfaceId=place.interface,
-        PrivateIpAddress=place.address,
-        AllowReassociation=True,
-    )
-
-
-def _route(scene: Scene, service: Service, host: str) -> None:
-    for table in service.tables:
-        scene.lab.ec2.replace_route(
-            RouteTableId=table,
-            DestinationCidrBlock=DEFAULT_ROUTE,
-            NetworkInterfaceId=service.places[host].interface,
-        )
 
 
 @injector

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check a history against the invariants of per-zone clusters. The main checker has the common ones. No I/O."""
+"""Check a history against the invariants of Elastic IP failover. The main checker has the common ones. No I/O."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ FREE = "DisassociateAddress"
 ROUTES = ("ReplaceRoute", "CreateRoute")
 CLAIM = "CreateTags"  # "I serve": it changes nothing for anybody else
 PLANNED = ("planned_move", "standby_mode", "goes_home")  # faults within which both hosts serve, and know of it
-DEAD = ("power_cut", "zone_lost", "reboot", "pause")  # faults within which a kernel that seems to serve does not
+# Faults during which a node does not forward, although its kernel state says so.
+DEAD = ("power_cut", "power_cut_at_call", "zone_lost", "reboot", "pause")
 OBSERVED = 0.1  # seconds within which the observer sees what a call has changed
 SURE = 1.0  # seconds for which a host must have served to be called one that serves
 HELD = 3.0  # seconds: a host looks again whether it has the Elastic IP where its last look is older than 2
@@ -47,8 +48,9 @@ class Facts(checker.Facts):
         return [event for event in super().host_calls() if not event.get("dry_run")]
 
     def changes(self) -> list[Event]:
-        """A claim is none, nor is a call that has an Elastic IP lead to where it leads: so a host asks what it has."""
+        """Return the writes, except leases and calls that only confirm an existing association or route."""
         asks = [event for event in super().changes() if event["action"] == ASSOCIATE and self._had(event)]
+        asks += [event for event in super().changes() if event["action"] in ROUTES and self._was_routed(event)]
         return [event for event in super().changes() if event["action"] != CLAIM and event not in asks]
 
     def moves(self) -> list[Event]:
@@ -89,6 +91,13 @@ class Facts(checker.Facts):
         ]
         led = self.led(self.service_of(event), event["host"])
         return bool(coming) or any(span.start < event["t"] <= span.end for span in led)
+
+    def _was_routed(self, event: Event) -> bool:
+        """Return whether the route had the call's target before the call and throughout it."""
+        targets = self.of("route", table=event["params"].get("RouteTableId"))
+        last = [each for each in targets if each["t"] <= event["t"] + event["duration"] + OBSERVED][-1:]
+        wanted = event["params"].get("NetworkInterfaceId")
+        return any(each["t"] < event["t"] and each["target"] == wanted for each in last)
 
     def cut_off(self, host: str) -> list[Span]:
         """When nothing reached a host, clients neither."""

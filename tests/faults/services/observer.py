@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Record the extra events of a per-zone case: Elastic IP and route targets, and packets that reach the internet."""
+"""Record the extra events of Elastic IP failover: address and route targets, and packets that reach the internet."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from observer import Observer
 
 from lab import netns
 from lab.aws.calls import Call
+from lab.aws.snapshot import InterfaceRecord
 from lab.cluster import crm_mon, parse, wait_for
 from lab.hosts.errors import HostError, HostTimeout
 from lab.services import Services
 from lab.vpc.latency import SO_RCVBUFFORCE
 from plugins.module_utils._traffic.protocol import ECHO_PORT
 from plugins.module_utils._traffic.record import Record
-from services.scene import PREFIX, Service, ServicesScene
+from services.scene import DEFAULT_ROUTE, PREFIX, Service, ServicesScene
 
 CHANGES = ("AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", "DeleteRoute")
-DEFAULT_ROUTE = "0.0.0.0/0"
 LOOK_SECONDS = 0.2  # within which the end is noticed
 END_SECONDS = 5.0
 REHEARSED_SECONDS = 60.0  # for a takeover that is being tried, and the next try
@@ -58,6 +58,12 @@ class ServicesObserver(Observer):
             self.history.add("path", t, host=host, after=after, service=service.name, **parts)
 
         return tell
+
+    def interface_plug(self, interface: InterfaceRecord, instance_id: str, device_index: int) -> None:
+        """Record nothing: here, an attachment event is about the Elastic IP."""
+
+    def interface_unplug(self, interface_id: str, instance_id: str) -> None:
+        """Record nothing, as for a plug."""
 
     def call_ended(self, call: Call) -> None:
         if call.action in CHANGES and call.mutates:

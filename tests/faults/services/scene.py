@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The context of a per-zone case, which targets the holder's egress IP. The standby is that node's failover target."""
+"""The context of a case with Elastic IP failover. The case targets the holder's egress IP."""
 
 from __future__ import annotations
 
@@ -11,11 +11,13 @@ from typing import Any
 
 from scene import Scene
 
-from lab.aws.snapshot import Snapshot
+from lab.account import Zone
+from lab.aws.snapshot import InterfaceRecord, Snapshot
 from lab.lab import LabError
 from lab.pair import Pair
 
 PREFIX = "eip-"  # of a service's resource
+DEFAULT_ROUTE = "0.0.0.0/0"
 
 
 @dataclass(frozen=True)
@@ -29,7 +31,7 @@ class Place:
 
 @dataclass(frozen=True)
 class Service:
-    """home: the instance in the clients' zone. places: by instance, for the home and its stand-in alone."""
+    """An egress IP. home: its active instance when a case starts. places: by instance, for that and its standby."""
 
     name: str
     home: str
@@ -48,6 +50,22 @@ class Service:
         interface, _ = snapshot.associations.get(self.elastic_ip, ("", ""))
         return self.host_of(interface)
 
+    def associate(self, ec2: Any, instance: str) -> None:
+        """Associate the Elastic IP with a node."""
+        place = self.places[instance]
+        ec2.associate_address(
+            AllocationId=self.allocation,
+            NetworkInterfaceId=place.interface,
+            PrivateIpAddress=place.address,
+            AllowReassociation=True,
+        )
+
+    def route(self, ec2: Any, instance: str) -> None:
+        """Point the clients' default routes at a node."""
+        interface = self.places[instance].interface
+        for table in self.tables:
+            ec2.replace_route(RouteTableId=table, DestinationCidrBlock=DEFAULT_ROUTE, NetworkInterfaceId=interface)
+
     @property
     def stand_in(self) -> str:
         return next(host for host in self.places if host != self.home)
@@ -56,6 +74,8 @@ class Service:
 @dataclass(frozen=True)
 class ServicesScene(Scene):
     services: tuple[Service, ...] = ()
+
+    agent = "eip"
 
     @staticmethod
     def about(holder: str, pair: Pair, services: tuple[Service, ...], variables: tuple[str, ...] = ()) -> ServicesScene:
@@ -71,6 +91,28 @@ class ServicesScene(Scene):
     def service(self) -> Service:
         """The holder's own."""
         return next(service for service in self.services if service.home == self.holder)
+
+    @property
+    def suffix(self) -> str:
+        return f"-{self.service.name}"
+
+    @property
+    def zone(self) -> Zone:
+        return next(zone for zone in self.lab.account.zones if zone.client == self.service.client)
+
+    @property
+    def snat_address(self) -> str:
+        return self.service.elastic_ip
+
+    def interface(self, instance: str) -> InterfaceRecord:
+        return self.lab.aws.snapshot().interfaces[self.service.places[instance].interface]
+
+    def address(self, instance: str) -> str:
+        return self.service.places[instance].address
+
+    def assign(self, instance: str) -> None:
+        """Associate the Elastic IP with a node, as an operator would."""
+        self.service.associate(self.lab.ec2, instance)
 
     def told(self) -> dict[str, Any]:
         return {"services": [asdict(service) for service in self.services]}
@@ -118,6 +160,6 @@ def services_of(cib: ET.Element, instances: Mapping[str, str], clients: Sequence
                 },
             )
         )
-    if len(found) != len(instances):
-        raise LabError(f"the CIB has the services {[service.name for service in found]}, and hosts {list(instances)}")
+    if len(found) != len(clients):
+        raise LabError(f"the CIB has the services {[service.name for service in found]}, and clients {list(clients)}")
     return tuple(found)

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run cases on a ring of two or three nodes, one per AZ. The holder role rotates among the nodes."""
+"""Run cases on a cluster with Elastic IP failover: two nodes in one AZ, or one node in each of two or three AZs."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import Any
 
-from case import Case
+from case import ELASTIC_IP, MULTI_AZ, Case
 from history import History
 from observer import Observer
 from scene import Scene
@@ -29,7 +30,7 @@ from stage import (
 )
 
 from lab.cluster import crm_mon, parse, wait_for
-from lab.lab import Delays, Lab, LabSettings
+from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import SETTLED_LIMIT, Services
 from lab.vpc.traffic import Traffic, TrafficSettings
@@ -37,7 +38,7 @@ from plugins.module_utils._traffic.record import Record
 from services.observer import ServicesObserver, active_on
 from services.scene import PREFIX, Service, ServicesScene, services_of
 
-DELAYS = Delays(api=0.05, association=1.0, route=1.0)
+DELAYS = replace(QUICK_DELAYS, api=0.05, association=1.0, route=1.0)
 CALLS = 4  # of a takeover, one after the other
 LIGHT = {"udp_interval": 0.02, "tcp_interval": 0.25, "echo_flows": 5, "download_flows": 5}  # there are several clients
 STAYS_AWAY = "cluster_home_after=0"  # a service goes home where the case says so
@@ -69,6 +70,7 @@ class ServicesStage(Stage):
         self.services = Services(pair)
         self._instances = {pair.name(host): host for host in pair.lab.pair()}
         self._turn = 0
+        self.topology = MULTI_AZ if pair.lab.settings.zones > 1 else ELASTIC_IP
         super().__init__(pair, "off", extra_vars)
 
     def read_timing(self) -> Timing:
@@ -79,20 +81,25 @@ class ServicesStage(Stage):
         effect = max(delays.association or delays.reassign, delays.route or delays.reassign)
         return Timing({**spans, "move": CALLS * delays.api + effect, "boot": BOOT_SECONDS}, timeouts)
 
-    def set(self) -> Scene:
-        """Each service at home, and nothing failed. The next host is the holder than the last time."""
+    def set(self, case: Case) -> Scene:
+        """Wait for a healthy cluster, and assign the roles.
+
+        In multi-AZ, each egress IP returns to its preferred node, and the nodes take turns as the holder. In single-AZ,
+        the active node is the holder, and only a case with a failback needs that to be the preferred node.
+        """
+        starts_at_home = self.topology == MULTI_AZ or any(step.do == "goes_home" for step in case.steps)
         is_ready = self._turn > 0  # by the end of the case before
-        if any(self._where(service) != service.home for service in self._kept):
+        if starts_at_home and any(self._where(service) != service.home for service in self._kept):
             self.services.start_pacemaker()
             self.services.bring_home()
             is_ready = False
         wait_for("the pair is sound", lambda: self.is_sound() and not self._failures(), SETTLED_LIMIT, self._told)
         if not is_ready:
             self.services.wait_settled()
-        hosts = self.pair.lab.pair()
-        holder = hosts[self._turn % len(hosts)]
+        services = tuple(replace(service, home=self._where(service)) for service in self._kept)
+        holder = services[self._turn % len(services)].home
         self._turn += 1
-        return ServicesScene.about(holder, self.pair, self._kept, variables(self.extra_vars))
+        return ServicesScene.about(holder, self.pair, services, variables(self.extra_vars))
 
     def observer(self, scene: Scene, history: History) -> Observer:
         return ServicesObserver(scene, history)
@@ -140,20 +147,35 @@ class ServicesStage(Stage):
         self.pair.lab.heal()
         self.services.start_pacemaker()
         self.pair.run(self.pair.lab.pair()[0], *self.forget_failures, check=False)
+        wait_for("each egress IP has an active node", self._repair_aws, SETTLED_LIMIT, self._told)
         self.services.wait_settled()
+
+    def _repair_aws(self) -> bool:
+        """Point each Elastic IP and its routes at the active node, so that one failed case does not fail the next."""
+        lab = self.pair.lab
+        report = crm_mon(lab.pair_hosts()[0])
+        for service in self._kept:
+            active = active_on(report, service.name)
+            if len(active) != 1 or len(parse(report).online) != len(self._instances):
+                return False
+            service.associate(lab.ec2, self._instances[active[0]])
+            service.route(lab.ec2, self._instances[active[0]])
+        return True
 
     def _told(self) -> str:
         return f"{self.services.told()}; {'; '.join(self._failures())}"
 
 
 @contextmanager
-def build(name: str, variant: str, release: str, extra_vars: Sequence[str] = (), hosts: int = 2) -> Iterator[Stage]:
-    """A lab with as many availability zones as hosts, and the ring on it. Everything is removed at the end."""
+def build(name: str, variant: str, release: str, extra_vars: Sequence[str] = (), zones: int = 1) -> Iterator[Stage]:
+    """Deploy a cluster with Elastic IP failover in a new lab, and remove everything at the end."""
     if variant != "off":
         raise StageError("the cases with services are played without fencing")
-    with Lab(LabSettings(name=name, release=release, delays=DELAYS, zones=hosts)) as lab:
+    with Lab(LabSettings(name=name, release=release, delays=DELAYS, zones=zones)) as lab:
         pair = Pair(lab)
         pair.install()
+        if zones == 1:
+            pair.set_variables({"provision_failover": ELASTIC_IP})
         pair.playbook("site", *variables(extra_vars))
         yield ServicesStage(pair, extra_vars)
 
