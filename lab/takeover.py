@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Derive the phases of an ENI failover from the journals of the old and the new active node. No I/O.
+"""Derive the phases of a failover from the journals of the old and the new active node. No I/O.
 
 Corosync logs when the failed node left the membership, Pacemaker when it ran an action, and the agent when it made each
 EC2 call. Timestamps are monotonic seconds: the hosts and the client share one machine's clock.
@@ -8,6 +8,7 @@ EC2 call. Timestamps are monotonic seconds: the hosts and the client share one m
 
 from __future__ import annotations
 
+import itertools
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -115,6 +116,13 @@ def service_phases(journal: Iterable[str], fault: float) -> dict[str, float]:
             own = {"detection": membership - fault, "transition": requested - membership, "agent": began - requested}
             return {**own, **{name: float(facts[name]) for name in SERVICE_PHASES}}
     return {}
+
+
+def service_timeline(journal: Iterable[str], fault: float, first_answer: float) -> list[Phase]:
+    """Return the same phases in seconds after the fault, followed by the wait for the first answered packet."""
+    seconds = service_phases(journal, fault)
+    ends = list(zip(seconds, itertools.accumulate(seconds.values())))
+    return _phases(0.0, [*ends, ("first packet", first_answer - fault)]) if ends else []
 
 
 def phases_after(fault: float, start: StartRecord, first_answer: float) -> list[Phase]:

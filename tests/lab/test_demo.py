@@ -1,17 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the demo's connection report. Needs no root."""
+"""Test the demo's options and connection report. Needs no root."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
+from lab import demo
 from lab.demo import Takeover, connections, download_dots, faults_of
 from lab.operator import PlaybookRun
-from lab.takeover import StartRecord
 from plugins.module_utils._traffic.record import Flow, Record, summarise
 
 ELASTIC = "198.51.100.7"
@@ -30,7 +31,7 @@ def a_record(port_after: int) -> Record:
 
 
 def a_takeover(record: Record) -> Takeover:
-    return Takeover(0.95, "i-a", "i-b", 1, StartRecord(2.0, 2.9, {}, False), record)
+    return Takeover(0.95, "i-a", "i-b", 1, record)
 
 
 @pytest.mark.parametrize(("port_after", "faults"), [(4000, []), (4001, ["1 of 1 connections died"])])
@@ -56,3 +57,29 @@ def test_the_pause_of_a_download_is_drawn() -> None:
     dots = download_dots(Flow("bulk", 9.9, 10.6, (), True, None, arrivals), fault=10.0)
     assert [moment for moment, good in sorted(dots) if good] == pytest.approx([0.0, 0.1, 0.6])
     assert [moment for moment, good in sorted(dots) if not good] == pytest.approx([0.2, 0.3, 0.4])
+
+
+def started_with(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> Mock:
+    """Run the command without a lab, and return the mock of `demo.run`."""
+    run = Mock(return_value=0)
+    monkeypatch.setattr(demo, "run", run)
+    monkeypatch.setattr(demo, "signal", Mock())
+    monkeypatch.setattr("sys.argv", ["demo", *arguments])
+    with pytest.raises(SystemExit):
+        demo.main()
+    return run
+
+
+def test_the_default_is_elastic_ip_failover(monkeypatch: pytest.MonkeyPatch) -> None:
+    kind, settings, *_ = started_with(monkeypatch).call_args.args
+    assert (kind.topology, settings.delays.elastic_ip_injected_ms) == ("elastic_ip", 2400)
+    kind, settings, *_ = started_with(monkeypatch, "--topology=eni", "--link=1").call_args.args
+    assert (kind.topology, settings.delays.injected_ms) == ("eni", 5800)
+
+
+@pytest.mark.parametrize("option", ["--detach=0", "--dead-detach=stuck"])
+def test_an_option_of_the_other_topology_is_refused(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], option: str
+) -> None:
+    started_with(monkeypatch, option).assert_not_called()
+    assert "use --topology eni" in capsys.readouterr().err

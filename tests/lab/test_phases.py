@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import json
 
-from lab.takeover import phases_after, service_phases, started_with, starts_in
+from lab.takeover import phases_after, service_phases, service_timeline, started_with, starts_in
 from plugins.module_utils._traffic.timeline import Phase
 
 MEMBERS = "[QUORUM] Members[1]: 2"
@@ -92,12 +92,12 @@ def test_the_start_is_the_first_that_succeeded_after_the_fault() -> None:
 
 
 def test_a_takeover_of_an_elastic_ip_is_told_phase_by_phase() -> None:
-    spans = "describe=0.120 disassociate=0.110 associate=0.130 routes=0.115 connections=0.000 configure=0.010"
+    fields = "describe=0.120 disassociate=0.110 associate=0.130 routes=0.115 connections=0.000 configure=0.010"
     taken = journal(
         (90.0, "Requesting local execution of start operation for eip-nat-b on nat-b"),
         (101.45, MEMBERS),
         (101.55, "Requesting local execution of start operation for eip-nat-a on nat-b"),
-        (102.2, f"action=start rc=0 eip=eipalloc-1 instance=i-b {spans} seconds=0.500"),
+        (102.2, f"action=start rc=0 eip=eipalloc-1 instance=i-b {fields} seconds=0.500"),
     )
     found = {name: round(seconds, 3) for name, seconds in service_phases(taken, 100.0).items()}
     assert found == {
@@ -105,3 +105,6 @@ def test_a_takeover_of_an_elastic_ip_is_told_phase_by_phase() -> None:
         "describe": 0.12, "disassociate": 0.11, "associate": 0.13, "routes": 0.115,
     }  # fmt: skip
     assert service_phases(taken, 110.0) == {}
+    rest = round(9.0 - sum(found.values()), 3)
+    assert spans(service_timeline(taken, 100.0, 109.0)) == {**found, "first packet": rest}
+    assert service_timeline(taken, 110.0, 119.0) == []
