@@ -19,12 +19,16 @@ def install_released(commit: str, into: Path) -> Path:
     with tempfile.TemporaryDirectory() as folder:
         unpack(commit, Path(folder))
         files = Path(folder) / "roles/cluster/files/ocf"
-        shutil.copytree(files / "lib/evernat", library)
         shutil.copytree(files / "resource.d/evernat", into / "resource.d/evernat", dirs_exist_ok=True)
-        for where in (library, library / "module_utils"):  # the first releases had no folders
-            where.mkdir(exist_ok=True)
-            for module in Path(folder).glob("plugins/module_utils/_*.py"):
-                shutil.copy(module, where)
+        if Path(folder, "agent").exists():
+            shutil.copytree(Path(folder, "agent"), library)
+            shutil.copytree(Path(folder, "plugins/module_utils/_evernat_core"), library / "_evernat_core")
+        else:
+            shutil.copytree(files / "lib/evernat", library)
+            for where in (library, library / "module_utils"):  # the first releases had no folders
+                where.mkdir(exist_ok=True)
+                for module in Path(folder).glob("plugins/module_utils/_*.py"):
+                    shutil.copy(module, where)
     subprocess.run([sys.executable, "-m", "compileall", "-q", library], check=True)
     starters = into / "resource.d/evernat"
     link = "evernat-current" if "evernat-current" in (starters / "watch").read_text() else "evernat"

@@ -23,7 +23,7 @@ from lab.benchmark.replacements import terminate
 from lab.cluster import wait_for
 from lab.lab import QUICK_DELAYS, Delays, Lab, LabSettings
 from lab.pair import Pair
-from lab.released import RELEASES, WITH_SERVICES, also_typed, unpack
+from lab.released import RELEASES, WITH_SERVICES, WITH_SINGLE_AZ_ELASTIC_IP, also_typed, unpack
 from lab.services import Services
 from plugins.module_utils._traffic.record import Record
 
@@ -37,7 +37,8 @@ OWN = {
     "cluster_fencing": "aws",
     "cluster_path_targets": ["checkip.amazonaws.com:443"],
 }
-SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON, SOON)))
+SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON, SOON, SOON), strict=True))
+WITHOUT_EGRESS_FILTER = "3a49e224"  # the last such release
 OTHERS_RULE = "-A INPUT -s 203.0.113.1/32 -j DROP"
 MOVE_LIMIT = 120.0  # seconds
 CHECKED_LIMIT = 120.0
@@ -142,7 +143,7 @@ def test_one_run_can_upgrade_and_enable_the_egress_filter(tmp_path: Path) -> Non
         lab.aws.settings.unseen = ("instance-profile",)
         pair = PairUnderTest(lab)
         pair.set_variables({**also_typed(lab.account), **SOON})
-        build(RELEASES[-1], pair, tmp_path)
+        build(WITHOUT_EGRESS_FILTER, pair, tmp_path)
         with sites(lab), Connections(lab, "api.example").open(10) as held, pair.moves() as moves:
             pair.set_variables({"router_egress": {"mode": "enforce", "allow": ALLOW}})
             pair.playbook("site")
@@ -152,14 +153,16 @@ def test_one_run_can_upgrade_and_enable_the_egress_filter(tmp_path: Path) -> Non
         assert_whole(pair)
 
 
-@pytest.mark.parametrize("commit", WITH_SERVICES)
-def test_site_takes_over_a_host_per_zone_without_a_lost_packet(commit: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("commit", "zones"), [*((each, 1) for each in WITH_SINGLE_AZ_ELASTIC_IP), *WITH_SERVICES.items()]
+)
+def test_site_takes_over_a_host_per_zone_without_a_lost_packet(commit: str, zones: int, tmp_path: Path) -> None:
     delays = Delays(api=0.05, association=1.0, route=1.0)
-    zones = WITH_SERVICES[commit]
     with Lab(LabSettings(name=lab_name(f"releasezones{zones}"), zones=zones, delays=delays)) as lab:
         lab.aws.settings.unseen = ("instance-profile",)
         pair = Pair(lab)
-        pair.set_variables({**also_typed(lab.account), **SOON, "router_firewall": "nftables"})
+        topology = {"provision_failover": "elastic_ip"} if zones == 1 else also_typed(lab.account)
+        pair.set_variables({**topology, **SOON, "router_firewall": "nftables"})
         build(commit, pair, tmp_path)
         services = Services(pair)
         services.wait_settled()
@@ -171,6 +174,10 @@ def test_site_takes_over_a_host_per_zone_without_a_lost_packet(commit: str, tmp_
         assert {call.action for call in calls if call.params.get("AllowReassociation") != "false"} <= {"CreateTags"}
         services.wait_settled()
         assert_whole(pair)
+        for host in lab.pair():
+            running = pair.run(host, "corosync-cmapctl", "runtime.config.totem.")
+            assert "fail_recv_const (u32) = 50\n" in running
+            assert "knet_mtu (u32) = 1400\n" in running
 
         first = lab.pair()[0]
         faults = (

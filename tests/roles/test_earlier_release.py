@@ -22,7 +22,7 @@ MEANT = ["PutRolePolicy"]  # the hosts may read more of what can cut their clien
 WITH_SHARED_INTERFACE = ["AllocateAddress", "AllocateAddress", "AssociateAddress", "AssociateAddress", *MEANT]
 
 
-@pytest.fixture(scope="module", params=RELEASES[-2:])
+@pytest.fixture(scope="module", params=RELEASES[2:4])
 def release(request: pytest.FixtureRequest) -> str:
     return request.param
 
