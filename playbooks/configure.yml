@@ -79,6 +79,16 @@
              | reject('equalto', '00:00:00:00:00:00') | unique | list }}
       tags: [always, check]
 
+    # The marker expires if this run fails (agent/evernat/state/change_marker.py). Terraform's rollout sets it itself.
+    - name: Suspend automatic failback
+      ansible.builtin.file:
+        path: /run/evernat-rollout
+        state: touch
+        mode: "0644"
+      changed_when: false
+      when: cluster_services | default([]) | length > 0 and cluster_managed_by != 'terraform'
+      tags: [router, cluster]
+
     - name: Configure NAT routing
       ansible.builtin.import_role:
         name: evernat.aws.router
@@ -90,6 +100,14 @@
         name: evernat.aws.cluster
         rolespec_validate: false
       tags: [cluster]
+
+    - name: Resume automatic failback
+      ansible.builtin.file:
+        path: /run/evernat-rollout
+        state: absent
+      changed_when: false
+      when: cluster_services | default([]) | length > 0 and cluster_managed_by != 'terraform'
+      tags: [router, cluster]
 
     - name: Configure monitoring
       ansible.builtin.import_role:

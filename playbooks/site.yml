@@ -66,6 +66,15 @@
         roles: [router, cluster, monitoring]
       register: __site_wanted
 
+    # The marker expires if this run fails (agent/evernat/state/change_marker.py).
+    - name: Suspend automatic failback
+      ansible.builtin.file:
+        path: /run/evernat-rollout
+        state: touch
+        mode: "0644"
+      changed_when: false
+      when: cluster_services | default([]) | length > 0
+
     - name: Configure NAT routing
       ansible.builtin.import_role:
         name: evernat.aws.router
@@ -79,6 +88,13 @@
         tasks_from: setup
         public: true
         rolespec_validate: false
+
+    - name: Resume automatic failback
+      ansible.builtin.file:
+        path: /run/evernat-rollout
+        state: absent
+      changed_when: false
+      when: cluster_services | default([]) | length > 0
 
     - name: Configure monitoring
       ansible.builtin.import_role:

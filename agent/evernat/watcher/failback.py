@@ -3,13 +3,15 @@
 """Request automatic failback of a service (an egress IP and its routes) to its home node.
 
 The home node is the one in the Availability Zone of the service's clients. Its monitoring daemon requests a switchover
-once the node has been healthy for the time in the OCF parameter `home_after`.
+once the node has been healthy for the time in the OCF parameter `home_after`, unless a change to the node is
+in progress.
 """
 
 from __future__ import annotations
 
 import time
 
+from evernat.state import change_marker
 from evernat.watcher.decision import Verdict
 
 TYPE_CHECKING = False
@@ -50,12 +52,15 @@ class Failback:
             self._healthy_since = now
         if here:
             self.attribute.set(Verdict(0, "the service is active on this node"))
-        elif self._healthy_since is not None and now - self._healthy_since >= self._seconds:
-            if self.attribute.written == 1 and now - self._requested_at >= REQUEST_TIMEOUT_SECONDS:
+        elif self.attribute.written == 1:
+            # Withdraw no earlier, even if the node is no longer ready: that could abort a switchover halfway.
+            if now - self._requested_at >= REQUEST_TIMEOUT_SECONDS:
                 self._healthy_since = now
                 self.attribute.set(Verdict(0, f"no failback within {REQUEST_TIMEOUT_SECONDS:.0f} s"))
-            else:
-                if self.attribute.written != 1:
-                    self._requested_at = now
-                self.attribute.set(Verdict(1, f"this node has been ready to take over for {self._seconds:.0f} s"))
+        elif self._is_due(now) and not change_marker.is_set():
+            self._requested_at = now
+            self.attribute.set(Verdict(1, f"this node has been ready to take over for {self._seconds:.0f} s"))
         self.attribute.tick()
+
+    def _is_due(self, now: float) -> bool:
+        return self._healthy_since is not None and now - self._healthy_since >= self._seconds

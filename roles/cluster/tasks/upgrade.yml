@@ -17,6 +17,15 @@
   failed_when: not __cluster_report.served | default(false) or inventory_hostname in __cluster_serving
   check_mode: false
 
+# The marker expires if this run fails (agent/evernat/state/change_marker.py).
+- name: Suspend automatic failback
+  ansible.builtin.file:
+    path: /run/evernat-rollout
+    state: touch
+    mode: "0644"
+  changed_when: false
+  when: __cluster_wanted.services | length > 0
+
 - name: Refresh the package lists
   ansible.builtin.import_tasks: refresh_package_lists.yml
 
@@ -57,3 +66,10 @@
 
 - name: Verify that this node can take over
   ansible.builtin.import_tasks: verify.yml
+
+- name: Resume automatic failback
+  ansible.builtin.file:
+    path: /run/evernat-rollout
+    state: absent
+  changed_when: false
+  when: __cluster_wanted.services | length > 0

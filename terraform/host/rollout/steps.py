@@ -12,6 +12,7 @@ import contextlib
 import time
 
 from _evernat_core.api import ApiError
+from evernat.state import change_marker
 from rollout import layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError
@@ -153,7 +154,8 @@ class Steps:
         return next(node for node in nodes if node["name"] == self._host)
 
     def _begin_change(self) -> None:
-        """Record that the instance matches no target, in case the change is interrupted."""
+        """Record that the instance matches no target, in case the change is interrupted, and suspend failback."""
+        change_marker.begin()
         self._report.digest = ""
         self._node.save_report(self._report)
 
@@ -165,3 +167,4 @@ class Steps:
         report.applied, report.digest, report.layout = target.config.revision, target.digest, target.layout
         report.stage, report.stage_of = 0, ""
         self._node.record_applied(target.variables)
+        change_marker.end()

@@ -1,0 +1,39 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that a rollout suspends failback from the start of a change until a configuration has been applied."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from unittest.mock import Mock
+
+import apply  # noqa: F401  # it puts the agents' library on the path
+import pytest
+from rollout import steps
+from rollout.commands import CommandError
+from rollout.decisions import Step
+from rollout.model import Report
+
+from evernat.state import change_marker
+from lab import ROOT
+
+
+@pytest.mark.parametrize("step", [Step.APPLY_IN_TURN, Step.APPLY])
+def test_failback_is_suspended_until_a_failed_change_is_rolled_back(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, step: Step
+) -> None:
+    monkeypatch.setattr(change_marker, "MARKER_FILE", str(tmp_path / "changing"))
+    monkeypatch.setattr(steps.time, "sleep", Mock())
+    node = Mock(**{"status.return_value": {"hosts": [{"name": "nat-a", "ready": True}]}})
+    node.configure.side_effect = [CommandError("ansible-playbook", "failed"), None]
+    rollout = steps.Steps("nat-a", Report(instance_id="i-1"), node, Mock(), Mock(), Mock())
+    with pytest.raises(CommandError):
+        rollout.run(step, Mock())
+    assert change_marker.is_set()
+    rollout.run(step, Mock())
+    assert not change_marker.is_set()
+
+
+@pytest.mark.parametrize("file", ["playbooks/site.yml", "playbooks/configure.yml", "roles/cluster/tasks/upgrade.yml"])
+def test_the_playbooks_use_the_same_marker(file: str) -> None:
+    assert (ROOT / file).read_text().count(f"path: {change_marker.MARKER_FILE}\n") == 2
