@@ -7,7 +7,7 @@ from __future__ import annotations
 import time
 
 from evernat.health import fixes
-from evernat.health.catalog import INFO, Trouble
+from evernat.health.catalog import ALLOW_PEER_TRAFFIC_FIX, INFO, Trouble
 from evernat.state.managed import SITE
 
 TYPE_CHECKING = False
@@ -24,6 +24,9 @@ def describe(name: str, snapshot: Snapshot) -> Trouble:
     if name in snapshot.without_pacemaker:
         message = f"{name} is running, but its Pacemaker is not in the cluster"
         remedy = f"run systemctl start pacemaker on {name}; if it fails, see {CLUSTER_LOGS}"
+    elif name in snapshot.partitioned:
+        message = f"{name} is running, but Corosync cannot reach it (a network partition, or its Corosync is down)"
+        remedy = _partition_fix(name, snapshot) + fixes.OTHER_KEY[snapshot.tool]
     elif name in snapshot.in_standby:
         replace = fixes.REPLACE_FROM_STANDBY[snapshot.tool].format(group=snapshot.in_standby[name])
         message = f"{name} is not in the cluster, and AWS will not replace it while it is in Auto Scaling Standby"
@@ -33,6 +36,16 @@ def describe(name: str, snapshot: Snapshot) -> Trouble:
     else:
         return Trouble("host-lost", name, f"{name} is not in the cluster")
     return _transient(name, message, remedy)
+
+
+def unresponsive(name: str, snapshot: Snapshot) -> Trouble:
+    """Return the problem of a node that is listed as a member although no message gets through."""
+    message = f"{name} is listed as a member, but does not respond (a network partition, or a hung cluster daemon)"
+    return Trouble("cut", name, message, _partition_fix(name, snapshot), "this status may be out of date")
+
+
+def _partition_fix(name: str, snapshot: Snapshot) -> str:
+    return f"see {CLUSTER_LOGS} on {name}; {ALLOW_PEER_TRAFFIC_FIX.format(ports=snapshot.sync_ports)}"
 
 
 def _awaiting_replacement(name: str, snapshot: Snapshot) -> Trouble:
@@ -49,7 +62,8 @@ def _awaiting_replacement(name: str, snapshot: Snapshot) -> Trouble:
         message = f"{name} has left the cluster repeatedly since {_timestamp(snapshot.flapping[name])}"
         return _transient(name, message, f"see {CLUSTER_LOGS} on {name}; if AWS keeps replacing it, {activities}")
     remedy = f"wait: a replacement takes a few minutes. Investigate after {REPLACING_SECONDS / 60:.0f} minutes"
-    trouble = _transient(name, f"{since}. AWS is replacing it, unless it was stopped manually", remedy)
+    message = f"{since}. AWS is replacing it, unless it was stopped manually or a network partition hides it"
+    trouble = _transient(name, message, remedy)
     trouble.level = INFO
     return trouble
 

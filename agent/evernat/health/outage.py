@@ -35,7 +35,8 @@ def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collec
     """
     summary = f"no node serves {pair.service.what}"
     starting = pair.step.host if pair.step and pair.step.task == "start" else ""
-    cause = _first(CLUSTER_CAUSES, known, pair)
+    blocking = [each for each in known if each.host in pair.hosts and pair.hosts[each.host].failed_stop]
+    cause = _first(CLUSTER_CAUSES, known, pair) or _first(("failed",), blocking, pair)
     if pair.is_disabled:
         trouble.message = f"{summary}: the resource {pair.service.resource} is disabled"
         trouble.remedy = ENABLE_FIX.format(**vars(pair.service))

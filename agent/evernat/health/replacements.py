@@ -74,8 +74,8 @@ def losses(events: Sequence[tuple[float, str]], booted: float) -> list[float]:
     return times if joined is None else []
 
 
-def in_standby(instance_ids: Mapping[str, str], region: str) -> dict[str, str]:
-    """Return the Auto Scaling group of each node that is in its Standby state. Empty if AWS does not answer."""
+def lifecycle(instance_ids: Mapping[str, str], region: str) -> dict[str, tuple[str, str]] | None:
+    """Return the lifecycle state and the group of each node that Auto Scaling lists. None if AWS does not answer."""
     from _evernat_core.api import ApiError
     from evernat.aws import session
     from evernat.aws.http_client import call_with_timeout
@@ -87,10 +87,14 @@ def in_standby(instance_ids: Mapping[str, str], region: str) -> dict[str, str]:
     try:
         response = call_with_timeout(AWS_SECONDS, "Auto Scaling", lambda: client.ask(query, AWS_SECONDS))
     except ApiError:
-        return {}
+        return None
     return {
-        name: member.findtext("{*}AutoScalingGroupName", "")
+        name: (member.findtext("{*}LifecycleState", ""), member.findtext("{*}AutoScalingGroupName", ""))
         for member in response.iterfind(".//{*}AutoScalingInstances/{*}member")
         if (name := names.get(member.findtext("{*}InstanceId", "")))
-        and member.findtext("{*}LifecycleState") in STANDBY_STATES
     }
+
+
+def is_replaced(name: str, states: Mapping[str, tuple[str, str]]) -> bool:
+    """Return whether Auto Scaling has given up a node's last known instance, given `lifecycle()`. No I/O."""
+    return name not in states or states[name][0].startswith("Terminat")

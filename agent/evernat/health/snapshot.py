@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 
 from evernat.egress import condition
 from evernat.events import diagnosis
-from evernat.health import needs_restart, replacements
+from evernat.health import needs_restart, peers, replacements
 from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig, uptime
 from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import cluster, commands, daemons
@@ -71,6 +71,8 @@ class Snapshot:
     flapping: for those that had rejoined only briefly, the Unix time of the first loss.
     in_standby: for those in Auto Scaling's Standby state, the name of the group.
     without_pacemaker: the lost nodes whose Corosync still runs. They are not `gone`.
+    partitioned: the lost nodes that are still running. A replacement that has yet to join is not among them.
+    unresponsive: the members that do not reply through Corosync.
     """
 
     def __init__(self, service: Service = FLOATING_ENI, is_root: bool = True) -> None:
@@ -90,6 +92,9 @@ class Snapshot:
         self.flapping: dict[str, float] = {}
         self.in_standby: dict[str, str] = {}
         self.without_pacemaker: list[str] = []
+        self.partitioned: list[str] = []
+        self.unresponsive: list[str] = []
+        self.is_run_full = False
         self.undelivered: list[tuple[str, str]] = []  # why events do not arrive: causes and descriptions
         self.egress: condition.Condition | None = None  # None while the egress filter is off
         self.settings: Settings | None = None
@@ -103,6 +108,7 @@ class Snapshot:
         self.barred: int | None = None
         self.barred_why = ""
         self.drift: list[str] = []
+        self.unfit: list[str] = []  # why this standby's own ENI could not carry client traffic
         self.not_forwarding: list[str] = []  # cause and fix
         self.ec2: list[str] = []  # why EC2 is unreachable, or would refuse a failover
         self.clock: list[str] = []  # clock offset from EC2
@@ -154,6 +160,8 @@ def take(is_root: bool) -> list[Snapshot]:
         services = [FLOATING_ENI]
     snapshots = [_take(service, results, is_root, deadline) for service in services]
     missing, machines = daemons.missing(), _read_machines()  # the same for all services
+    if is_root:
+        _read_peers(snapshots, machines, deadline)
     if replacements.uses_autoscaling():
         _read_replacements(snapshots, machines, results["cib"][1])
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()
@@ -174,6 +182,22 @@ def take(is_root: bool) -> list[Snapshot]:
     return snapshots
 
 
+def _read_peers(snapshots: Sequence[Snapshot], machines: Mapping[str, Mapping[str, str]], deadline: Deadline) -> None:
+    """Record the lost nodes that are running, and the members that do not respond."""
+    others = [host for host in hosts_of(snapshots).values() if host.name != snapshots[0].name and not host.leaves]
+    active = hosts_of([seen for seen in snapshots if seen.is_served_elsewhere])
+    mac = next((seen.settings.mac_address for seen in snapshots if seen.settings), "")
+
+    def is_running(name: str) -> bool:
+        address = machines.get(name, {}).get("address")
+        return name in active or bool(address and peers.answers_ping(address, mac))
+
+    partitioned = [host.name for host in others if not (host.online or host.in_corosync) and is_running(host.name)]
+    unresponsive = peers.unresponsive([host.name for host in others if host.online], deadline)
+    for snapshot in snapshots:
+        snapshot.partitioned, snapshot.unresponsive = partitioned, unresponsive
+
+
 def _read_replacements(snapshots: Sequence[Snapshot], machines: dict[str, dict[str, str]], cib: str) -> None:
     """Record when lost nodes left, and update the instance IDs that replacements have changed since Ansible ran."""
     for name, instance_id in replacements.instances(cib).items():
@@ -183,11 +207,16 @@ def _read_replacements(snapshots: Sequence[Snapshot], machines: dict[str, dict[s
     losses = {name: replacements.losses(replacements.membership_events(name), first.at - first.uptime) for name in away}
     ids = {name: machines[name]["instance_id"] for name in away if machines.get(name, {}).get("instance_id")}
     region = first.cluster.parameters.get("region") if first.cluster else None
-    in_standby = replacements.in_standby(ids, region) if ids and region else {}
+    states = replacements.lifecycle(ids, region) if ids and region else None
+    in_standby = {
+        name: group for name, (state, group) in (states or {}).items() if state in replacements.STANDBY_STATES
+    }
+    replaced = [name for name in ids if states is not None and replacements.is_replaced(name, states)]
     for snapshot in snapshots:
         snapshot.gone = {name: times[-1] for name, times in losses.items() if times}
         snapshot.flapping = {name: times[0] for name, times in losses.items() if len(times) > 1}
         snapshot.in_standby = in_standby
+        snapshot.partitioned = [name for name in snapshot.partitioned if name not in replaced]
 
 
 def hosts_of(snapshots: Sequence[Snapshot]) -> dict[str, cluster.Host]:
@@ -207,6 +236,7 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
     parameters = _read_cluster(snapshot, results)
     if snapshot.cluster:
         _simulate_failovers(snapshot.cluster, results["cib"][1], deadline)
+        snapshot.is_run_full = commands.is_shadow_dir_full()
         snapshot.without_pacemaker = [
             each.name for each in snapshot.cluster.hosts.values() if each.in_corosync and not each.online
         ]
@@ -223,6 +253,7 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
         _read_interface(snapshot, snapshot.settings, deadline)
         if is_root:
             snapshot.drift = findings.read(service_id)
+            snapshot.unfit = findings.read(service_id, findings.UNREADY)
             snapshot.not_forwarding = findings.read(service_id, findings.NOT_FORWARDING)
             snapshot.ec2 = findings.read(service_id, findings.EC2_ERROR)
             snapshot.clock = findings.read(service_id, findings.CLOCK_SKEW)

@@ -11,7 +11,7 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import CUT_OFF, cuts_off, needs_manual_fix
-from evernat.health import egress, fixes, lost_nodes, outage, stale_settings
+from evernat.health import egress, fixes, lost_nodes, outage, stale_settings, unready
 from evernat.health.catalog import (
     ALLOW_PEER_TRAFFIC_FIX,
     CRITICAL,
@@ -66,7 +66,7 @@ RESPAWN_FIX = (
     "run systemctl kill --signal KILL --kill-whom main pacemaker: it restarts missing daemons; no traffic moves"
 )
 # Problem kinds that already explain why a node cannot take over.
-NODE_CAUSES = {"host-lost", "host-standby", "by-hand", "failed", "watcher", "ec2"}
+NODE_CAUSES = {"host-lost", "host-standby", "by-hand", "failed", "watcher", "ec2", "unready"}
 CLUSTER_CAUSES = {"no-quorum", "maintenance"}
 
 
@@ -149,7 +149,8 @@ def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
 def is_ready(snapshot: Snapshot, name: str) -> bool:
     """Return whether a node is active, or would take over and give the clients NAT."""
     is_active = snapshot.cluster is not None and name == snapshot.cluster.holder
-    return _would_start(snapshot, name) and (is_active or not egress.is_stalled(snapshot, name))
+    drops_traffic = egress.is_stalled(snapshot, name) or unready.why_unfit(snapshot, name)
+    return _would_start(snapshot, name) and (is_active or not drops_traffic)
 
 
 def _would_start(snapshot: Snapshot, name: str) -> bool:
@@ -175,10 +176,8 @@ def _unready(snapshot: Snapshot, known: Sequence[Trouble]) -> Iterator[Trouble]:
         return
     explained = {trouble.host for trouble in known if trouble.kind in NODE_CAUSES}
     for name in pair.hosts:
-        if name in explained or _would_start(snapshot, name):
-            continue
-        why = f"would not start {pair.service.what} there" if name in pair.takers else "did not respond in time"
-        yield Trouble("unready", name, f"{name} could not take over: Pacemaker {why}")
+        if name not in explained and not _would_start(snapshot, name):
+            yield unready.unscheduled(name, pair, snapshot)
 
 
 def _no_cluster(snapshots: Sequence[Snapshot]) -> str:
@@ -229,7 +228,9 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
     yield from _unguarded(pair, snapshot.at)
     for host in pair.hosts.values():
         yield from _node_troubles(host, pair, snapshot)
-        if host.monitor_message and host.online and host.name != snapshot.name:
+        if reason := unready.why_unfit(snapshot, host.name):
+            yield unready.unfit(host.name, reason, remedy_in_aws([reason], snapshot.tool))
+        elif host.monitor_message and host.online and host.name != snapshot.name:
             yield _reported_by(host, snapshot.tool)
 
 
@@ -267,8 +268,9 @@ def _unguarded(pair: Cluster, now: float) -> Iterator[Trouble]:
 
 
 def _is_still_here(pair: Cluster, snapshot: Snapshot) -> bool:
-    """Return whether this node still forwards during a stop, which it does until the ENI is detached."""
-    return snapshot.here and pair.step is not None and pair.step.task == "stop"
+    """Return whether this node still forwards during a stop, or while a failed stop on its peer blocks Pacemaker."""
+    is_blocked = any(host.failed_stop for host in pair.hosts.values() if host.name != snapshot.name)
+    return snapshot.here and (is_blocked or (pair.step is not None and pair.step.task == "stop"))
 
 
 def _lost(host: Host, pair: Cluster, snapshot: Snapshot) -> Trouble:
@@ -307,7 +309,14 @@ def _node_troubles(host: Host, pair: Cluster, snapshot: Snapshot) -> Iterator[Tr
         yield _spot_interruption(name, host.taken_back)
     if host.standby:
         yield Trouble("host-standby", name, f"{name} is in Pacemaker's standby mode", harm="it would not take over")
-    if (host.failed and not host.failed.startswith(tuple(f"{name} " for name in pair.idle_fences))) or host.is_given_up:
+    if name in snapshot.unresponsive:
+        yield lost_nodes.unresponsive(name, snapshot)
+    if host.failed_stop:
+        message = f"Pacemaker could not stop {pair.service.what} on {name}: {host.failed_stop}"
+        yield Trouble("failed", name, message, harm="there is no failover until the failure is cleared")
+    elif (
+        host.failed and not host.failed.startswith(tuple(f"{name} " for name in pair.idle_fences))
+    ) or host.is_given_up:
         given_up = f"; for now, Pacemaker does not start {pair.service.what} there" if host.is_given_up else ""
         what = f"an operation failed on {name}: {host.failed}" if host.failed else f"{name} failed too often"
         yield Trouble("failed", name, f"{what}{given_up}")

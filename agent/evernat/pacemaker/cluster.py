@@ -47,6 +47,7 @@ class Host:
     monitor_message: the warning from the last monitor action on the service or its watcher, or empty.
     failed: a failed operation that has not been cleared, with its reason.
     failed_starts: the reasons of the service's failed starts, keyed by (call ID, time).
+    failed_stop: why the service's stop failed, or empty. Until that is cleared, Pacemaker leaves the service alone.
     is_given_up: the fail count has reached its limit, so Pacemaker does not start the service on the node.
     taken_back: when AWS will reclaim the Spot Instance, or None without an interruption notice.
     """
@@ -61,7 +62,7 @@ class Host:
         self.attributes: dict[str, str] = {}
         self.watches = False
         self.is_given_up = False
-        self.failed = ""
+        self.failed = self.failed_stop = ""
         self.failed_starts: dict[tuple[str, str], str] = {}
         self.monitor_message = ""
 
@@ -144,8 +145,8 @@ def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str
         if not own or node.get("name") in own:
             cluster.hosts[node.get("name", "")] = _host(node)
     _read_options(cluster, status)
-    _read_resources(cluster, status)
     _read_failures(cluster, status)
+    _read_resources(cluster, status)
     for state in config.iterfind("./status/node_state"):
         if state.get("uname") in cluster.hosts:
             host = cluster.hosts[state.get("uname", "")]
@@ -271,7 +272,8 @@ def _read_resources(cluster: Cluster, status: Element) -> None:
         serving = [host for host in hosts if host.online]
         if name == cluster.service.resource:
             cluster.is_disabled = resource.get("target_role") == "Stopped"
-            cluster.is_maintained = cluster.is_maintained or not _is(resource, "managed")
+            is_blocked = any(host.failed_stop for host in cluster.hosts.values())  # also shown as unmanaged
+            cluster.is_maintained |= _is(resource, "maintenance") or not (_is(resource, "managed") or is_blocked)
             cluster.is_shared = len(resource.findall("node")) > 1 or resource.get("role") == "Migrating"
             if serving and resource.get("pending") in (None, "Monitoring"):
                 cluster.holder = serving[0].name
@@ -336,6 +338,8 @@ def _read_failures(cluster: Cluster, status: Element) -> None:
         if host is not None and number(failure.get("exitcode", "")) != OCF_DEGRADED:
             reason = one_line(failure.get("exitreason") or failure.get("exitstatus", ""))
             host.failed = f"{failed.rsplit('_', 1)[0].replace('_', ' ')}: {reason}"
+            if failed.startswith(f"{service.resource}_stop_"):
+                host.failed_stop = reason
             if failed.startswith((f"{service.resource}_start_", f"{service.resource}_migrate_")):
                 host.failed_starts[failure.get("call", ""), failure.get("last-rc-change", "")] = reason
     for node in status.iterfind("./node_history/node"):

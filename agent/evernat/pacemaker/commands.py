@@ -25,6 +25,7 @@ SIMULATE_COMMAND = ["crm_simulate", "--run", "--output-as=xml", "--xml-pipe"]
 STDOUT_ONLY = ("cibadmin", "crm_simulate")  # the stderr of these commands is of no use and is discarded
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"  # a non-root user's PATH lacks the sbin directories
 SHADOW_DIR = "/run"  # for crm_simulate's temporary CIB; the default directory is on disk
+SHADOW_BYTES = 1 << 20  # more than that CIB needs
 NO_MATCH_EXIT_CODE = 105  # cibadmin's exit code if an XPath matches nothing
 
 
@@ -64,6 +65,12 @@ def end(child: subprocess.Popen[str] | None, deadline: Deadline, given: str | No
 def _environment() -> dict[str, str]:
     own = {"LC_ALL": "C", "PATH": f"{os.environ.get('PATH', '')}:{PATH}"}
     return {**os.environ, **own, **({"CIB_shadow_dir": SHADOW_DIR} if os.access(SHADOW_DIR, os.W_OK) else {})}
+
+
+def is_shadow_dir_full() -> bool:
+    """Return whether crm_simulate lacks the space or the inode for its temporary file."""
+    usage = os.statvfs(SHADOW_DIR)
+    return usage.f_bavail * usage.f_frsize < SHADOW_BYTES or (usage.f_files > 0 and usage.f_favail == 0)
 
 
 def attrd(arguments: Sequence[str], deadline: Deadline) -> tuple[bool, str]:

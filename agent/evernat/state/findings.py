@@ -3,7 +3,7 @@
 """Store the problems that the watcher, each node's monitoring daemon, has found.
 
 Each kind of problem has its own file, with one message per line. `evernat status` shows all kinds. The resource agents'
-monitor action reports only DRIFT and NOT_FORWARDING to Pacemaker.
+monitor action reports only DRIFT, NOT_FORWARDING and UNREADY to Pacemaker.
 
 DRIFT: AWS resources differ from their expected configuration.
 EC2_ERROR: EC2 could not be queried, or would deny this node's failover calls. The NAT resource itself has not failed.
@@ -13,6 +13,7 @@ NOT_FORWARDING: clients get no replies. The file has two lines: the cause and th
     this kind, for use by the monitor action.
 NO_NAT: subnets are routed to the cluster but are not clients. subnets.py defines the format.
 OUTDATED: the names of the nodes that have outdated settings.
+UNREADY: why the standby's own ENI could not carry client traffic.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 FINDINGS_FILE = "/run/evernat-{}.{}"  # filled with `service_id` (the ID of the ENI or Elastic IP) and the kind
 DRIFT, EC2_ERROR, CLOCK_SKEW, PERMISSIONS = "drift", "ec2", "clock", "rights"
 NOT_FORWARDING = "not-forwarding"
-NO_NAT, OUTDATED = "no-nat", "outdated"
+NO_NAT, OUTDATED, UNREADY = "no-nat", "outdated", "unready"
 
 
 def read(service_id: str, kind: str = DRIFT) -> list[str]:
@@ -43,6 +44,11 @@ def read(service_id: str, kind: str = DRIFT) -> list[str]:
 def worst_first(service_id: str) -> list[str]:
     """Return the messages for the monitor action, most severe first because Pacemaker truncates exit reasons."""
     return [*read(service_id, NOT_FORWARDING)[:1], *read(service_id)]
+
+
+def of_standby(service_id: str) -> list[str]:
+    """Return the messages for the standby's monitor action. The peer recognizes UNREADY by its prefix."""
+    return [*(f"{UNREADY}: {reason}" for reason in read(service_id, UNREADY)), *read(service_id)]
 
 
 def write(service_id: str, reasons: Sequence[str], kind: str = DRIFT) -> None:

@@ -19,6 +19,7 @@ from evernat.pacemaker import ocf
 from evernat.pacemaker.commands import attrd, attributes_in_cib
 from evernat.pacemaker.names import PATH, REPLICA, WANTED
 from evernat.pacemaker.ocf import Action, Agent, Call, Failure
+from evernat.state import findings
 from evernat.util.deadline import Deadline
 from evernat.util.lock import is_locked
 from evernat.watcher import heartbeat
@@ -57,7 +58,9 @@ def monitor(call: Call) -> int:
     elif heartbeat.is_outdated(_heartbeat_file(call)):
         _renew_daemon(call)
     _restore_attributes(call)
-    return _monitor_data_path(call)
+    code = _monitor_data_path(call)
+    found = findings.of_standby(call.settings.service_id) if call.settings.peer_ip else []
+    return ocf.degraded(found) if found and not _is_here(call.settings) else code  # this is how the peer learns of them
 
 
 def start(call: Call) -> int:
@@ -126,15 +129,22 @@ def validate_all(call: Call) -> int:
 def _refresh_findings(settings: Settings) -> None:
     """Scan again and replace the stored findings, if there are any. Raises ApiError."""
     from _evernat_core import drift
-    from evernat.state import findings
     from evernat.watcher.checks import drift_scan
 
-    service_id = str(settings.service_id)
-    if findings.read(service_id):
-        findings.write(service_id, drift.reasons(drift_scan.build_scanner(settings).find()))
-    if findings.read(service_id, findings.EC2_ERROR):
-        trouble = drift_scan.build_scanner(settings).scan_from_standby().trouble
-        findings.write(service_id, [trouble] if trouble else [], findings.EC2_ERROR)
+    service_id, scanner = str(settings.service_id), drift_scan.build_scanner(settings)
+    stale = [kind for kind in (findings.DRIFT, findings.EC2_ERROR, findings.UNREADY) if findings.read(service_id, kind)]
+    if findings.DRIFT in stale and _is_here(settings):
+        findings.write(service_id, drift.reasons(scanner.find()))
+        stale.remove(findings.DRIFT)
+    if stale:
+        outcome = scanner.scan_from_standby()
+        fresh = {
+            findings.DRIFT: drift.reasons(outcome.found or ()),
+            findings.EC2_ERROR: [outcome.trouble] if outcome.trouble else [],
+            findings.UNREADY: [outcome.unfit] if outcome.unfit else [],
+        }
+        for kind in stale:
+            findings.write(service_id, fresh[kind], kind)
 
 
 def _heartbeat_file(call: Call) -> str:

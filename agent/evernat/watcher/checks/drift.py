@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 ACTIVE_DELAY = 0.2, 0.24  # on the active node; short enough to report an outage from drift within two minutes
 FIRST_STANDBY_DELAY = 0.3, 0.5  # after this node became the standby
 STANDBY_DELAY = 1.0, 1.2  # on the standby, and on either node while EC2 does not respond
-RECHECK_DELAY = 0.2  # after a scan found a change
+RECHECK_DELAY = 0.2  # after a scan found a change, and while the standby's ENI is unfit
 EXPIRY_INTERVALS = 3  # findings are marked as stale after this many intervals without a response from EC2
 PERMISSIONS_KIND = "rights"  # category of findings about permissions that an earlier release's IAM role lacks
 MIN_DELAY_SECONDS = 10.0  # minimum time between scans, unless `check_interval` is shorter
@@ -89,6 +89,7 @@ class DriftCheck:
         self._kinds: frozenset[str] = frozenset()
         self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
         self._warnings = ("", "", "")
+        self._unfit = ""
         self._accepted_at = subnets.accepted_at()
 
     def tick(self, here: bool) -> None:
@@ -99,6 +100,9 @@ class DriftCheck:
             self._record = LatestFindings(self._interval)
             self._kinds = frozenset()
             self._due = now + self._delay(ACTIVE_DELAY if here else FIRST_STANDBY_DELAY)
+            if self._unfit:  # a failover has brought the clients to an ENI that drops their packets
+                self._due = now + MIN_DELAY_SECONDS
+            self._publish_unfit("")
             self._publish_unserved(())
         if self._background.thread is None and (accepted_at := subnets.accepted_at()) != self._accepted_at:
             # A playbook has run. The delay lets Pacemaker replace this daemon first if its parameters have changed.
@@ -128,14 +132,15 @@ class DriftCheck:
         return kind in self._kinds
 
     def has_trouble(self) -> bool:
-        """Return whether the last scan had an error. On the standby, that means a failover would fail."""
-        return bool(self._warnings[0])
+        """Return whether the last scan had an error or found an unfit ENI. A failover to this node would fail."""
+        return bool(self._warnings[0] or self._unfit)
 
     def close(self) -> None:
         """Clear the stored findings and warnings."""
         self._publish([])
         self._publish_unserved(())
         self._publish_warnings(Outcome([]))
+        self._publish_unfit("")
 
     def _run(self, scan: Callable[[], Outcome]) -> Outcome:
         try:
@@ -144,9 +149,11 @@ class DriftCheck:
             return Outcome(None, f"{type(error).__name__}: {error}")
 
     def _handle_outcome(self, outcome: Outcome, now: float) -> None:
-        has_changed = bool(outcome.repaired or (outcome.trouble and not self.has_trouble()))
+        has_changed = bool(outcome.repaired or outcome.unfit or (outcome.trouble and not self.has_trouble()))
         self._published = None  # retry a write that may have failed
         self._publish_warnings(outcome)
+        if outcome.unfit or not outcome.trouble:  # a failed scan clears nothing
+            self._publish_unfit(outcome.unfit)
         for reason in outcome.repaired:
             self._log("notice", action="check", repaired=reason)
         if outcome.found is not None:
@@ -175,6 +182,13 @@ class DriftCheck:
     def _publish_unserved(self, unserved: Iterable[subnets.Unserved]) -> None:
         with contextlib.suppress(OSError):  # the next scan retries
             subnets.write_unserved(self._interface_id, unserved)
+
+    def _publish_unfit(self, reason: str) -> None:
+        if reason and reason != self._unfit:
+            self._log("warning", action="check", found=reason)
+        self._unfit = reason
+        with contextlib.suppress(OSError):  # the next scan retries
+            findings.write(self._interface_id, [reason] if reason else [], findings.UNREADY)
 
     def _publish_warnings(self, outcome: Outcome) -> None:
         """Log the problems that are not drift (errors, clock skew, permissions) and store them for `evernat status`."""

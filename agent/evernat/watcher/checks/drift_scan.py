@@ -3,7 +3,8 @@
 """Scan EC2 for drift: unexpected changes to the NAT ENI, its Elastic IP, or VPC settings that can block client traffic.
 
 The active node reports drift and makes the repairs that the parameter `repair_drift` allows. The standby instead makes
-a dry run of a failover, to find out in advance whether EC2 would refuse it. drift.py schedules the scans.
+a dry run of a failover, to find out in advance whether EC2 would refuse it. With Elastic IP failover, it also checks
+and repairs its own ENI. drift.py schedules the scans.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from functools import partial
 from _evernat_core import drift
 from _evernat_core.drift import Expected, Finding, Observed
 from _evernat_core.routes import default_route_target
+from evernat.aws import own_interface
 from evernat.aws.vpc import Reader, reject_malformed
 from evernat.kernel.data_path import DataPath
 from evernat.state import managed
@@ -46,6 +48,7 @@ class Outcome:
     clock: a warning about this node's clock skew, or "".
     lacking: a warning about missing IAM permissions that left part of the scan undone, or "".
     unserved: the subnets that are routed to the cluster but get no NAT.
+    unfit: why the standby's own ENI could not carry client traffic, or "".
     """
 
     def __init__(
@@ -56,6 +59,7 @@ class Outcome:
         clock: str = "",
         lacking: str = "",
         unserved: Sequence[Unserved] = (),
+        unfit: str = "",
     ) -> None:
         self.found = found
         self.trouble = trouble
@@ -63,6 +67,7 @@ class Outcome:
         self.clock = clock
         self.lacking = lacking
         self.unserved = unserved
+        self.unfit = unfit
 
 
 class DriftScanner:
@@ -77,8 +82,13 @@ class DriftScanner:
         mac: str = "",
         path_check: VpcPath | None = None,
         now: Callable[[], float] = time.monotonic,
+        why_unfit: Callable[[Ec2, float], str] | None = None,
     ) -> None:
-        """Set up the scanner. `dry_run` tests a failover to this instance; `mac` is used to find the ENI in EC2."""
+        """Set up the scanner. `dry_run` tests a failover to this instance; `mac` is used to find the ENI in EC2.
+
+        `why_unfit` checks the standby's own ENI. It is None with a floating ENI.
+        """
+        self._why_unfit = why_unfit
         self.expected = expected
         self._mac = mac
         self._dry_run_takeover = dry_run
@@ -98,13 +108,7 @@ class DriftScanner:
             found = self._find_drift(client, end, own_id)
         except ApiError as error:
             return Outcome(None, str(error))
-        repaired, errors = [], list[str]()
-        for repair, reason in drift.calls(found, self._allowed):
-            try:
-                client.ask(repair, end - self._now())
-                repaired.append(reason)
-            except ApiError as error:
-                errors.append(f"{repair['Action']}: {error}")
+        repaired, errors = self._repair(client, found, end)
         if repaired:
             try:
                 found = self._find_drift(client, end, own_id)
@@ -112,6 +116,19 @@ class DriftScanner:
                 errors.append(str(error))
         clock, path = _clock_warning(client.clock_error), self._path_check
         return Outcome(found, "; ".join(errors), repaired, clock, path.lacking, path.unserved)
+
+    def _repair(self, client: Ec2, found: Sequence[Finding], end: float) -> tuple[list[str], list[str]]:
+        """Make the allowed repairs. Return what was repaired, and the errors."""
+        from _evernat_core.api import ApiError
+
+        repaired, errors = [], []
+        for repair, reason in drift.calls(found, self._allowed):
+            try:
+                client.ask(repair, end - self._now())
+                repaired.append(reason)
+            except ApiError as error:
+                errors.append(f"{repair['Action']}: {error}")
+        return repaired, errors
 
     def find(self) -> list[Finding]:
         """Return the current findings without repairing anything. Raises ApiError."""
@@ -137,11 +154,30 @@ class DriftScanner:
         try:
             client, instance_id = self._connect()
             own_id = instance_id(end - self._now())
-            self._describe(client, end)
+            outcome = self._scan_own_interface(client, own_id, end)
+            if outcome.unfit:
+                return outcome
+            if self._why_unfit:
+                end = self._now() + CHECK_SECONDS  # the reads above must not shorten the dry run
             found = self._dry_run_takeover(client, own_id, end - self._now())
         except ApiError as error:
             return Outcome([], f"this host could not take over: {error}")
-        return Outcome(found, clock=_clock_warning(client.clock_error))
+        outcome.found = [*(outcome.found or ()), *found]
+        return outcome
+
+    def _scan_own_interface(self, client: Ec2, own_id: str, end: float) -> Outcome:
+        """Read the ENI. If it is the standby's own, check it without the Elastic IP and the routes. Raises ApiError."""
+        item = self._describe(client, end)
+        clock = _clock_warning(client.clock_error)
+        if self._why_unfit is None:
+            return Outcome([], clock=clock)
+        seen = _seen(item, {}, self.expected.private_ip, ())
+        expected = Expected(self.expected.interface_id, self.expected.private_ip, groups=self.expected.groups)
+        found = drift.compare(expected, seen, seen.instance_id and own_id)  # `unfit` reports a detached ENI
+        repaired, errors = self._repair(client, found, end)
+        # `unfit` covers what blocks traffic. As a finding, that would be reported as an outage.
+        lesser = [each for each in found if not each.cuts_off and each.reason not in repaired]
+        return Outcome(lesser, "; ".join(errors), repaired, clock, unfit=self._why_unfit(client, end - self._now()))
 
     def dry_run(self) -> str:
         """Verify the IAM permissions for a scan by making its reads, and its repairs with DryRun. Raises ApiError.
@@ -254,7 +290,12 @@ def build_scanner(settings: Settings) -> DriftScanner:
             return PrimaryInterface()  # Corosync and the probes also detect blocked traffic between the nodes
         return PrimaryInterface(groups.split(), (each for each in settings.hosts or () if each not in own))
 
+    def why_unfit(client: Ec2, timeout: float) -> str:
+        own = expected.interface_id, settings.private_ip, settings.mac_address
+        return own_interface.why_unfit(client, *own, timeout, peer_ip=settings.ip_elsewhere, data_path=path.command)
+
+    own_check = why_unfit if settings.peer_ip else None
     dry_run = partial(mode_of(settings).dry_run_takeover, settings)
     allowed = settings.repair_drift or ()
     path_check = VpcPath(path.clients, host, silent_clients.ActiveClients(count, sample_clients))
-    return DriftScanner(expected, allowed, connect, dry_run, settings.mac_address, path_check)
+    return DriftScanner(expected, allowed, connect, dry_run, settings.mac_address, path_check, why_unfit=own_check)

@@ -19,7 +19,7 @@ from recorded import CIB
 
 from _evernat_core.api import ApiError
 from evernat.aws import session
-from evernat.health import replacements, snapshot, troubles
+from evernat.health import peers, replacements, snapshot, troubles
 from evernat.health.catalog import Trouble
 from evernat.pacemaker import commands
 
@@ -33,7 +33,7 @@ MEMBER = (
 def lost(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Any:
     """Return a function that reports the problem of nat-b. Its history lists events, each with its age in seconds."""
     host = Host(monkeypatch, tmp_path)
-    host.write("HOSTS_FILE", json.dumps([{"name": "nat-b", "instance_id": "i-2"}]))
+    host.write("HOSTS_FILE", json.dumps([{"name": "nat-b", "instance_id": "i-2", "address": "10.0.1.5"}]))
     host.outputs[" ".join(commands.CRM_MON_COMMAND)] = (0, LOST)
     monkeypatch.setattr(replacements, "uses_autoscaling", lambda: True)
 
@@ -97,3 +97,26 @@ def test_an_instance_in_standby_is_not_replaced(
     problem = lost("lost 20", state=state)
     assert (problem.level, problem.passes, "AWS is replacing it" in problem.text) == (level, True, level == "info")
     assert fix in problem.remedy
+
+
+@pytest.mark.parametrize(("state", "is_partition"), [("InService", True), ("", True), ("Terminating:Wait", False)])
+def test_a_lost_node_that_answers_is_partitioned_unless_it_is_a_replacement(
+    lost: Any, monkeypatch: pytest.MonkeyPatch, state: str, is_partition: bool
+) -> None:
+    monkeypatch.setattr(peers, "answers_ping", lambda address, mac: address == "10.0.1.5")
+    problem = lost("lost 20", state=state)
+    assert problem.level == ("warning" if is_partition else "info")
+    assert ("Corosync cannot reach it" if is_partition else "AWS is replacing it") in problem.text
+
+
+def test_an_instance_that_auto_scaling_no_longer_lists_was_replaced() -> None:
+    assert replacements.is_replaced("nat-b", {"nat-c": ("InService", "group-c")})
+
+
+@pytest.mark.parametrize(("code", "hosts"), [(commands.TIMED_OUT, ["nat-b"]), (0, []), (commands.NOT_RUN, [])])
+def test_a_member_that_does_not_reply_is_reported(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, code: int, hosts: list[str]
+) -> None:
+    Host(monkeypatch, tmp_path).outputs["crmadmin -S nat-b"] = (code, "")
+    found = troubles.find_all(snapshot.take(True))
+    assert [each.host for each in found if each.kind == "cut" and "partition" in each.text] == hosts

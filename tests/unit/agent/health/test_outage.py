@@ -20,6 +20,7 @@ def test_a_host_that_is_ready_takes_it_unless_the_whole_pair_is_held_up(
     monkeypatch.setattr(outage, "_add_last_try", lambda *given: None)
     pair: Any = SimpleNamespace(
         service=SimpleNamespace(what="the interface", name=""),
+        hosts={},
         step=None,
         is_disabled=False,
         banned=[],

@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
 from recorded import CIB, MONITOR, ZONES_CIB, ZONES_MONITOR
 
-from evernat.health import needs_restart, replacements, snapshot
+from evernat.health import needs_restart, peers, replacements, snapshot
 from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
 from evernat.pacemaker import commands, daemons
 from evernat.state import api_errors, findings, moves, restarts, throttling
@@ -42,6 +42,7 @@ class Host:
             " ".join(commands.NODE_NAME_COMMAND): (0, "nat-a\n"),
             " ".join(commands.SIMULATE_COMMAND): (0, TAKES),
             "corosync-cfgtool -n": (0, LINKS.format("connected")),
+            **{f"crmadmin -S nat-{each}": (0, "S_NOT_DC") for each in "ab"},
             "conntrackd -s": (0, STATISTICS),
             "conntrackd -s queue": (0, "queue rsqueue:\ncurrent elements: 3"),
         }
@@ -81,6 +82,7 @@ class Host:
                 "dropped": lambda: {"drop": 4},
             },
             fast_path: {"why_off": lambda: "it lost packets", "yields_to": lambda: ["DOCKER-USER"]},
+            peers: {"answers_ping": lambda address, mac: False},
             daemons: {"missing": lambda: ["pacemaker-fenced"]},
             needs_restart: {"reasons": lambda: ["a new kernel"]},
             restarts: {"waiting": lambda: ["corosync.service"]},
@@ -324,7 +326,7 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
     monkeypatch.setattr(replacements, "uses_autoscaling", lambda: True)
     monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
     monkeypatch.setattr(replacements, "membership_events", lambda name: [])
-    monkeypatch.setattr(replacements, "in_standby", lambda ids, region: {region: ids})
+    monkeypatch.setattr(replacements, "lifecycle", lambda ids, region: {region: ("Standby", ids)})
     monkeypatch.setattr(snapshot.uptime, "seconds", lambda: 100.0)
     monkeypatch.setattr(time, "time", lambda: 5000.0)
     here.write("HOSTS_FILE", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))

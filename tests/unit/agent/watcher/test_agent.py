@@ -683,6 +683,7 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     asked = Mock(**{"dry_run.return_value": "", "scan_from_standby.return_value": drift_scan.Outcome([])})
+    monkeypatch.setattr(agent, "_is_here", lambda settings: True)
     asked.find.return_value = [Finding("routes", "still so")]
     monkeypatch.setattr(drift_scan, "build_scanner", lambda settings: {"eni-1": asked}[settings.service_id])
     monkeypatch.setattr(findings, "FINDINGS_FILE", f"{tmp_path}/{{}}.{{}}")

@@ -393,7 +393,7 @@ def test_all_calls_of_a_look_share_its_time(way: str) -> None:
         WANTED,
         drift.REPAIRABLE_KINDS,
         lambda: connected,
-        lambda *told: given.append(told[2]),
+        lambda *told: given.append(told[2]) or [],
         now=lambda: 1000.0 + len(given),
     )
     getattr(made, way)()
