@@ -158,7 +158,12 @@ def _service(service: Settings, settings: Settings) -> dict[str, Any]:
             **service_parameters,
         },
         "watcher_by_host": {
-            host: {**_node_eni(eni), "home_after": _text(settings["home_after"] if host == home else 0), **_link(eni)}
+            host: {
+                **_node_eni(eni),
+                "peer_interface_id": _peer_interface_id(service, host),
+                "home_after": _text(settings["home_after"] if host == home else 0),
+                **_link(eni),
+            }
             for host, eni in service["hosts"].items()
         },
     }
@@ -184,6 +189,10 @@ def _watcher_parameters(settings: Settings, hosts: list[str]) -> dict[str, str]:
 def _node_eni(eni: Settings) -> dict[str, str]:
     """Return the parameters of a node's ENI for client traffic."""
     return {key: eni[key] for key in ("interface_id", "mac_address", "private_ip", "peer_ip")}
+
+
+def _peer_interface_id(service: Settings, host: str) -> str:
+    return next((eni["interface_id"] for name, eni in service["hosts"].items() if name != host), "")
 
 
 def _link(eni: Settings) -> dict[str, str]:

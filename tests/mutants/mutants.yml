@@ -76,8 +76,8 @@
 
 - mutant: a node claims an Elastic IP after detecting that the peer has taken it
   file: agent/evernat/watcher/partition/claims.py
-  old: "elif self._asked_in_silence and self._peer_has_eip:"
-  new: "elif False:"
+  old: "  if self._ownership.is_lost:"
+  new: "  if False:"
   test: tests/unit/agent/watcher/partition/test_claims.py::test_the_source_of_a_switchover_writes_no_claim_when_the_target_fails
 
 - mutant: start exits with 7 on an EC2 error, which Pacemaker treats as cleanly stopped
@@ -222,9 +222,9 @@
 
 - mutant: a node still updates routes after losing the Elastic IP again
   file: agent/evernat/resources/eip/mover.py
-  old: "if self._now() - self._held_at <= STILL_HELD_SECONDS:"
-  new: "if self._held_at:"
-  test: tests/unit/agent/resources/eip/test_mover.py::test_who_stood_still_after_taking_it_looks_again_before_a_route
+  old: "if self._now() - self._held_at > ROUTE_SECONDS:"
+  new: "if False:"
+  test: tests/unit/agent/resources/eip/test_mover.py::test_a_node_that_was_paused_after_the_association_writes_no_route
 
 - mutant: a node that is no longer active still responds on the service address
   file: agent/evernat/kernel/netconfig.py
@@ -234,20 +234,20 @@
 
 - mutant: a node that has just taken over gives up the service because of a stale EC2 read
   file: agent/evernat/watcher/partition/eip_witness.py
-  old: return not client.keep(*self._place, CALL_SECONDS)
-  new: return seen.private_ip == self._peer_ip
-  test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_who_has_taken_over_keeps_it
+  old: "if not client.keep(self._interface_id, private_ip):"
+  new: "if location == WITH_PEER:"
+  test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_only_what_ec2_refuses_is_lost
 
 - mutant: a node trusts an EC2 read that may predate the peer's claim
   file: agent/evernat/resources/eip/client.py
   old: "if age is not None and age < MILLISECOND:"
   new: "if seen:"
-  test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_in_a_cut_no_service_is_taken
+  test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_a_claim_is_seen_by_who_asks_after_it
 
 - mutant: a failed switchover leaves the service address on the target node too
   file: agent/evernat/resources/eip/migrate.py
-  old: "            netconfig.tear_down(config)\n            _withdraw_request("
-  new: "            _withdraw_request("
+  old: "            netconfig.tear_down(config)\n            rollback.publish_reason("
+  new: "            rollback.publish_reason("
   test: tests/unit/agent/resources/eip/test_migrate.py::test_a_planned_move_that_fails_leaves_nothing_on_the_new_host
 
 - mutant: after a switchover, the old node fetches connections instead of sending them

@@ -9,7 +9,7 @@ read the state first. A request is resent only if AWS rejected it unprocessed (e
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING, Callable
+from typing import TYPE_CHECKING, Callable, Protocol
 from urllib.parse import quote, urlencode
 from xml.etree import ElementTree
 
@@ -36,6 +36,13 @@ _ROUTE_EXISTS_CODE, _NO_ROUTE_MESSAGE = (
     "RouteAlreadyExists",
     "no route defined",
 )  # an error code, and part of an error message
+
+
+class Caller(Protocol):
+    """An `Ec2`, or a wrapper that retries its calls."""
+
+    def ask(self, parameters: Mapping[str, str], timeout: float) -> ElementTree.Element:
+        """Call any API action and return the parsed XML response. Raises ApiError."""
 
 
 class Ec2:

@@ -19,11 +19,11 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
     from _evernat_core.routes import AwsObject
-    from evernat.aws.ec2 import Ec2
+    from evernat.aws.ec2 import Caller
 
 
 def why_unfit(
-    ec2: Ec2, interface_id: str, private_ip: str, mac: str, timeout: float, *, peer_ip: str, data_path: str | None
+    ec2: Caller, interface_id: str, private_ip: str, mac: str, timeout: float, *, peer_ip: str, data_path: str | None
 ) -> str:
     """Return why clients would lose NAT on this ENI, or "". Raises ApiError.
 

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from typing import Any
 
     from _evernat_core.drift import Observed
-    from evernat.aws.ec2 import Ec2
+    from evernat.aws.ec2 import Caller
 
 
 # The XML element that holds the results of each EC2 action.
@@ -36,7 +36,7 @@ RESULT_ELEMENTS = {
 class Reader:
     """Wrapper for EC2 Describe calls that collects denied actions in `denied` and raises ApiError for other errors."""
 
-    def __init__(self, client: Ec2, left: Callable[[], float]) -> None:
+    def __init__(self, client: Caller, left: Callable[[], float]) -> None:
         """Wrap an EC2 API client. `left` returns the timeout for the next call, in seconds."""
         self._client = client
         self._left = left

@@ -24,7 +24,7 @@ from evernat.cli import option_parser, status, usage
 from evernat.health import catalog, fixes, snapshot, troubles
 from evernat.kernel import netconfig
 from evernat.pacemaker import cluster, commands
-from evernat.pacemaker.names import BARRED, WANTED
+from evernat.pacemaker.names import BARRED, REFUSAL, WANTED
 from evernat.replication import conntrackd
 from evernat.state import moves
 from evernat.util.deadline import Deadline
@@ -52,6 +52,7 @@ Exit code: 0 done or nothing to do, 1 refused or failed, 2 failed and no NAT, 3 
 DONE, NOT_MOVED, NO_ACTIVE_NODE, USAGE_ERROR = 0, 1, 2, 3  # exit codes
 DEFAULT_TIMEOUT = 240  # seconds: the resource's start action may take 180, and the preceding stop 60
 IDLE_TIMEOUT = 30  # seconds for Pacemaker to finish pending actions
+ROLLBACK_TIMEOUT = 10  # seconds for Pacemaker to undo a failed switchover
 POLL_INTERVAL = 0.3  # seconds between queries to Pacemaker
 PROBE_SECONDS = 0.1  # between the pings that measure downtime
 SILENT_PROBES = 3  # consecutive lost probes that count as downtime rather than packet loss
@@ -328,6 +329,8 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         is_there = pair.holder == new and not pair.is_shared and there.attributes.get(BARRED) != "1"
         return bool(move.failed) or is_there
 
+    if service.overlaps:
+        _refusal(service, new, "--delete")
     clients = DowntimeMeter(move.seen.settings) if move.seen.settings else None
     if clients:
         clients.start()
@@ -338,11 +341,17 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         finally:
             request.end()
         if move.failed and service.overlaps:
-            # Pacemaker marks the resource as failed on the old node too, and would soon restart it there.
+            move.failed = _refusal(service, new, "--query") or move.failed
+            # Clear the failure once Pacemaker has stopped the new node.
+            _wait(service, lambda seen: not seen.is_shared, Deadline(ROLLBACK_TIMEOUT))
             commands.end(commands.begin(["crm_resource", "--refresh", "--resource", service.resource]), Deadline(30.0))
+            pair, deadline = None, Deadline(max(deadline.left(), ROLLBACK_TIMEOUT))
         if pair is None or pair.holder != new:
-            pair = _wait(service, lambda seen: bool(seen.holder), deadline)
+            pair = _wait(service, lambda seen: bool(seen.holder) and not seen.is_shared, deadline)
         move.holder = pair.holder if pair else ""
+        if pair is not None and pair.is_shared:  # Pacemaker lists the new node before the Elastic IP has moved
+            move.holder = move.old
+            move.failed = move.failed or "the switchover was still in progress at the timeout, and may yet succeed"
     finally:
         if clients:
             clients.is_over = True
@@ -350,6 +359,13 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         move.without_nat = clients.without_nat if clients else None
     last = [each for each in moves.read() if each.get("at", 0) >= began]
     move.phases = last[-1].get("phases", {}) if last else {}
+
+
+def _refusal(service: Service, name: str, option: str) -> str:
+    """Query or delete the attribute in which a node explains a failed switchover. Return its value, or ""."""
+    command = ["attrd_updater", "--name", f"{REFUSAL}{service.suffix}", "--node", name, "--private", option]
+    output = commands.end(commands.begin(command), Deadline(commands.ATTRD_SECONDS))[1]
+    return output.partition(' value="')[2].partition('"')[0]
 
 
 def _wait(service: Service, is_over: Callable[[Cluster], bool], deadline: Deadline) -> Cluster | None:

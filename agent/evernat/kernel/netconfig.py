@@ -15,6 +15,7 @@ import socket
 
 from evernat.kernel import netlink, procfs
 from evernat.kernel.netlink import Address, Netlink, Route, Rule
+from evernat.util.deadline import Deadline
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
     from typing import Any
 
     from evernat.kernel.netlink import Link
-    from evernat.util.deadline import Deadline
 
 
 BLACKHOLE_METRIC = 9999  # high, so that the blackhole route applies only without the ENI's default route
@@ -302,6 +302,24 @@ def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link
         config.table, "0.0.0.0", 0, index=link.index, gateway=config.gateway, source=config.source, mtu=INTERNET_MTU
     )
     kernel.replace_route(internet)
+
+
+def open_standby_link(mac: str) -> None:
+    """Bring up a permanently attached ENI that no start has configured yet.
+
+    Client packets that are routed to the standby then reach the tunnel to the active node. Raises OSError.
+    """
+    with Netlink() as kernel:
+        links = kernel.links()
+        link = find_link(mac, links)
+        if link is not None and not link.up and all(each.index != link.index for each in kernel.addresses()):
+            from evernat.kernel import udev
+
+            udev.wait_until_named(link, Deadline(UDEV_SECONDS))
+            kernel.set_mtu(link.index, max(link.mtu, _mtu_of_vpc(kernel, links, mac)))
+            kernel.set_sysctls(link.index, REQUIRED_SYSCTLS)
+            kernel.add_address(Address(link.index, PLACEHOLDER_ADDRESS, 32))
+            kernel.set_link(link.index, up=True)
 
 
 def tear_down(config: LinkConfig) -> bool:

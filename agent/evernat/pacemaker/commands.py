@@ -111,12 +111,6 @@ def has_lost_a_host(timeout: float) -> bool:
     return any(line.endswith(" lost") for line in done.stdout.splitlines())
 
 
-def sees_all() -> bool:
-    """Return True if this node has peers and all of them are in its partition; False if the query fails."""
-    nodes = process.run(["crm_node", "-l"], ATTRD_SECONDS).stdout.splitlines()
-    return len(nodes) > 1 and all(line.endswith(" member") for line in nodes)
-
-
 def sees_others() -> bool:
     """Return True if another node is in this node's partition; False if the query fails or is slow."""
     return _members(MEMBERSHIP_SECONDS) > 1

@@ -12,6 +12,7 @@ BARRED = "barred"  # 1: a location constraint keeps the service off this node
 REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
 PATH = "path"  # 1: the node can reach the internet
 WANTED = "wanted"  # 1: a switchover to this node has been requested
+REFUSAL = "refusal"  # why the last switchover to this node failed; private, so it is not in the CIB
 TAKEN_BACK = "taken-back"  # when AWS will reclaim this Spot Instance (seconds since the epoch)
 REVISION = "revision"  # of the node's NAT settings (watcher/revisions.py); private, so it is not in the CIB
 

@@ -13,7 +13,7 @@ from _evernat_core import eni_move
 from _evernat_core.api import MonotonicClock
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
-from evernat.pacemaker.commands import attrd, has_lost_a_host, is_alone, sees_all, sees_others
+from evernat.pacemaker.commands import attrd, has_lost_a_host, is_alone, sees_others
 from evernat.replication import conntrackd
 from evernat.replication.commit import Commit
 from evernat.resources import guard
@@ -56,7 +56,6 @@ class Dependencies:
         self.answers = answers or (lambda: guard.answers(settings))
         self.is_alone: Callable[[float], bool] = is_alone
         self.has_lost_a_host: Callable[[float], bool] = has_lost_a_host
-        self.sees_all: Callable[[], bool] = sees_all
         self.sees_others: Callable[[], bool] = sees_others
         self.commit: Callable[[], Commit] = lambda: Commit(data_path=settings.data_path)
         self.ask_conntrackd: Callable[[Sequence[str]], None] = conntrackd.run_in_background

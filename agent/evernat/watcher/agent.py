@@ -58,6 +58,8 @@ def monitor(call: Call) -> int:
     elif heartbeat.is_outdated(_heartbeat_file(call)):
         _renew_daemon(call)
     _restore_attributes(call)
+    if call.settings.peer_ip:
+        _open_standby_link(call)
     code = _monitor_data_path(call)
     found = findings.of_standby(call.settings.service_id) if call.settings.peer_ip else []
     return ocf.degraded(found) if found and not _is_here(call.settings) else code  # this is how the peer learns of them
@@ -283,6 +285,15 @@ def _monitor_data_path(call: Call) -> int:
     from evernat.resources import repair
 
     return repair.monitor_standby(call, path)
+
+
+def _open_standby_link(call: Call) -> None:
+    from evernat.kernel import netconfig
+
+    try:
+        netconfig.open_standby_link(call.settings.mac_address)
+    except OSError as error:  # a start configures the link regardless
+        call.log("warning", action=call.action, reason=f"could not bring up the client-facing link: {error}")
 
 
 def _is_here(settings: Settings) -> bool | None:

@@ -64,6 +64,7 @@ def decide(
     lost: bool = False,
     claimed: Callable[[], str] = lambda: "",
     partitioned: bool = False,
+    is_holder: bool = False,
 ) -> Verdict | None:
     """Return the verdict for these observations, or None if it is too early to change the previous verdict.
 
@@ -76,6 +77,7 @@ def decide(
     lost: EC2 reports that the peer has the Elastic IP (see partition/claims.py).
     claimed: returns CLAIMED or UNKNOWN if this node must not take the Elastic IP. Called only when needed.
     partitioned: the peer has taken the ENI and is unreachable (see partition/hold_off.py).
+    is_holder: this node has stopped but still has the Elastic IP, so it can start without EC2.
     """
     if given_up:
         return Verdict(BARRED, "it is given up to the other host")
@@ -89,7 +91,9 @@ def decide(
         return Verdict(BARRED, PARTITIONED)
     if silent_probes < (thresholds.peer_up if host_answers else thresholds.peer_silent):
         return None
-    claim = "" if host_answers else claimed()
+    if is_holder:
+        return Verdict(FREE, "this node had the Elastic IP last")
+    claim = claimed()
     if claim:
         return Verdict(BARRED, f"it is silent, but {claim}")
     silent = "it is silent" if host_answers else "it and the other host are silent"

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import time
 
-from _evernat_core.drift import ELASTIC_IP
+from _evernat_core.drift import ELASTIC_IP, ROUTE
 from evernat.egress import condition
 from evernat.watcher.decision import FREE, DetachDetector, ProbeThresholds, decide
 from evernat.watcher.probes import Probes, pause
@@ -138,10 +138,11 @@ class Watcher:
             answers, host_answers = self.probes.ask(until)
         pause(until)
         if here is not None:
-            for each in (self.holder, self.dual_active):
-                if each is not None:
-                    each.tick(here, answers)
+            if self.dual_active is not None:
+                self.dual_active.tick(here, answers)
             self._update_verdict(here, answers, host_answers)
+            if self.holder is not None:  # the target of a switchover forwards before it has the Elastic IP
+                self.holder.tick(here and (self.claims is None or self.claims.is_holder), answers)
             self._tick_components(here)
         self.attribute.tick()
 
@@ -160,8 +161,8 @@ class Watcher:
         partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
         lost, claimed = False, _unclaimed
         if self.claims is not None:
-            missed = self.check is not None and self.check.finds(ELASTIC_IP)
-            lost, claimed = self.claims.tick(here, answers, host_answers, missed), self.claims.is_claimed
+            drifted = self.check is not None and (self.check.finds(ELASTIC_IP) or self.check.finds(ROUTE))
+            lost, claimed = self.claims.tick(here, answers, host_answers, drifted), self.claims.is_claimed
         thresholds = self.thresholds if now >= self._lossy_until else self.thresholds.for_lossy_link()
         verdict = decide(
             here,
@@ -174,6 +175,7 @@ class Watcher:
             lost,
             claimed,
             partitioned,
+            self.claims is not None and self.claims.is_holder,
         )
         if verdict is not None and not undecided:
             self.attribute.set(verdict)

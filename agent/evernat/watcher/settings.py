@@ -111,6 +111,10 @@ class Settings(ocf.Settings):
         " differs per node, as private_ip and interface_id do. Empty: private_ip itself moves.",
         parsers.ipv4,
     )
+    peer_interface_id: str | None = parameter(
+        "With the agent eip: the peer's interface_id. The active node repoints the routes that lead there.",
+        parsers.aws_id("eni"),
+    )
     public_ip: str | None = parameter("With the agent eip: the Elastic IP address.", parsers.ipv4)
     mark: int | None = parameter(
         "With the agent eip: the firewall mark of the clients' packets, as configured for that agent.",

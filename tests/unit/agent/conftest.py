@@ -64,7 +64,7 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     from evernat.events import diagnosis, failures, spool
     from evernat.health import snapshot
     from evernat.kernel import data_path
-    from evernat.state import api_errors, change_marker, directory, managed, moves, terraform, throttling
+    from evernat.state import api_errors, change_marker, directory, flags, managed, moves, terraform, throttling
     from evernat.util import lock
 
     monkeypatch.setattr(imds, "METADATA_URL", "http://127.0.0.1:9")
@@ -74,6 +74,7 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     monkeypatch.setattr(diagnosis, "PATH_UNIT_FILE", f"{tmp_path}/evernat-events.path")
     monkeypatch.setattr(change_marker, "MARKER_FILE", str(tmp_path / "changing"))
     monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr(flags, "FLAG_FILE", str(tmp_path / "{}.{}"))
     monkeypatch.setattr(managed, "MANAGED_BY_FILE", str(tmp_path / "managed_by"))
     monkeypatch.setattr(terraform, "STATUS_FILE", str(tmp_path / "terraform.json"))
     monkeypatch.setattr(snapshot, "SYNC_PORTS_FILE", str(tmp_path / "sync_ports"))

@@ -4,9 +4,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import random
-from collections.abc import Sequence
 from typing import Any
 from xml.etree import ElementTree
 
@@ -19,30 +16,13 @@ A, B = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
 PLACES = {A: ("eni-0aaaaaaaaaaaaaaaa", "10.0.1.4"), B: ("eni-0bbbbbbbbbbbbbbbb", "10.0.101.4")}
 
 
-# What may go wrong with a call. Where its answer is lost, EC2 has acted. "no": the caller waits until it gives up.
-TROUBLES = ("throttled", "request lost", "answer lost", "no request", "no answer")
-
-
 class StaleEc2:
-    """One Elastic IP. Its reads are `age` seconds old, or with `dice` up to that; its writes are not.
-
-    denied: actions, and keys of tags. errors: the share of calls that go wrong, from `errors_from` on. kinds: in which
-    ways, of TROUBLES.
-    """
+    """One Elastic IP. Its reads are `age` seconds old; its writes are not. `denied` lists actions and tag keys."""
 
     region, clock_error = "eu-west-1", 0.0
 
-    def __init__(
-        self,
-        time: VirtualClock,
-        age: float,
-        holder: str = A,
-        dice: random.Random | None = None,
-        errors: float = 0.0,
-        kinds: Sequence[str] = ("throttled",),
-    ) -> None:
-        self.time, self.age, self.dice, self.errors, self.kinds = time, age, dice, errors, kinds
-        self.errors_from = 0.0
+    def __init__(self, time: VirtualClock, age: float, holder: str = A) -> None:
+        self.time, self.age = time, age
         self.denied: set[str] = set()
         self.refusals: dict[str, ApiError] = {}  # of rehearsals, by their actions
         self.away_until = 0.0
@@ -68,23 +48,6 @@ class StaleEc2:
             raise ApiError("Timeout")
         action = parameters["Action"]
         self.calls.append(action)
-        if self.dice is not None and self.time.monotonic() >= self.errors_from and self.dice.random() < self.errors:
-            self._go_wrong(self.dice.choice(self.kinds), parameters, timeout)
-        return self._answer(parameters)
-
-    def _go_wrong(self, kind: str, parameters: Any, timeout: float) -> None:
-        if kind == "throttled":
-            raise ApiError("RequestLimitExceeded")
-        if kind in ("answer lost", "no answer"):
-            with contextlib.suppress(ApiError):
-                self._answer(parameters)
-        if kind in ("request lost", "answer lost"):
-            raise ApiError("ConnectionError")
-        self.time.sleep(max(0.0, timeout - 0.1))
-        raise ApiError("Timeout")
-
-    def _answer(self, parameters: Any) -> ElementTree.Element:
-        action = parameters["Action"]
         if self.denied & {action, parameters.get("Tag.1.Key")}:
             raise ApiError(UNAUTHORIZED_CODE, f"not authorized to perform: ec2:{action}")
         return ElementTree.fromstring(getattr(self, action)(parameters))
@@ -96,8 +59,7 @@ class StaleEc2:
             raise self.refusals[parameters["Action"]]
 
     def DescribeAddresses(self, parameters: Any) -> str:
-        age = self.age if self.dice is None else self.dice.uniform(0, self.age)
-        seen = [state for since, state in self.history if since <= self.time.monotonic() - age][-1]
+        seen = [state for since, state in self.history if since <= self.time.monotonic() - self.age][-1]
         tags = "".join(f"<item><key>{key}</key><value>{text}</value></item>" for key, text in seen["tags"].items())
         return f"""<r><addressesSet><item><allocationId>{EIP}</allocationId><associationId>{seen["association"]}
             </associationId><networkInterfaceId>{seen["place"][0]}</networkInterfaceId><privateIpAddress>

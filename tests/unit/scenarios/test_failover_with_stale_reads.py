@@ -5,8 +5,6 @@
 from __future__ import annotations
 
 import contextlib
-import random
-from collections.abc import Callable
 from functools import partial
 from types import SimpleNamespace
 from typing import Any
@@ -19,20 +17,19 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from stale_ec2 import EIP, PLACES, TABLE, A, B, StaleEc2
 
+from _evernat_core import api
 from _evernat_core.api import ApiError
 from _evernat_core.drift import Expected
+from evernat.aws import hedging
 from evernat.pacemaker import ocf
-from evernat.resources.eip import claim_tags, dry_run, migrate
-from evernat.resources.eip.association import Association
+from evernat.resources.eip import claim_tags, client, dry_run, migrate, mover
+from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER, Association
 from evernat.resources.eip.client import Client
 from evernat.util.deadline import Deadline
 from evernat.watcher.checks.drift_scan import DriftScanner, Outcome
 from evernat.watcher.modes import eip
-from evernat.watcher.partition.claims import Claims
-from evernat.watcher.partition.eip_witness import UNMARKED_SECONDS
-
-from . import two_zones
-from .two_zones import Pair, settings_of, start_on, witness_on
+from evernat.watcher.partition import eip_witness
+from evernat.watcher.partition.eip_witness import UNMARKED_SECONDS, Witness
 
 AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
 
@@ -40,8 +37,39 @@ AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
 @pytest.fixture
 def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
     found = VirtualClock()
-    two_zones.keep_time(found, monkeypatch)
+    for module in (api, client, eip_witness, hedging, mover):
+        monkeypatch.setattr(module, "time", found)
     return found
+
+
+def settings_of(host: str) -> Any:
+    other = B if host == A else A
+    return SimpleNamespace(
+        service_id=EIP, interface_id=PLACES[host][0], private_ip=PLACES[host][1], peer_ip=PLACES[other][1],
+        route_tables=[TABLE],
+    )  # fmt: skip
+
+
+def witness_on(host: str, ec2: Any, monkeypatch: pytest.MonkeyPatch) -> Witness:
+    def connect(*_delays: Any) -> Client:
+        monkeypatch.setattr(eip_witness, "_instance_id", lambda: host)
+        return Client(ec2, EIP)
+
+    witness = Witness(settings_of(host), Recorder())
+    monkeypatch.setattr(witness, "_connect", connect)
+    return witness
+
+
+def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bool = False) -> mover.EipMover:
+    deps: Any = SimpleNamespace(
+        elastic_ip=Client(ec2, EIP),
+        api_health=hedging.ApiHealth(),
+        clock=time,
+        answers=lambda: answers,
+        instance_id=lambda timeout: host,
+    )
+    call: Any = SimpleNamespace(settings=settings_of(host), action="start", log=log)
+    return mover.EipMover(call, deps)
 
 
 # --- a start
@@ -51,7 +79,7 @@ def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
 def test_a_start_sees_a_claim_that_was_written_a_second_ago(time: VirtualClock, log: Recorder, age: float) -> None:
     ec2 = StaleEc2(time, age)
     time.sleep(60)
-    Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
+    Client(ec2, EIP).claim(A, 30)  # type: ignore[arg-type]
     time.sleep(1)
     with pytest.raises(ocf.Failure, match="has claimed it, so it is active"):
         start_on(B, ec2, time, log).take(False, Deadline(60, time.now))
@@ -69,31 +97,12 @@ def test_a_start_ends_the_association_that_is_there_now(time: VirtualClock, log:
     assert ec2.state["place"] == PLACES[A]
 
 
-@AGES
-def test_a_start_that_is_held_up_still_writes_its_routes(
-    time: VirtualClock, log: Recorder, age: float, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """An old answer says that the Elastic IP leads to the lost host. The start failed."""
-    ec2 = StaleEc2(time, age)
-    time.sleep(60)
-    service = start_on(B, ec2, time, log)
-    usual = service._put_routes
-
-    def late(until: Deadline) -> None:
-        time.sleep(3)
-        usual(until)
-
-    monkeypatch.setattr(service, "_put_routes", late)
-    service.take(False, Deadline(60, time.now))
-    assert ec2.state["route"] == PLACES[B][0]
-
-
 def test_what_the_watcher_has_asked_is_not_asked_again(
     time: VirtualClock, log: Recorder, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ec2 = StaleEc2(time, 5)
     time.sleep(60)
-    assert witness_on(B, ec2, monkeypatch).claimed_for(True) == 0
+    assert witness_on(B, ec2, monkeypatch).read_claim().seconds_left == 0
     ec2.calls.clear()
     start_on(B, ec2, time, log).take(False, Deadline(60, time.now))
     assert ec2.calls == ["DescribeAddresses", "DisassociateAddress", "AssociateAddress", "ReplaceRoute"]
@@ -106,7 +115,7 @@ def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, 
     ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
     time.sleep(1)
     with pytest.raises(ocf.Failure, match="outside this cluster"):
-        start_on(B, ec2, time, log, answers=True).take_planned(Deadline(60, time.now))
+        start_on(B, ec2, time, log, answers=True).check_planned(lambda timeout: "", Deadline(60, time.now))
     assert ec2.state["place"][1] == "10.0.9.9"
 
 
@@ -119,9 +128,9 @@ def test_a_claim_is_seen_by_who_asks_after_it(time: VirtualClock, age: float, mo
     ec2.clock_error = -300.0  # the hosts' clocks are fast, and EC2's counts
     time.sleep(600)
     serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
-    assert other.claimed_for(True) == 0
+    assert other.read_claim().seconds_left == 0
     serving.claim(30)
-    assert 30 - age * 1.2 - 2 <= other.claimed_for(True) <= 30
+    assert 30 - age * 1.2 - 2 <= other.read_claim().seconds_left <= 30.5  # the tag has whole seconds
 
 
 @AGES
@@ -130,10 +139,10 @@ def test_only_what_ec2_refuses_is_lost(time: VirtualClock, age: float, monkeypat
     time.sleep(60)
     old, new = (witness_on(host, ec2, monkeypatch) for host in (A, B))
     ec2.lead_to(*PLACES[B])
-    assert [new.is_lost(sure) for sure in (True, False)] == [False, False]
-    assert old.is_lost(False)
+    assert [new.reconcile_address(doubts, False) for doubts in (False, True)] == [HERE, HERE]
+    assert old.reconcile_address(True, False) == WITH_PEER
     time.sleep(age)
-    assert old.is_lost(True)
+    assert old.reconcile_address(False, False) == WITH_PEER
 
 
 @AGES
@@ -143,7 +152,7 @@ def test_what_somebody_has_taken_off_stays_off(time: VirtualClock, age: float, m
     serving = witness_on(A, ec2, monkeypatch)
     ec2.DisassociateAddress({"AssociationId": ec2.state["association"]})
     time.sleep(age)
-    assert [serving.is_lost(sure) for sure in (True, False)] == [False, False]
+    assert {serving.reconcile_address(doubts, False) for doubts in (True, False)} == {UNASSOCIATED}
     assert ec2.state["association"] == ""
 
 
@@ -154,21 +163,8 @@ def test_a_claim_may_have_been_renewed_while_ec2_was_asked(time: VirtualClock, m
     serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
     serving.claim(4)
     began = time.now()
-    assert other.claimed_for(True) > 0
+    assert other.read_claim().seconds_left > 0
     assert time.now() - began > 4
-
-
-def test_who_doubts_does_not_believe_that_a_stranger_has_it(
-    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Somebody had moved it away for a while. Then the other host got it."""
-    ec2 = StaleEc2(time, 5)
-    time.sleep(60)
-    ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
-    time.sleep(60)
-    ec2.lead_to(*PLACES[B])
-    time.sleep(1)
-    assert witness_on(A, ec2, monkeypatch).is_lost(is_sure=False)
 
 
 def test_without_the_right_to_mark_a_host_waits(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -179,25 +175,15 @@ def test_without_the_right_to_mark_a_host_waits(time: VirtualClock, monkeypatch:
     serving, other = (witness_on(host, ec2, monkeypatch) for host in (A, B))
     serving.claim(30)
     began = time.now()
-    assert other.claimed_for(True) > 0
+    assert other.read_claim().seconds_left > 0
     assert time.now() - began >= UNMARKED_SECONDS
-
-
-def test_a_witness_hides_ec2s_trouble_only_if_it_is_patient(
-    time: VirtualClock, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    ec2 = StaleEc2(time, 0)
-    ec2.away_until, other = time.now() + 1, witness_on(B, ec2, monkeypatch)
-    with pytest.raises(ApiError, match="Timeout"):
-        other.claimed_for(False)
-    assert other.claimed_for(True) == 0
 
 
 def test_answers_that_stay_old_are_no_answers(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, 50)
     time.sleep(60)
     with pytest.raises(ApiError, match="returned only stale data"):
-        witness_on(B, ec2, monkeypatch).claimed_for(True)
+        witness_on(B, ec2, monkeypatch).read_claim()
     assert len(ec2.calls) < 20
 
 
@@ -207,7 +193,7 @@ def test_answers_that_stay_old_are_no_answers(time: VirtualClock, monkeypatch: p
         (PLACES[A], True, []),
         (PLACES[A], False, ["AssociateAddress"]),
         (("eni-0cccccccccccccccc", "10.0.9.9"), True, []),
-        (("eni-0cccccccccccccccc", "10.0.9.9"), False, ["CreateTags"]),
+        (("eni-0cccccccccccccccc", "10.0.9.9"), False, []),
     ],
 )
 def test_only_the_other_host_wins_it_and_only_a_doubt_costs_a_write(
@@ -215,61 +201,8 @@ def test_only_the_other_host_wins_it_and_only_a_doubt_costs_a_write(
 ) -> None:
     ec2 = StaleEc2(time, 0)
     ec2.lead_to(*place)
-    assert not witness_on(A, ec2, monkeypatch).is_lost(is_sure)
+    assert witness_on(A, ec2, monkeypatch).reconcile_address(not is_sure, True) in (HERE, FOREIGN)
     assert [call for call in ec2.calls if call != "DescribeAddresses"] == writes
-
-
-class SlowEc2(StaleEc2):
-    """Takes `seconds` for the calls of one action, and keeps the time that each of them was given."""
-
-    def __init__(self, time: VirtualClock, action: str, seconds: float) -> None:
-        super().__init__(time, 0)
-        self.action, self.seconds, self.given = action, seconds, list[float]()
-
-    def ask(self, parameters: Any, timeout: float) -> Any:
-        if parameters["Action"] == self.action:
-            self.given.append(timeout)
-            self.time.sleep(min(self.seconds, timeout))
-            if self.seconds > timeout:
-                raise ApiError("Timeout")
-        return super().ask(parameters, timeout)
-
-
-@pytest.mark.parametrize(
-    ("action", "method", "arguments"),
-    [
-        ("DescribeAddresses", "describe_consistent", [A]),
-        ("CreateTags", "claim", [A, 30]),
-        ("AssociateAddress", "keep", PLACES[A]),
-    ],
-)
-def test_a_call_that_hangs_is_made_again_within_its_time(
-    time: VirtualClock, action: str, method: str, arguments: Any
-) -> None:
-    ec2: Any = SlowEc2(time, action, 60)
-    began = time.now()
-    with pytest.raises(ApiError, match="Timeout"):
-        getattr(Client(ec2, EIP), method)(*arguments, 5.0)
-    assert len(ec2.given) > 1
-    assert time.now() - began < 5.01
-
-
-@pytest.mark.parametrize(
-    ("action", "seconds", "method", "argument"),
-    [("CreateTags", 0.8, "claim", 30), ("DescribeAddresses", 2.0, "is_lost", True)],
-)
-def test_the_next_question_is_given_more_time_while_ec2_is_slow(
-    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, action: str, seconds: float, method: str, argument: Any
-) -> None:
-    ec2 = SlowEc2(time, action, seconds)
-    ask = partial(getattr(witness_on(A, ec2, monkeypatch), method), argument)
-    with pytest.raises(ApiError, match="Timeout"):
-        ask()
-    ask()
-    ec2.seconds = 0.0
-    ask()
-    ask()
-    assert ec2.given[-1] == ec2.given[0]
 
 
 def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -283,7 +216,7 @@ def test_a_claim_ends_by_ec2s_clock(time: VirtualClock, monkeypatch: pytest.Monk
         return answer
 
     monkeypatch.setattr(ec2, "ask", ask)
-    Client(ec2, EIP).claim(A, 30, 3)  # type: ignore[arg-type]
+    Client(ec2, EIP).claim(A, 30)  # type: ignore[arg-type]
     until = int(ec2.state["tags"][claim_tags.CLAIM_TAG_KEY].split()[1])
     assert abs(until - (time.time() + 300 + 30)) < 1
 
@@ -426,8 +359,9 @@ def test_a_move_to_the_host_that_serves_already_is_done(
     settings = SimpleNamespace(**{**vars(settings_of(B)), **vars(config)})
     for module, name, stand_in in (
         (migrate, "Lock", lambda *_unused: contextlib.nullcontext()),
+        (mover.EipMover, "check_planned", lambda *_unused: None),
         (migrate, "_record_success", ended.append),
-        (migrate, "_withdraw_request", lambda *_unused: None),
+        (migrate.rollback, "publish_reason", lambda *_unused: None),
         (migrate.netconfig, "read_view", lambda _config: SimpleNamespace(link=1)),
         (migrate.netconfig, "faults", lambda *_unused: []),
         (migrate.netconfig, "tear_down", lambda _config: None),
@@ -443,67 +377,3 @@ def test_a_move_to_the_host_that_serves_already_is_done(
     else:
         assert migrate.migrate_from(call, tools) == 0
     assert len(ended) == (not begins)
-
-
-# --- two hosts
-
-
-@pytest.fixture
-def pair(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Pair]:
-    return partial(two_zones.pair, monkeypatch)
-
-
-OLD = pytest.mark.parametrize("age", [0.0, 1.0, 2.0, 5.0, 8.0])
-
-
-@OLD
-def test_in_a_cut_no_service_is_taken(pair: Callable[..., Pair], age: float) -> None:
-    """With answers 2 s old, the other host took it."""
-    made = pair(age)
-    made.play(loses=False)
-    assert (made.taken_after, made.given_up, made.ec2.state["place"]) == (None, [], PLACES[A])
-
-
-@OLD
-def test_who_has_taken_over_keeps_it(pair: Callable[..., Pair], age: float) -> None:
-    """With answers 3 s old, it gave the service up, two seconds after it had taken it."""
-    made = pair(age)
-    made.play(loses=True)
-    assert made.taken_after is not None
-    assert made.taken_after < 2.5 + 1.5 * age
-    assert (made.given_up, made.ec2.state["place"]) == ([], PLACES[B])
-
-
-@pytest.mark.parametrize("loses", [False, True])
-def test_so_it_is_where_each_answer_has_another_age(pair: Callable[..., Pair], loses: bool) -> None:
-    for seed in range(10):
-        made = pair(5.0, random.Random(seed), errors=0.2)
-        made.play(loses)
-        assert (made.taken_after is not None, made.given_up) == (loses, []), f"seed {seed}"
-
-
-@AGES
-@pytest.mark.parametrize("away", [4.0, 4.3, 4.6, 4.9])
-def test_who_serves_has_the_first_word_when_ec2_is_back(pair: Callable[..., Pair], age: float, away: float) -> None:
-    """The zones are cut from each other, and from EC2 for a while. The other host asked first, and took over."""
-    made = pair(age)
-    made.ec2.away_until = made.began + made.CUT + away
-    made.play(loses=False)
-    assert (made.taken_after, made.given_up) == (None, [])
-
-
-@AGES
-def test_who_was_cut_off_gives_way_until_ec2_says_who_has_it(
-    time: VirtualClock, log: Recorder, age: float, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    ec2 = StaleEc2(time, age)
-    claims = Claims(witness_on(A, ec2, monkeypatch), lambda: False, log, time.now)
-    claims.tick(True, False, True)
-    time.sleep(8)  # it stands still
-    ec2.lead_to(*PLACES[B])
-    for _unused in range(50):
-        assert claims.tick(True, True, True)
-        thread = claims._background.thread
-        if thread is not None:
-            thread.join()
-        time.sleep(0.1)

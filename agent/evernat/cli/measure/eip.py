@@ -9,14 +9,16 @@ import time
 from typing import TYPE_CHECKING, Callable
 
 from _evernat_core.api import ApiError
+from evernat.aws import session
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.aws.imds import Metadata
 from evernat.cli.measure.base import CALL_SECONDS, POLL_INTERVAL, Refused
 from evernat.resources.eip.association import associate, default_route
-from evernat.resources.eip.dependencies import connect
+from evernat.resources.eip.client import Client
+from evernat.util.deadline import Deadline
+from evernat.util.lock import Lock
 
 if TYPE_CHECKING:
-    from evernat.resources.eip.client import Client
     from evernat.resources.eip.settings import Settings
 
 
@@ -53,7 +55,7 @@ class Measurement:
     ) -> None:
         self.name = name
         self.settings = settings
-        self.client = client or connect(settings.region, settings.endpoint, settings.allocation_id)
+        self.client = client or Client(session.ec2_client(settings.region, settings.endpoint), settings.allocation_id)
         self.instance_type = "" if client else Metadata().item("instance-type", CALL_SECONDS)
         self._flows = flows or self._reaches_ec2
         self._now = now
@@ -76,6 +78,10 @@ class Measurement:
 
     def move_off_and_on(self) -> dict[str, float]:
         """Perform one run, and return the seconds for each of STEP_DESCRIPTIONS."""
+        with Lock(self.settings.allocation_id, Deadline(CALL_SECONDS)):  # keeps the watcher from reassociating it
+            return self._move_off_and_on()
+
+    def _move_off_and_on(self) -> dict[str, float]:
         settings = self.settings
         self.client.disassociate(self._association(), CALL_SECONDS)
         off = self._until(False, TRAFFIC_STOP_SECONDS)

@@ -35,19 +35,22 @@ def start(call: Call) -> int:
 def monitor(call: Call) -> int:
     """Clean up after a recent switchover, then run the monitor shared with the `eni` agent."""
     if not call.is_probe:
-        from evernat.resources.eip import cleanup
+        from evernat.resources.eip import cleanup, rollback
 
         cleanup.clear(call)
+        rollback.on_source(call)
     return monitor_link(call)
 
 
 def stop(call: Call) -> int:
     """Stop NAT locally. The Elastic IP stays associated until the peer's start takes it."""
     from evernat.resources import stop as common_stop
-    from evernat.resources.eip import mirror
+    from evernat.resources.eip import mirror, rollback
 
     # A switchover mirrors client packets to the peer. Turn that off for this Elastic IP's packet mark (fwmark).
-    return common_stop.stop(call, lambda _served: mirror.disable(call.settings.mark))
+    code = common_stop.stop(call, lambda _served: mirror.disable(call.settings.mark))
+    rollback.after_stop(call)
+    return code
 
 
 def migrate_to(call: Call) -> int:
@@ -57,6 +60,9 @@ def migrate_to(call: Call) -> int:
 
 
 def migrate_from(call: Call) -> int:
+    from evernat.resources.eip import rollback
+
+    rollback.prepare(call)  # before the slow import, during which this action may be killed
     from evernat.resources.eip import migrate
 
     return migrate.migrate_from(call)

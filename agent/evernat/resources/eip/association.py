@@ -9,16 +9,21 @@ the given association ID, and AssociateAddress fails while the address is in use
 
 from __future__ import annotations
 
+from evernat.resources.eip import claim_tags
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping
+    from collections.abc import Mapping
 
 
+DEFAULT_ROUTE_CIDR = "0.0.0.0/0"
 # Error text for an Elastic IP that is associated outside the cluster.
 OUTSIDE_CLUSTER_MESSAGE = "it was moved to an address outside this cluster"
 # Results of next_step(): already associated here, take it over, read it again, lost the race.
 # The values appear in the debug log as the field `step`.
 ALREADY_HERE, TAKE_OVER, REREAD, LOST_RACE = "here", "take", "read again", "lost"
+# Results of Association.location(). FOREIGN is an address outside the cluster.
+HERE, WITH_PEER, UNASSOCIATED, FOREIGN = "this node", "the peer", "unassociated", "foreign"
 
 
 class Association:
@@ -50,9 +55,20 @@ class Association:
     def leads_to(self, interface_id: str, private_ip: str) -> bool:
         return bool(self.association_id) and (self.interface_id, self.private_ip) == (interface_id, private_ip)
 
-    def is_elsewhere(self, addresses: Collection[str]) -> bool:
-        """Return whether it is associated with a private IP outside `addresses`. Such a move is never undone."""
-        return bool(self.association_id) and self.private_ip not in addresses
+    def location(self, private_ip: str, peer_ip: str) -> str:
+        """Return HERE, WITH_PEER, UNASSOCIATED or FOREIGN. The cluster never takes it back from a foreign address."""
+        if not self.association_id:
+            return UNASSOCIATED
+        return {private_ip: HERE, peer_ip: WITH_PEER}.get(self.private_ip, FOREIGN)
+
+    def claimed_for(self, own_id: str, peer_ip: str, now: float) -> float:
+        """Return the seconds for which a claim keeps this node from taking the Elastic IP, or 0.
+
+        A claim protects the node that has the address, whichever node wrote it. Overwriting one is therefore harmless.
+        `now` is the time that the response reflects, by EC2's clock.
+        """
+        protects_peer = self.private_ip == peer_ip if self.association_id else claim_tags.author(self.claim) != own_id
+        return claim_tags.seconds_left(self.claim, now) if protects_peer else 0.0
 
     def __str__(self) -> str:
         where = (
@@ -92,6 +108,6 @@ def default_route(action: str, table: str, interface_id: str) -> Mapping[str, st
     return {
         "Action": action,
         "RouteTableId": table,
-        "DestinationCidrBlock": "0.0.0.0/0",
+        "DestinationCidrBlock": DEFAULT_ROUTE_CIDR,
         "NetworkInterfaceId": interface_id,
     }

@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build and parse the Elastic IP tags through which nodes coordinate in a network partition. No I/O.
 
-In a partition between two Availability Zones, each node considers the other lost, but both still reach EC2. They
-communicate through two tags:
+In a partition, each node considers the other lost, but both still reach EC2. They communicate through two tags:
 
 The "claim" is a lease that keeps the peer from taking over. It holds the active node's instance ID and an expiry time.
 That node's monitoring daemon keeps renewing it, so it expires if the node fails.
@@ -32,11 +31,16 @@ def write(allocation_id: str, instance_id: str, until: float) -> Mapping[str, st
     return _tag(allocation_id, CLAIM_TAG_KEY, f"{instance_id} {until:.0f}")
 
 
-def seconds_left(claim: str, own_id: str, now: float) -> float:
-    """Return the seconds left of another node's claim, or 0. `now` is the time that EC2's response reflects."""
+def author(value: str) -> str:
+    """Return the ID of the instance that wrote a claim or a mark."""
+    return value.partition(" ")[0]
+
+
+def seconds_left(claim: str, now: float) -> float:
+    """Return the seconds left of a claim, or 0. `now` is the time that EC2's response reflects."""
     instance_id, _unused, end = claim.partition(" ")
     until = number(end)
-    if not instance_id or instance_id == own_id or until is None or not now < until <= now + MAX_CLAIM_SECONDS:
+    if not instance_id or until is None or not now < until <= now + MAX_CLAIM_SECONDS:
         return 0.0
     return until - now
 

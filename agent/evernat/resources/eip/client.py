@@ -14,28 +14,31 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
 
-from _evernat_core.api import AdaptiveTimeout, ApiError, MonotonicClock, backoff, retry_api_call
+from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import responses
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import Association, associate, default_route
+from evernat.resources.eip.association import DEFAULT_ROUTE_CIDR, Association, associate, default_route
 from evernat.state import managed
 from evernat.util.prefetch import Prefetch
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
     from xml.etree.ElementTree import Element
 
     from evernat.aws.ec2 import Ec2
+    from evernat.aws.hedging import HedgedEc2
 
 Result = TypeVar("Result")
 
 NO_ROUTE_MESSAGE = "no route defined"  # part of EC2's error message for replacing a missing route
-PREFETCH_SECONDS = CALL_SECONDS = 3.0  # request timeouts
+CALL_SECONDS = 30.0  # timeout of one call. It can be long, because a lost request is repeated sooner (hedging.py).
+RETRY_SECONDS = 6.0  # how long a call is retried after transient errors
+STALE_SECONDS = 12.0  # how long a mark may take to appear in reads
 # The clock error that is tolerated in a claim's expiry time. EC2's own time is unknown until its first response.
 MAX_SKEW_SECONDS = 2.0
 MILLISECOND = 0.001
 # While waiting for a mark to appear, pause between reads for 20% of the elapsed time, but for at least 0.2 s.
 MIN_PAUSE_SECONDS, PAUSE_FRACTION = 0.2, 0.2
-ATTEMPT_SECONDS = 1.5  # initial timeout for one attempt at an idempotent call
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 0.7  # backoff range in seconds; short, because NAT may be down
 EAGER_TRIES = 8  # retry writing a claim this often before the backoff grows, as the peer may be about to read it
 
@@ -55,73 +58,67 @@ def eager_retry_delay(times: int, rng: random.Random) -> float:
 
 
 class Client:
-    """A connection to EC2 for one Elastic IP. Not thread-safe."""
+    """The EC2 calls about one Elastic IP. Thread-safe if `ec2` is."""
 
-    def __init__(self, ec2: Ec2, allocation_id: str, call_time: AdaptiveTimeout | None = None) -> None:
-        """Wrap an EC2 client. `call_time` carries over the adaptive timeout of an earlier connection."""
+    def __init__(self, ec2: Ec2 | HedgedEc2, allocation_id: str) -> None:
         self.ec2 = ec2
         self.allocation_id = allocation_id
         self._prefetch: Prefetch[Association] | None = None
-        self._call_time = call_time or AdaptiveTimeout(ATTEMPT_SECONDS)
         self._random = random.Random()
 
     def prefetch_description(self) -> None:
-        """Start the first `describe` in the background. The connection is busy until `describe` has returned."""
-        self._prefetch = Prefetch(lambda: self._describe(PREFETCH_SECONDS))
+        """Start the first `describe` in the background."""
+        self._prefetch = Prefetch(lambda: self._describe(CALL_SECONDS))
 
     def describe(self, timeout: float) -> Association:
         prefetch, self._prefetch = self._prefetch, None
         return prefetch() if prefetch else self._describe(timeout)
 
-    def describe_consistent(self, instance_id: str, timeout: float, is_patient: bool = True) -> Association:
+    def describe_consistent(self, instance_id: str, timeout: float) -> Association:
         """Return a read that reflects every earlier write to the Elastic IP.
 
-        Write a mark and poll until it appears, which takes as long as EC2's reads lag. Raise ApiError with the code
-        DENIED if this node may not write the mark.
-
-        instance_id: this node's.
-        is_patient: False to fail on the first error instead of retrying.
+        Write a mark and poll until it appears, which takes as long as EC2's reads lag. Raise ApiError with
+        UNAUTHORIZED_CODE if this node, whose ID is `instance_id`, may not write the mark.
         """
-        attempt = self.call_with_retries if is_patient else self._try
-        began, marked_at = time.monotonic(), time.time()
-        attempt(partial(self.ec2.ask, claim_tags.mark(self.allocation_id, instance_id, marked_at)), timeout)
+        end, marked_at = time.monotonic() + timeout, time.time()
+        mark = claim_tags.mark(self.allocation_id, instance_id, marked_at)
+        self.ask(mark, timeout)
+        written, peer_marks = time.monotonic(), set()
         while True:
-            seen = attempt(self._describe, began + timeout - time.monotonic())
+            lag = time.monotonic() - written  # excludes the latency of the read, which is not staleness
+            seen = self.call_with_retries(self._describe, end - time.monotonic())
             age = claim_tags.age(seen.mark, instance_id, marked_at)
             if age is not None and age < MILLISECOND:  # our mark, or a newer one by another local process
                 return seen
-            waited = time.monotonic() - began
-            until_next = max(MIN_PAUSE_SECONDS, waited * PAUSE_FRACTION)
-            if waited + until_next >= timeout:
-                raise ApiError("Timeout", f"for {timeout:.0f} s, EC2 returned only stale data")
-            time.sleep(until_next)
+            pause = max(MIN_PAUSE_SECONDS, lag * PAUSE_FRACTION)
+            if lag >= STALE_SECONDS or time.monotonic() + pause >= end:
+                raise ApiError("Timeout", f"for {lag:.0f} s, EC2 returned only stale data")
+            if age is None and seen.mark and seen.mark not in peer_marks:  # the peer may have overwritten ours
+                peer_marks.add(seen.mark)
+                self.ask(mark, end - time.monotonic())
+            else:
+                time.sleep(pause)
 
     def call_with_retries(
         self,
         call: Callable[[float], Result],
-        timeout: float,
+        timeout: float = CALL_SECONDS,
         pause: Callable[[int, random.Random], float] = retry_delay,
     ) -> Result:
-        """Retry an idempotent call until EC2 responds or time runs out. `call` receives the timeout of one attempt."""
-        until = time.monotonic() + timeout
+        """Make an idempotent call, and retry transient errors. `call` receives the timeout of one attempt."""
+        began = time.monotonic()
         return retry_api_call(
-            lambda: self._try(call, until - time.monotonic()),
+            lambda: call(min(CALL_SECONDS, began + timeout - time.monotonic())),
             MonotonicClock(),
-            until,
+            began + min(RETRY_SECONDS, timeout),
             lambda times: pause(times, self._random),
         )
 
-    def _try(self, call: Callable[[float], Result], timeout: float) -> Result:
-        began = time.monotonic()
-        try:
-            result = call(min(self._call_time.seconds, timeout))
-        except ApiError as error:
-            self._call_time.failed(error)
-            raise
-        self._call_time.answered(time.monotonic() - began)
-        return result
+    def ask(self, parameters: Mapping[str, str], timeout: float = CALL_SECONDS) -> Element:
+        """Call any idempotent API action, with retries."""
+        return self.call_with_retries(partial(self.ec2.ask, parameters), timeout)
 
-    def keep(self, interface_id: str, private_ip: str, timeout: float) -> bool:
+    def keep(self, interface_id: str, private_ip: str, timeout: float = CALL_SECONDS) -> bool:
         """Return whether the Elastic IP is still associated with this address, by associating it again.
 
         Unlike a read, a write is never stale: EC2 rejects it if the Elastic IP is associated elsewhere. An unassociated
@@ -136,16 +133,31 @@ class Client:
         return True
 
     def _describe(self, timeout: float) -> Association:
-        """Read by filter: unfiltered calls share a smaller rate limit (EC2 developer guide, request throttling)."""
-        wanted = {
-            "Action": "DescribeAddresses",
-            "Filter.1.Name": "allocation-id",
-            "Filter.1.Value.1": self.allocation_id,
-        }
+        wanted = _filtered("DescribeAddresses", "allocation-id", [self.allocation_id])
         item = self.ec2.ask(wanted, timeout).find("./{*}addressesSet/{*}item")
         if item is None:
             raise ApiError("InvalidAllocationID.NotFound", f"there is no {self.allocation_id} in {self.ec2.region}")
         return _association(item)
+
+    def is_replaced(self, interface_id: str, private_ip: str) -> bool:
+        """Return whether another Elastic IP is associated with this private address."""
+        wanted = _filtered("DescribeAddresses", "network-interface-id", [interface_id])
+        items = self.ask(wanted).findall("./{*}addressesSet/{*}item")
+        return any(
+            each.leads_to(interface_id, private_ip) and each.allocation_id != self.allocation_id
+            for each in map(_association, items)
+        )
+
+    def tables_routed_to(self, interface_id: str, tables: Sequence[str]) -> list[str]:
+        """Return those of `tables` whose default route points to this ENI."""
+        wanted = _filtered("DescribeRouteTables", "route-table-id", tables)
+        return [
+            responses.required(table, "routeTableId")
+            for table in self.ask(wanted).findall("./{*}routeTableSet/{*}item")
+            for route in table.findall("./{*}routeSet/{*}item")
+            if route.findtext("{*}destinationCidrBlock") == DEFAULT_ROUTE_CIDR
+            and route.findtext("{*}networkInterfaceId") == interface_id
+        ]
 
     def disassociate(self, association_id: str, timeout: float) -> None:
         self.ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, timeout)
@@ -166,26 +178,30 @@ class Client:
                 raise
             self.ec2.ask(default_route("CreateRoute", table, interface_id), end - time.monotonic())
 
-    def claim(self, instance_id: str, seconds: float, timeout: float, each: float = CALL_SECONDS) -> None:
-        """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 releases the claim.
+    def claim(self, instance_id: str, seconds: float) -> None:
+        """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""
+        if not seconds:  # not retried, because it could overwrite a later claim
+            self.ec2.ask(claim_tags.write(self.allocation_id, instance_id, 0.0), CALL_SECONDS)
+            return
 
-        each: the timeout of one attempt, in seconds.
-        """
+        def write(timeout: float) -> None:
+            self.ec2.ask(claim_tags.write(self.allocation_id, instance_id, self.now() + seconds), timeout)
 
-        def write(left: float) -> None:
-            until = self.now() + seconds if seconds else 0.0
-            self.ec2.ask(claim_tags.write(self.allocation_id, instance_id, until), min(each, left))
-
-        end = time.monotonic() + timeout
-        while True:
+        for _unused in range(2):  # the first response reveals a wrong local clock
             assumed = self.ec2.clock_error
-            self.call_with_retries(write, end - time.monotonic(), eager_retry_delay)
-            if not seconds or abs(self.ec2.clock_error - assumed) <= MAX_SKEW_SECONDS:
+            self.call_with_retries(write, pause=eager_retry_delay)
+            if abs(self.ec2.clock_error - assumed) <= MAX_SKEW_SECONDS:
                 return
 
     def now(self) -> float:
         """Return the epoch time, corrected to EC2's clock once EC2 has responded."""
         return time.time() + self.ec2.clock_error
+
+
+def _filtered(action: str, name: str, values: Sequence[str]) -> dict[str, str]:
+    """Build a read with a filter: unfiltered calls share a smaller rate limit (EC2 developer guide, throttling)."""
+    numbered = {f"Filter.1.Value.{number}": value for number, value in enumerate(values, 1)}
+    return {"Action": action, "Filter.1.Name": name, **numbered}
 
 
 def _association(item: Element) -> Association:

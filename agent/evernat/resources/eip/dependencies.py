@@ -4,16 +4,18 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Callable
 
 from evernat.aws import session
+from evernat.aws.hedging import ApiHealth, HedgedEc2
+from evernat.pacemaker import membership
 from evernat.replication import conntrackd
 from evernat.replication.commit import Commit
 from evernat.resources import dependencies as common_dependencies
 from evernat.resources.eip.client import Client
 
 if TYPE_CHECKING:
-    from _evernat_core.api import AdaptiveTimeout
     from evernat.resources.eip.settings import Settings
 
 
@@ -25,8 +27,10 @@ class Dependencies(common_dependencies.Dependencies):
 
     def __init__(self, settings: Settings, answers: Callable[[], bool] | None = None) -> None:
         super().__init__(settings, answers)
-        self.elastic_ip = Client(self.ec2, settings.allocation_id)
-        self.connect: Callable[[], Client] = lambda: connect(settings.region, settings.endpoint, settings.allocation_id)
+        self.api_health = ApiHealth()
+        hedged = HedgedEc2(self.ec2, partial(session.ec2_client, settings.region, settings.endpoint), self.api_health)
+        self.elastic_ip = Client(hedged, settings.allocation_id)
+        self.are_members = membership.are_members
         # A commit loads the peer's replicated connections into the kernel. `link` selects the conntrackd instance,
         # `service_id` identifies the Elastic IP, and `data_path` is the command that manages the NAT rules.
         self.commit = lambda: Commit(
@@ -35,9 +39,9 @@ class Dependencies(common_dependencies.Dependencies):
         self.ask_conntrackd = lambda options: conntrackd.run_in_background(options, settings.link)
 
 
-def connect(region: str, endpoint: str | None, allocation_id: str, call_time: AdaptiveTimeout | None = None) -> Client:
-    """Create an EC2 API client for the Elastic IP on a new connection. Each thread needs its own.
-
-    `call_time` carries over the request timeout of an earlier connection.
-    """
-    return Client(session.ec2_client(region, endpoint, is_urgent=True), allocation_id, call_time)
+def connect(
+    region: str, endpoint: str | None, allocation_id: str, health: ApiHealth, delays: tuple[float, float]
+) -> Client:
+    """Create a client for the Elastic IP on a new connection. hedging.py explains `health` and `delays`."""
+    open_connection = partial(session.ec2_client, region, endpoint, is_urgent=True)
+    return Client(HedgedEc2(open_connection(), open_connection, health, delays), allocation_id)

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from evernat.aws.ec2 import Ec2
+    from evernat.aws.hedging import HedgedEc2
     from evernat.resources.eip.association import Association
 
 # The nodes use tags to communicate during a network partition. A failover works without tags, so a denial of this
@@ -44,7 +45,7 @@ def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequenc
     ]
 
 
-def refused(ec2: Ec2, wanted: Sequence[Mapping[str, str]], timeout: float) -> dict[str, ApiError]:
+def refused(ec2: Ec2 | HedgedEc2, wanted: Sequence[Mapping[str, str]], timeout: float) -> dict[str, ApiError]:
     """Send each call in `wanted` as a dry run, and return the errors by the name of the rejected call.
 
     Raise ApiError if EC2 is unreachable or busy.

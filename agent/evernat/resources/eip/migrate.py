@@ -11,19 +11,21 @@ from __future__ import annotations
 
 import socket
 import time
+from functools import partial
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import ApiError
 from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
+from evernat.aws.own_interface import why_unfit
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
-from evernat.pacemaker.names import WANTED
 from evernat.pacemaker.ocf import Call, Failure
 from evernat.replication.conntrackd import ReplicaError
-from evernat.resources.eip import cleanup, mirror, resend
+from evernat.resources.eip import cleanup, mirror, resend, rollback
 from evernat.resources.eip.dependencies import Dependencies
 from evernat.resources.eip.mover import EipMover
 from evernat.state import failed_starts, moves
+from evernat.state.flags import ARRIVING, LEAVING, Flag
 from evernat.util.lock import Lock
 
 if TYPE_CHECKING:
@@ -45,6 +47,7 @@ CALL_SECONDS = 2.0  # timeout of an EC2 call
 
 def migrate_to(call: Call) -> int:
     """Start mirroring on the source node, which keeps forwarding."""
+    Flag(call.settings.service_id, LEAVING).set()
     mirror.enable(call.settings.mark)  # the firewall mark on the packets of this Elastic IP's clients
     if call.settings.replication:
         resend.start(call)
@@ -55,7 +58,7 @@ def migrate_to(call: Call) -> int:
 def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
     """Start forwarding on the target node, then move the Elastic IP and the routes here.
 
-    Raise Failure on an error; Pacemaker then recovers with a stop and a start.
+    Raise Failure on an error; Pacemaker then stops this node, and rollback.py keeps the source forwarding.
     """
     settings: Settings = call.settings
     deps = deps or Dependencies(settings)
@@ -68,22 +71,24 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
             _record_success(call)
             call.log("notice", action=call.action, rc=0, **settings.named, already="running")
             return ocf.OCF_SUCCESS
-        commit = deps.commit() if settings.replication else None
+        until = call.deadline.part(call.deadline.left() - RESERVE_SECONDS)
         try:
+            seen = mover.check_planned(partial(_why_unfit, settings, deps), until)
+            commit = deps.commit() if settings.replication else None
             mirror.enable(settings.mark)
             netconfig.prepare(config)
             if commit is not None:
                 commit.join(call.deadline.part(call.deadline.left() / 2))
                 deps.ask_conntrackd(["-f external"])  # entries that arrive later are committed at the end
             netconfig.configure(config)
-            outcome = mover.take_planned(call.deadline.part(call.deadline.left() - RESERVE_SECONDS))
+            outcome = mover.take_planned(seen, partial(_has_arrived, settings), until)
             settled = _wait_for_effect(settings, call.deadline)
             if commit is not None:
                 _commit_the_rest(call, deps, commit)
             mirror.disable(settings.mark)
         except (ApiError, netconfig.HostError, ReplicaError, Failure) as error:
             netconfig.tear_down(config)
-            _withdraw_request(call, deps)
+            rollback.publish_reason(call, str(error))
             raise Failure(str(error)) from error
         _record_success(call)
     seconds = deps.clock.now() - began
@@ -132,13 +137,13 @@ def _commit_the_rest(call: Call, deps: Dependencies, commit: Commit) -> None:
 def _record_success(call: Call) -> None:
     """Update the state files that later actions read."""
     failed_starts.forget(call.settings.service_id)
+    Flag(call.settings.service_id, ARRIVING).clear()
     cleanup.record_switchover(call)
 
 
-def _withdraw_request(call: Call, deps: Dependencies) -> None:
-    """Withdraw this node's move request, or Pacemaker would stop the service on the source and start it here."""
-    name = call.environ.get("OCF_RESOURCE_INSTANCE", "").replace("eip", WANTED, 1)
-    deps.attrd(["--name", name, "--delete"], call.deadline)
+def _why_unfit(settings: Settings, deps: Dependencies, timeout: float) -> str:
+    own = settings.interface_id, settings.private_ip, settings.mac_address
+    return why_unfit(deps.elastic_ip, *own, timeout, peer_ip=settings.peer_ip, data_path=settings.data_path)
 
 
 def _target(call: Call) -> str | None:
@@ -146,21 +151,30 @@ def _target(call: Call) -> str | None:
 
 
 def _wait_for_effect(settings: Settings, deadline: Deadline) -> float:
-    """Wait until the Elastic IP's traffic arrives here, and return the seconds waited.
-
-    The only available test is a TCP connection to EC2 from the private address behind the Elastic IP.
-    """
-    name, port = address_of(ec2_endpoint(settings.endpoint, settings.region))
+    """Wait until the Elastic IP's traffic arrives here, and return the seconds waited."""
     until, began = deadline.part(MAX_PROPAGATION_SECONDS), time.monotonic()
     minimum: float | None = None  # seconds to wait; set while connections succeed
     while until.left() > 0 and (minimum is None or time.monotonic() - began < minimum):
-        try:
-            with socket.create_connection((name, port), CONNECT_SECONDS, (settings.private_ip, 0)) as connection:
-                minimum = _seconds_for_effect(connection.getpeername()[0])
-        except OSError:
-            minimum = None
+        endpoint = _connect_to_ec2(settings)
+        minimum = _seconds_for_effect(endpoint) if endpoint else None
         time.sleep(POLL_INTERVAL)
     return time.monotonic() - began
+
+
+def _has_arrived(settings: Settings) -> bool:
+    """Return whether traffic proves that this node has the Elastic IP."""
+    endpoint = _connect_to_ec2(settings)
+    return bool(endpoint) and not is_vpc_address(endpoint)
+
+
+def _connect_to_ec2(settings: Settings) -> str:
+    """Open a TCP connection from the private address behind the Elastic IP. Return EC2's address, or "" on failure."""
+    server = address_of(ec2_endpoint(settings.endpoint, settings.region))
+    try:
+        with socket.create_connection(server, CONNECT_SECONDS, (settings.private_ip, 0)) as connection:
+            return str(connection.getpeername()[0])
+    except OSError:
+        return ""
 
 
 def _seconds_for_effect(endpoint: str) -> float:

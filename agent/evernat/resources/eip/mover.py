@@ -4,7 +4,8 @@
 
 The Pacemaker resource agent `eip` uses this for failovers (start) and switchovers (migrate_from). Each node has its own
 ENI, so the Elastic IP can move between Availability Zones. Only the node that has the Elastic IP writes routes.
-association.py explains which node wins if both try to take it.
+association.py explains which node wins if both try to take it. The watcher completes a move that stops halfway
+(watcher/partition/reconciler.py).
 
 During a network partition, the active node protects its Elastic IP with a claim: a lease in a tag (claim_tags.py).
 """
@@ -18,21 +19,30 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
 
-from _evernat_core.api import UNAUTHORIZED_CODE, AdaptiveTimeout, ApiError, retry_api_call
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.kernel import netconfig
+from evernat.pacemaker import membership
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, OUTSIDE_CLUSTER_MESSAGE, REREAD, next_step
-from evernat.resources.eip.client import MAX_BACKOFF_SECONDS, retry_delay
+from evernat.resources.eip.association import (
+    ALREADY_HERE,
+    FOREIGN,
+    LOST_RACE,
+    OUTSIDE_CLUSTER_MESSAGE,
+    REREAD,
+    next_step,
+)
+from evernat.resources.eip.client import CALL_SECONDS, retry_delay
 from evernat.resources.mover import Mover, retry_refused
+from evernat.state import failed_starts
+from evernat.state.flags import HELD, PEER_UP, Flag
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from evernat.pacemaker.ocf import Call
     from evernat.resources.eip.association import Association
-    from evernat.resources.eip.client import Client
     from evernat.resources.eip.dependencies import Dependencies
     from evernat.resources.eip.settings import Settings
     from evernat.resources.mover import Outcome
@@ -40,18 +50,19 @@ if TYPE_CHECKING:
 
 Result = TypeVar("Result")
 
-CALL_SECONDS = 3.0  # initial timeout of one EC2 call
 INSTANCE_ID_SECONDS = 20.0  # timeout for reading the instance ID
 LINK_SECONDS = 5.0  # timeout for the network device to appear; short, because the ENI is attached at boot
 REREAD_INTERVAL = 0.2  # seconds before a possibly stale read is repeated
 # An association may be removed only this soon after it was read, because the peer may write a claim meanwhile.
-READ_VALID_SECONDS = 5.0
-STILL_HELD_SECONDS = 2.0  # after this time, the association is confirmed again before a route is written
-ROUTE_SECONDS = 5.0  # a throttled route write is retried for this long without that confirmation
-FRESH_READ_SECONDS = 15.0  # the longest wait for an up-to-date response from EC2, which is eventually consistent
-
-# Whether EC2 had transient errors during this move. NEW_ERRORS becomes SETTLED_ERRORS after an up-to-date read.
-NO_ERRORS, NEW_ERRORS, SETTLED_ERRORS = "", "new", "known"
+READ_VALID_SECONDS = 3.0
+DISASSOCIATE_SECONDS = 3.0  # timeout for that call, unless EC2 is slow
+ROUTE_SECONDS = 5.0  # routes are written only this soon after the association; a paused node may have lost it
+RESUME_SECONDS = 1.0  # the last holder waits this long for EC2, and then starts regardless
+# If the peer could start instead, a start gives up after this many seconds of errors. The limit grows with each start.
+GIVE_WAY_SECONDS = 5.0
+CLAIM_WAIT_SECONDS = membership.POLL_SECONDS + 1.0  # time for the peer to detect a Corosync partition and claim
+SWITCHOVER_RETRY_SECONDS = 10.0  # a switchover that has changed nothing fails after this many seconds of errors
+MARK_CALLS = 3  # the calls from the watcher's mark to the end of the start's first read
 
 
 class EipOutcome:
@@ -75,40 +86,75 @@ class EipMover(Mover):
         super().__init__(call, deps)
         self._settings: Settings = call.settings
         self._now = deps.clock.now
-        self._held_at = 0.0
+        self._held = Flag(self._settings.service_id, HELD)
+        self._held_at = self._read_at = 0.0
         self._seconds: dict[str, float] = {}
         self._random = random.Random()
-        self._call_time = AdaptiveTimeout(CALL_SECONDS)
-        self._api_errors = NO_ERRORS
+        self._has_read_after_errors = False
+        # The nodes' primary addresses, if the peer replies on its own. As a cluster member, it has stopped NAT.
+        self._reachable_hosts = Flag(self._settings.service_id, PEER_UP).read().split()
+        self._has_peer_stopped = self._is_peer_member()
 
     def is_ours(self) -> bool:
-        """Return False, so that `take` always runs: it begins by reading the association from EC2."""
+        """Return whether this node was the last to have the Elastic IP, unless EC2 promptly reports otherwise.
+
+        A restart in place thus works during an EC2 outage. If the result is wrong, the watcher stops this node again.
+        """
+        if not self._held.is_set():
+            return False
+        settings = self._settings
+        try:
+            if self._deps.elastic_ip.keep(settings.interface_id, settings.private_ip, RESUME_SECONDS):
+                return not self.failed  # after a failed start, `take` completes the move and records it
+        except ApiError as error:
+            self._log("warning", reason=f"this node had the Elastic IP last, but EC2 did not confirm that: {error}")
+            return not self._deps.answers()
+        self._held.clear()
         return False
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         self._find_own_id(until.part(INSTANCE_ID_SECONDS))
         seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._deps.clock)
-        began = self._now()
-        self._put_routes(until)
-        self._seconds["routes"] = self._now() - began
-        return EipOutcome(seen, self.instance_id, self._seconds)
+        return self._finish(seen, until)
 
-    def take_planned(self, until: Deadline) -> Outcome:
-        """Take over from a cooperating active peer in one call, so that the Elastic IP is never unassociated.
+    def check_planned(self, why_unfit: Callable[[float], str], until: Deadline) -> Association:
+        """Check that a switchover can succeed, and return the current association. Raise Failure otherwise.
 
-        Time is not critical, because both nodes forward meanwhile. Raise ApiError or Failure.
+        why_unfit: returns why this node's ENI cannot carry traffic, or "". Its argument is a timeout.
         """
-        self._find_own_id(until)
-        client, settings = self._deps.elastic_ip, self._settings
-        seen = self._retry("describe", until, lambda _unused: self._read_consistent(until))
+        self._find_own_id(until.part(INSTANCE_ID_SECONDS))
+        seen = self._retry_planned("describe", lambda: self._read_consistent(until), until)
         if self._is_foreign(seen):
             raise Failure(f"{seen}: {OUTSIDE_CLUSTER_MESSAGE}")
+        problem = self._retry_planned("describe", lambda: why_unfit(until.left()), until)
+        if problem:
+            raise Failure(problem)
+        return seen
+
+    def take_planned(self, seen: Association, has_arrived: Callable[[], bool], until: Deadline) -> Outcome:
+        """Take over from a cooperating active peer in one call, so that the Elastic IP is never unassociated.
+
+        Time is not critical, because both nodes forward meanwhile. After a lost response, either node may have the
+        address, so both continue until EC2 responds. At the deadline, `has_arrived` decides. Raise Failure.
+        """
+        client, settings, health = self._deps.elastic_ip, self._settings, self._deps.api_health
         self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
         take = partial(client.associate, settings.interface_id, settings.private_ip, from_other=True)
-        self._retry("associate", until, take)
-        self._held_at = self._now()
-        self._put_routes(until)
-        return EipOutcome(seen, self.instance_id, self._seconds)
+        lost_before = health.lost
+        while True:
+            try:
+                self._retry_planned("associate", lambda: take(min(CALL_SECONDS, until.left())), until)
+                break
+            except Failure:
+                if health.lost == lost_before:
+                    raise
+                if until.left() > GIVE_WAY_SECONDS:
+                    self._deps.clock.sleep(GIVE_WAY_SECONDS / 2)
+                elif has_arrived():
+                    break
+                else:
+                    raise
+        return self._finish(seen, until)
 
     def wait_until_here(self, until: Deadline) -> bool:
         return netconfig.wait_for_link(self._settings.mac_address, until.part(LINK_SECONDS)) is not None
@@ -123,10 +169,11 @@ class EipMover(Mover):
         """Associate the Elastic IP with this node and return the first read. Raise MoveError on failure."""
         first: Association | None = None
         last, reads, errors = "", 0, 0
+        give_way = until.part(failed_starts.step_timeout(GIVE_WAY_SECONDS, self.failed))
         while True:
             try:
                 seen = self._read(until, is_first=first is None)
-                first = first or seen
+                first, self._read_at = first or seen, self._now()
                 reads = reads + 1 if seen.association_id == last else 1
                 last = seen.association_id
                 is_here = seen.leads_to(self._settings.interface_id, self._settings.private_ip)
@@ -139,12 +186,13 @@ class EipMover(Mover):
                     continue
                 if step != ALREADY_HERE:
                     self._take(seen, fenced, until)
-                self._held_at = self._now()
                 return first
             except ApiError as error:
                 errors += 1
                 if not (error.lost or error.busy or error.stale):
                     raise MoveError(f"EC2 refused: {error}", error.code) from error
+                if self._has_peer_stopped and not error.stale and give_way.left() <= 0:
+                    raise MoveError(f"EC2 is unavailable, and the peer may not need it: {error}", "Timeout") from error
                 self._pause(
                     0.0 if error.stale and errors == 1 else retry_delay(errors, self._random), until, str(error)
                 )
@@ -154,15 +202,19 @@ class EipMover(Mover):
 
         The same errors may have delayed the peer's claim until now.
         """
-        if self._api_errors != NEW_ERRORS:
-            seen = self._timed("describe", until, self._deps.elastic_ip.describe)
-            if not is_first or (
-                self._max_staleness(seen) <= claim_tags.MARK_VALID_SECONDS and not self._is_claimed(seen)
-            ):
+        if not self._has_new_errors():
+            seen: Association = self._timed("describe", until, self._deps.elastic_ip.describe)
+            is_reliable = not is_first or (self._max_staleness(seen) < math.inf and not self._is_claimed(seen))
+            if is_reliable and not self._has_new_errors() and not (is_first and self._is_corosync_split()):
                 return seen
-        fresh = self._retry("describe", until, lambda _unused: self._read_consistent(until))
-        self._api_errors = SETTLED_ERRORS if self._api_errors else NO_ERRORS
+        if is_first and self._is_corosync_split():
+            self._deps.clock.sleep(max(0.0, CLAIM_WAIT_SECONDS - until.spent()))
+        fresh = self._timed("describe", until, lambda _unused: self._read_consistent(until))
+        self._has_read_after_errors = self._deps.api_health.errors > 0
         return fresh
+
+    def _has_new_errors(self) -> bool:
+        return self._deps.api_health.errors > 0 and not self._has_read_after_errors
 
     def _take(self, seen: Association, fenced: bool, until: Deadline) -> None:
         """Remove the association that was read, then associate the free address with this node.
@@ -189,8 +241,13 @@ class EipMover(Mover):
                 raise MoveError(f"{seen}: {why}", "HolderAlive")
             self._log("notice", step="disassociate", association=seen.association_id, previous=seen.instance_id or None)
 
-        end = partial(self._deps.elastic_ip.disassociate, seen.association_id)
-        busy_for = READ_VALID_SECONDS if fenced or self._api_errors == SETTLED_ERRORS else 0.0
+        def end(timeout: float) -> None:
+            if self._now() - self._read_at > READ_VALID_SECONDS:
+                raise ApiError("Timeout", "the association was read too long ago")
+            overdue = self._deps.api_health.overdue_after(DISASSOCIATE_SECONDS)
+            self._deps.elastic_ip.disassociate(seen.association_id, min(timeout, overdue))
+
+        busy_for = READ_VALID_SECONDS if fenced or self._has_read_after_errors else 0.0
         try:
             self._retry("disassociate", until, end, busy_for, check)
         except ApiError as error:
@@ -204,36 +261,39 @@ class EipMover(Mover):
         """Return why the peer must keep the Elastic IP, or "" if this node may take it."""
         if seen.private_ip == self._settings.peer_ip and self._deps.answers():
             return "that node answers probes, so it is active"
-        if self._is_claimed(seen) and not self._has_peer_stopped():
-            return "that node has claimed it, so it is active"
+        if self._is_claimed(seen) and not (self._has_peer_stopped and self._is_peer_member()):
+            return "that node has claimed it, so it is active"  # a stop does not withdraw the claim
+        if self._is_corosync_split() and self._is_peer_member():
+            return "that node has rejoined the cluster, and may be active"
         return ""
 
-    def _has_peer_stopped(self) -> bool:
-        """Return whether the peer is reachable but inactive. Its claim is then obsolete: a stop does not release it.
+    def _is_peer_member(self) -> bool:
+        return bool(self._reachable_hosts) and self._deps.are_members(self._reachable_hosts)
 
-        The probes come last, because an active peer may have rejoined since the previous ones.
-        """
-        return self._deps.sees_all() and not self._deps.answers()
+    def _is_corosync_split(self) -> bool:
+        """Return whether the peer was reachable, but not a cluster member, when this action began."""
+        return bool(self._reachable_hosts) and not self._has_peer_stopped
 
     def _max_staleness(self, seen: Association) -> float:
-        """Return the maximum age of a response in seconds, based on this node's mark in it."""
+        """Return the maximum age of a response in seconds; infinity unless it contains a recent mark of this node."""
         age = claim_tags.age(seen.mark, self.instance_id, time.time())
-        return math.inf if age is None else max(age, 0.0)
+        limit = claim_tags.MARK_VALID_SECONDS + MARK_CALLS * self._deps.api_health.latency
+        return math.inf if age is None or age > limit else max(age, 0.0)
 
     def _is_claimed(self, seen: Association) -> bool:
         """Return whether the peer had a valid claim at the time that the response reflects; it may have renewed it."""
         age = self._max_staleness(seen)
-        now = self._deps.elastic_ip.now() - (age if age <= claim_tags.MARK_VALID_SECONDS else 0.0)
-        return claim_tags.seconds_left(seen.claim, self.instance_id, now) > 0
+        then = self._deps.elastic_ip.now() - (age if age < math.inf else 0.0)
+        return seen.claimed_for(self.instance_id, self._settings.peer_ip, then) > 0
 
     def _is_foreign(self, seen: Association) -> bool:
-        return seen.is_elsewhere((self._settings.peer_ip, self._settings.private_ip))
+        return seen.location(self._settings.private_ip, self._settings.peer_ip) == FOREIGN
 
     def _read_consistent(self, until: Deadline) -> Association:
         """Read the current association. A stale response could show the previous holder or miss a claim."""
         client = self._deps.elastic_ip
         try:
-            return client.describe_consistent(self.instance_id, min(FRESH_READ_SECONDS, until.left()))
+            return client.describe_consistent(self.instance_id, until.left())
         except ApiError as error:
             if error.code != UNAUTHORIZED_CODE:
                 raise
@@ -243,56 +303,47 @@ class EipMover(Mover):
             )
             return client.describe(min(CALL_SECONDS, until.left()))
 
-    def _put_routes(self, until: Deadline) -> None:
-        """Update all route tables concurrently, so that an error in one does not delay the clients of the others."""
-        tables = self._settings.route_tables
-        if not tables:
-            return
-        unfinished: list[str] = []
-
-        def put(client: Client, table: str) -> None:
-            problem = self._put_route(client, table, until)
-            if problem:
-                unfinished.append(problem)
-
-        others = [threading.Thread(target=put, args=(self._deps.connect(), table), daemon=True) for table in tables[1:]]
-        for thread in others:
+    def _finish(self, seen: Association, until: Deadline) -> Outcome:
+        """Record that this node has the Elastic IP, and update all route tables concurrently."""
+        self._held.set()
+        self._held_at = self._now()
+        until = until.part(self._deps.api_health.overdue_after(ROUTE_SECONDS))
+        threads = [
+            threading.Thread(target=self._put_route, args=(table, until), daemon=True)
+            for table in self._settings.route_tables or ()
+        ]
+        for thread in threads:
             thread.start()
-        put(self._deps.elastic_ip, tables[0])
-        for thread in others:
-            thread.join(until.left() + CALL_SECONDS)
-        if unfinished:
-            raise Failure("; ".join(unfinished))
+        for thread in threads:
+            thread.join(until.left() + 1.0)
+        self._seconds["routes"] = self._now() - self._held_at
+        return EipOutcome(seen, self.instance_id, self._seconds)
 
-    def _put_route(self, client: Client, table: str, until: Deadline) -> str:
-        """Point one default route here. Return the problem if another start could fix it, otherwise ""."""
-        while True:
+    def _put_route(self, table: str, until: Deadline) -> None:
+        """Point one default route here. A failure is left to the watcher, so that the other clients have NAT."""
+
+        def put(timeout: float) -> None:
+            if self._now() - self._held_at > ROUTE_SECONDS:
+                raise ApiError("Expired", "the Elastic IP may have moved away again")
+            self._deps.elastic_ip.put_route(table, self._settings.interface_id, timeout)
+
+        self._log("notice", step="route", table=table, interface=self._settings.interface_id)
+        try:
+            self._retry("routes", until, put)
+        except ApiError as error:
+            self._log("warning", table=table, reason=f"its default route could not be pointed at this node: {error}")
+
+    def _retry_planned(self, phase: str, request: Callable[[], Result], until: Deadline) -> Result:
+        """Retry one step of a switchover, briefly even if EC2 refuses it. Raise Failure."""
+        end = until.part(SWITCHOVER_RETRY_SECONDS)
+
+        def attempt() -> Result:
             try:
-                if not self._is_still_held(client, until):
-                    return f"{table} was not changed: the Elastic IP has moved away again"
-                self._log("notice", step="route", table=table, interface=self._settings.interface_id)
-                put = partial(client.put_route, table, self._settings.interface_id)
-                self._retry("routes", until, put, ROUTE_SECONDS)
-                return ""
+                return self._retry(phase, end, lambda _unused: request())
             except ApiError as error:
-                if not (error.lost or error.busy):
-                    self._log(
-                        "warning", table=table, reason=f"its default route could not be pointed at this node: {error}"
-                    )
-                    return ""
-                if until.left() <= MAX_BACKOFF_SECONDS:
-                    return f"the default route of {table} could not be pointed at this node: {error}"
-                self._deps.clock.sleep(retry_delay(1, self._random))
+                raise MoveError(str(error), "Timeout" if error.lost or error.busy else error.code) from error
 
-    def _is_still_held(self, client: Client, until: Deadline) -> bool:
-        """Confirm the association. A node that was paused may have lost it, and must then leave the routes alone."""
-        if self._now() - self._held_at <= STILL_HELD_SECONDS:
-            return True
-        asked = self._now()
-        is_held = client.keep(self._settings.interface_id, self._settings.private_ip, until.left())
-        if is_held:
-            self._held_at = asked
-        return is_held
+        return retry_refused(attempt, 0, self._log, self._deps.clock)
 
     def _retry(
         self,
@@ -324,17 +375,9 @@ class EipMover(Mover):
     def _timed(self, phase: str, until: Deadline, request: Callable[[float], Result]) -> Result:
         began = self._now()
         try:
-            result = request(min(self._call_time.seconds, until.left()))
-        except ApiError as error:
-            self._call_time.failed(error)
-            if error.lost or error.busy:
-                self._api_errors = self._api_errors or NEW_ERRORS
-            raise
+            return request(min(CALL_SECONDS, until.left()))
         finally:
-            took = self._now() - began
-            self._seconds[phase] = self._seconds.get(phase, 0.0) + took
-        self._call_time.answered(took)
-        return result
+            self._seconds[phase] = self._seconds.get(phase, 0.0) + self._now() - began
 
     def _pause(self, seconds: float, until: Deadline, waited_for: str) -> None:
         if seconds >= until.left():

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
 
 INTERVAL = 1.0  # seconds; the last commit follows the flush by at least migrate.MIN_PROPAGATION_SECONDS
-MAX_SECONDS = 30.0  # the flush has happened by then
+MAX_SECONDS = 90.0  # the flush has happened by then, even if EC2 is slow
 MAX_CONNECTIONS = 10_000  # bounds the load. The earliest are kept, because the flush comes early.
 
 

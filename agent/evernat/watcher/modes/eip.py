@@ -49,14 +49,14 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
     from _evernat_core.drift import Finding
     from evernat.resources.eip import dry_run
-    from evernat.resources.eip.association import OUTSIDE_CLUSTER_MESSAGE
+    from evernat.resources.eip.association import FOREIGN, OUTSIDE_CLUSTER_MESSAGE
     from evernat.resources.eip.client import Client
 
     if not has_interface(settings.mac_address):
         raise ApiError("NotAttached", f"{settings.interface_id}, this node's ENI for the clients, is not attached")
     end = time.monotonic() + timeout
     association = Client(client, str(settings.elastic_ip)).describe(timeout)
-    if association.is_elsewhere((settings.private_ip, settings.ip_elsewhere)):
+    if association.location(settings.private_ip, settings.ip_elsewhere) == FOREIGN:
         raise ApiError("NotOurs", f"{association}: {OUTSIDE_CLUSTER_MESSAGE}")
     calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
     refused = dry_run.refused(client, calls, end - time.monotonic())
@@ -87,7 +87,7 @@ def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:
         return Lock(settings.service_id, Deadline(0.0))
 
     follower = MultiServiceFollower(settings.service_id, settings.public_ip, alone, link=settings.link)
-    claims = Claims(Witness(settings), is_starting, call.log)
+    claims = Claims(settings, Witness(settings, call.log), is_starting, call.log)
     # In a CIB from an earlier release, the watcher has no `mark` parameter.
     return (
         follower,

@@ -1,277 +1,211 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Use EC2 as a witness to decide which node keeps an Elastic IP during a network partition.
+"""Use EC2 as a witness to decide which node keeps an Elastic IP. This module connects the parts of the protocol:
 
-Nodes in different Availability Zones can both be healthy but unable to reach each other. The active node then writes a
-"claim": a tag on the Elastic IP that works as a lease. The standby does not take over while the claim is valid. A node
-that has lost the Elastic IP stops NAT.
+contact.py       detects that the nodes have lost contact
+claim_writer.py  then renews a lease on the active node. The lease is a tag on the Elastic IP, called the "claim".
+claim_reader.py  keeps the standby from taking over while the claim is valid
+reconciler.py    checks which node has the Elastic IP, and completes interrupted moves
+ownership.py     records the result. A node that has lost the Elastic IP stops NAT.
 
-eip_witness.py makes the EC2 calls and guards against stale reads. resources/eip/claim_tags.py defines the tag.
+tests/simulation runs this code under random faults.
 """
 
 from __future__ import annotations
 
+import math
 import time
+from typing import TYPE_CHECKING
 
-from evernat.util.background import Background
-from evernat.watcher.decision import CLAIMED, UNKNOWN
+from evernat.pacemaker import membership
+from evernat.resources.eip.association import HERE, WITH_PEER
+from evernat.state.flags import HELD, PEER_UP, Flag
+from evernat.watcher.partition.claim_reader import ClaimReader
+from evernat.watcher.partition.claim_writer import RENEW_SECONDS, ClaimWriter
+from evernat.watcher.partition.contact import SUSPECT_SECONDS, Contact
+from evernat.watcher.partition.dual_active import PEER_STOPPED_SECONDS
+from evernat.watcher.partition.ownership import Ownership
+from evernat.watcher.partition.reconciler import Reconciler
 
-TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from evernat.util.log import Log
     from evernat.watcher.partition.eip_witness import Witness
+    from evernat.watcher.settings import Settings
 
-
-SILENT_SECONDS = 0.3  # the active node writes a claim once the peer has been silent this long (three probes)
-FIRST_QUERY_SECONDS = 0.9  # delay before the standby checks for a claim; enough to write one, with one retry
-MIN_RENEW_SECONDS, MAX_RENEW_SECONDS = 5.0, 30.0  # time between claims; grows as the partition lasts
-RENEW_MARGIN_SECONDS = 7.0  # a claim stays valid this long after its renewal is due
-MIN_QUERY_SECONDS, MAX_QUERY_SECONDS = 2.0, 10.0  # time between the standby's queries; grows likewise
-MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.1, 1.0  # backoff after EC2 errors
-# While EC2 is throttling or unavailable, the active node needs longer to write its claim. After an error, the standby
-# therefore confirms the absence of a claim with this many extra queries, this far apart.
-CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
-EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's clock has a resolution of one second
-# The peer must be reachable this long before a claim is withdrawn, because a lossy link between AZs drops out every
-# second.
-WITHDRAW_SECONDS = 6.0
-# The active node assumes that it still has the Elastic IP for this long after it last reached the peer, even if the
-# node itself was paused. The cluster needs this long to detect a failure.
-SURE_SECONDS = 1.5
-
-
-class QueryResult:
-    """The result of an EC2 query.
-
-    is_lost: the Elastic IP is associated with the peer.
-    claimed: the duration of the claim that this node wrote, in seconds.
-    others: the seconds left on the peer's claim, or None if that was not queried.
-    """
-
-    def __init__(self, is_lost: bool = False, claimed: float = 0.0, others: float | None = None) -> None:
-        self.is_lost = is_lost
-        self.claimed = claimed
-        self.others = others
-
-
-class QueryFailure:
-    """A failed EC2 query, which gives no evidence of which node is active."""
-
-
-def claim_for(silent_for: float) -> tuple[float, float]:
-    """Return the seconds until the next renewal, and the claim's lifetime, after which a dead node's claim lapses."""
-    pause = min(MAX_RENEW_SECONDS, max(MIN_RENEW_SECONDS, silent_for / 10))
-    return pause, pause + RENEW_MARGIN_SECONDS
+# A node in doubt checks the Elastic IP before it claims it, because a claim on a lost address would delay its own
+# failover. It waits no longer than this for the result, because the peer may be about to read the claim.
+CHECK_WAIT_SECONDS = 2.0
+# After this long without contact, it waits for the result regardless. Version 0.4 then renews its claims so rarely
+# that a claim of this node could replace one and expire too soon.
+LONG_PARTITION_SECONDS = 60.0
+OVERWRITE_SECONDS = RENEW_SECONDS + 2.0  # a late write of this node may hide the peer's claim until its next renewal
+LATE_REPLY_SECONDS = 0.15  # the last reply of a failed peer can count for the next round
+HANDED_OVER_SECONDS = 3.0  # a peer that has been the only active node for this long has the Elastic IP
 
 
 class Claims:
-    """Watcher component that writes and reads claims in a thread, only when needed. `tick()` never blocks.
+    """Watcher component for Elastic IP failover. It calls EC2 in threads, and only when needed.
 
-    The active node is "sure" that it has the Elastic IP while the peer is reachable or its own claim is valid. After
-    that it "doubts", until EC2 confirms which node has the address.
+    is_holder: EC2 last reported the Elastic IP on this node, which may therefore start without EC2.
     """
 
     def __init__(
         self,
+        settings: Settings,
         witness: Witness,
         is_starting: Callable[[], bool],
         log: Log,
         now: Callable[[], float] = time.monotonic,
     ) -> None:
         self._witness = witness
-        self._is_starting = is_starting  # a start in progress may already have taken the Elastic IP
+        self._is_starting = is_starting
         self._log = log
         self._now = now
-        self._background: Background[QueryResult | QueryFailure] = Background()
-        self._due = self._asked_at = 0.0
-        self._asked_in_silence = False
-        # EC2 errors: the consecutive count, whether they were logged, and whether any occurred in this silence.
-        self._errors, self._is_logged, self._has_trouble = 0, False, False
-        self._confirmations_left = 0  # extra responses needed before this node accepts that there is no claim
-        # Probe results.
-        self._here: bool | None = None
-        self._silent_since: float | None = None
-        self._reachable_since = now()
-        self._both_serve = self._missed = False
-        # State of the active node.
-        self._sure_until = 0.0
-        self._claimed_until = self._renewed_at = 0.0  # when this node's claim expires, and when its renewal is due
-        self._peer_has_eip = False  # EC2's last answer about the Elastic IP; probes never change it
-        self._lost = self._yields = False  # reasons to stop NAT; `_lost` ends when the peer is reachable but inactive
-        self._hidden_until = 0.0  # until then, this node's claim may have overwritten a valid one of the peer
-        # State of the standby: the seconds left on the peer's claim, or None if not yet known.
-        self._peer_claim: float | None = None
+        self._hosts = settings.hosts or []
+        self._held, self._peer_up = Flag(settings.service_id, HELD), Flag(settings.service_id, PEER_UP)
+        self.is_holder = self._held.is_set()
+        self._contact = Contact(lambda: membership.are_members(self._hosts), now())
+        self._ownership = Ownership()
+        self._writer = ClaimWriter(witness, self._contact, log)
+        self._reader: ClaimReader | None = None  # on a standby without contact
+        self._reconciler: Reconciler | None = None  # on the active node
+        self._is_first_round = True
+        self._is_peer_up: bool | None = None
+        self._peer_only_since = now()  # since when the peer has been the only active node
+        self._in_contact_at = now()
+        self._active_at = -math.inf  # when either node was last active
+        self._both_active_at = self._doubt_began_at = -math.inf
+        self._both_active = self._doubts = self._drifted = False
 
-    def tick(self, here: bool, answers: bool, host_answers: bool, missed: bool = False) -> bool:
-        """Record one round of probes and return whether this node is active but has lost the Elastic IP.
+    def tick(self, here: bool, answers: bool, host_answers: bool, drifted: bool = False) -> bool:
+        """Record one round of probes. Return whether this node is active but must stop. Never blocks.
 
-        missed: the drift check did not find the Elastic IP on this node, so it may have been moved to the peer.
+        drifted: the drift check did not find the Elastic IP or a route on this node.
         """
         now = self._now()
-        if here != self._here:
-            self._change_role(here, host_answers, now)
-        found = self._background.take(here)
-        if found is not None:
-            self._handle_answer(found, now)
-        self._missed = here and missed
-        self._record_probes(here, here and answers, host_answers, now)
-        doubts = here and now >= self._sure_until
-        if self._background.thread is None and now >= self._due and self._needs_query(doubts, now):
-            self._start_query(here, doubts, now)
-        # The nodes rejoin within a second, and Pacemaker keeps the service on the node that is not barred. A node in
-        # doubt therefore yields as soon as the peer is also active, and resumes if EC2 confirms that it has the
-        # address.
-        self._yields = doubts and (self._yields or (self._both_serve and not self._is_starting()))
-        return here and (self._lost or self._yields)
+        self._contact.tick(host_answers, here or not answers, now)
+        if self._is_first_round and here and host_answers and not answers:  # the watcher has restarted
+            self._ownership.confirm(now)
+            self._set_holder(True)
+        self._update_holder(here, answers, now)
+        self._publish_peer_up(here or answers, now)
+        self._ownership.record_contact(self._contact, now)
+        if self._contact.is_intact and not self._contact.was_paused:
+            self._in_contact_at = now
+        if here:
+            self._tick_active(answers, drifted, now)
+        else:
+            self._tick_standby(answers, now)
+        sent_at = self._writer.tick(self._may_claim(now), now)
+        if sent_at is not None:
+            self._ownership.record_claim(sent_at)
+        self._is_first_round = False
+        return here and (self._ownership.is_lost or self._must_yield(now))
 
     def is_claimed(self) -> str:
         """Return CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise ""."""
-        if self._peer_claim is None:
-            return UNKNOWN
-        return CLAIMED if self._peer_claim > 0 else ""
+        return "" if self._reader is None else self._reader.obstacle()
 
-    def _change_role(self, here: bool, host_answers: bool, now: float) -> None:
-        """Reset the state after a start or stop. A node becomes active only after EC2 has associated the Elastic IP."""
-        is_first = self._here is None  # the daemon has just started; the role itself has not changed
-        self._here = here
-        self._background = Background()
-        self._lost = self._peer_has_eip = False
-        self._peer_claim = None
-        self._sure_until = now + (SURE_SECONDS if here and (host_answers or not is_first) else 0.0)
-        self._claimed_until = self._renewed_at = 0.0
-        self._due = now if here else now + FIRST_QUERY_SECONDS
+    def _update_holder(self, here: bool, answers: bool, now: float) -> None:
+        """Detect that the resource agent has acquired the Elastic IP, or that the peer has taken over."""
+        was_holder, self.is_holder = self.is_holder, self._held.is_set()
+        if self.is_holder and not was_holder:
+            self._ownership.acquire(now)
+            self._writer.forget_claim()
+            if self._reconciler is not None:
+                self._reconciler.discard_check(now)
+        if here or not answers:
+            self._peer_only_since = now
+        elif self.is_holder and now - self._peer_only_since >= HANDED_OVER_SECONDS and not self._is_starting():
+            self._set_holder(False)
 
-    def _record_probes(self, here: bool, both_serve: bool, host_answers: bool, now: float) -> None:
-        if both_serve and not self._both_serve:
-            self._due = now
-        self._both_serve = both_serve
-        if not host_answers:
-            if self._silent_since is None:
-                self._begin_silence(here, now)
+    def _publish_peer_up(self, is_any_active: bool, now: float) -> None:
+        """Flag a peer that replies only on its primary address. A start then allows it time to write a claim.
+
+        The flag outlasts the beginning of a silence, because a start may already be on its way.
+        """
+        if is_any_active:
+            self._active_at, is_peer_up = now, False
+        elif self._contact.silent_since is None:
+            is_peer_up = now - self._active_at >= LATE_REPLY_SECONDS
+        else:
+            is_peer_up = bool(self._is_peer_up) and self._contact.silent_for(now) < SUSPECT_SECONDS
+        if is_peer_up != self._is_peer_up:
+            self._is_peer_up = is_peer_up
+            if is_peer_up:
+                self._peer_up.set(" ".join(self._hosts))
+            else:
+                self._peer_up.clear()
+
+    def _set_holder(self, is_holder: bool) -> None:
+        if is_holder:
+            self._held.set()
+        else:
+            self._held.clear()
+        self.is_holder = self._held.is_set()
+
+    def _tick_standby(self, answers: bool, now: float) -> None:
+        self._reconciler = None
+        if not self.is_holder:
+            self._ownership = Ownership()
+        if self.is_holder or self._contact.is_intact or self._contact.was_paused:
+            self._reader = None
+        if not self.is_holder and not self._contact.is_intact:
+            self._reader = self._reader or ClaimReader(self._witness, self._contact, self._is_starting, self._log, now)
+            if not answers:
+                self._reader.tick(self._writer.written_at + OVERWRITE_SECONDS, now)
+
+    def _tick_active(self, answers: bool, drifted: bool, now: float) -> None:
+        self._reader = None
+        reconciler = self._reconciler = self._reconciler or Reconciler(
+            self._witness, self._contact, self._is_starting, self._log, not self._is_first_round, now
+        )
+        self._schedule_check(reconciler, answers, drifted, now)
+        location = reconciler.tick(self._doubts, answers, now)
+        if location is None:
             return
-        if self._silent_since is not None:
-            self._silent_since = self._peer_claim = None
-            self._reachable_since = self._due = now
-        if here and now < self._sure_until:
-            self._sure_until = max(self._sure_until, now + SURE_SECONDS)
-        if not both_serve and not self._missed:
-            self._lost = False
+        self._set_holder(location == HERE)
+        if location == WITH_PEER:
+            self._ownership.lose()
+        else:
+            self._ownership.confirm(now)
 
-    def _begin_silence(self, here: bool, now: float) -> None:
-        self._silent_since = now
-        self._errors, self._has_trouble, self._confirmations_left = 0, False, 0  # old errors are irrelevant
-        if not (here and self._asked_in_silence):  # keep only an active node's query from the previous silence
-            self._background = Background()
-        self._due = max(now + SILENT_SECONDS, self._renewed_at) if here else now + FIRST_QUERY_SECONDS
+    def _schedule_check(self, reconciler: Reconciler, both_active: bool, drifted: bool, now: float) -> None:
+        """Update this node's doubts, and check the Elastic IP at once if it may have moved."""
+        if both_active:
+            self._both_active_at = now
+        doubts = now >= self._ownership.sure_until or both_active or reconciler.checked_at < self._both_active_at
+        is_news = (doubts and not self._doubts) or (drifted and not self._drifted) or both_active != self._both_active
+        may_need_claim = self._ownership.is_lost and self._contact.silent_since == now  # the address may be back
+        if self._contact.was_paused:
+            reconciler.discard_check(now)
+        elif is_news or may_need_claim:
+            reconciler.check_now(now)
+        if both_active or self._contact.was_paused or not self._doubts:
+            self._doubt_began_at = now
+        self._doubts, self._both_active, self._drifted = doubts, both_active, drifted
 
-    def _needs_query(self, doubts: bool, now: float) -> bool:
-        if self._silent_since is not None or self._both_serve or self._missed or doubts:
+    def _may_claim(self, now: float) -> bool:
+        if self._reconciler is None:  # a start that has the Elastic IP may still be writing routes
+            return self._ownership.is_latest and not self._contact.is_intact and self._is_starting()
+        if self._ownership.is_lost:
+            return False
+        if not self._doubts or self._is_starting():
             return True
-        return self._claimed_until > 0 and now - self._reachable_since >= WITHDRAW_SECONDS
+        if now - self._in_contact_at >= LONG_PARTITION_SECONDS:
+            return now < self._ownership.sure_until
+        return self._reconciler.failed_at > self._doubt_began_at or now - self._doubt_began_at >= CHECK_WAIT_SECONDS
 
-    def _start_query(self, here: bool, doubts: bool, now: float) -> None:
-        """Start the EC2 query or claim that the current state requires."""
-        witness, self._asked_at = self._witness, now
-        self._asked_in_silence = self._silent_since is not None
-        silent_for = 0.0 if self._silent_since is None else now - self._silent_since
-        if not here:
-            self._due = now + min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, silent_for / 10))
-            if not self._is_starting():  # a start makes its own query
-                is_patient = self._has_trouble  # no retries before the first error, so that it is noticed at once
-                self._begin(lambda: QueryResult(others=witness.claimed_for(is_patient)))
-        elif self._asked_in_silence and self._peer_has_eip:  # a claim would be false and would overwrite the peer's
-            self._due = now + MIN_QUERY_SECONDS
-            self._begin(lambda: QueryResult(witness.is_lost(False)))
-        elif self._asked_in_silence:
-            pause, seconds = claim_for(silent_for)
-            self._due = self._renewed_at = now + pause
-            verifies = doubts or now < self._claimed_until  # the first claim of a silence needs no verification
-            self._begin(lambda: _claim(witness, seconds, verifies, not doubts))
-        elif self._both_serve or self._missed or doubts:
-            self._due = now + (MIN_QUERY_SECONDS if self._both_serve else MAX_RENEW_SECONDS)
-            is_sure = not doubts and not self._both_serve
-            self._begin(lambda: QueryResult(witness.is_lost(is_sure)))
-        else:
-            self._claimed_until = self._renewed_at = 0.0
-            self._due = now + MIN_QUERY_SECONDS
-            self._begin(lambda: _claim(witness, 0.0, False, True))
+    def _must_yield(self, now: float) -> bool:
+        """Return whether this node must give way to a peer that is also active, before EC2 has responded.
 
-    def _begin(self, query: Callable[[], QueryResult]) -> None:
-        self._background.begin(self._here is True, lambda: self._run_query(query))
-
-    def _run_query(self, query: Callable[[], QueryResult]) -> QueryResult | QueryFailure:
-        try:
-            return query()
-        except Exception as error:
-            if not self._is_logged:
-                self._log("warning", action="claim", reason=f"{type(error).__name__}: {error}")
-            self._is_logged = True
-            return QueryFailure()
-
-    def _handle_answer(self, found: QueryResult | QueryFailure, now: float) -> None:
-        if isinstance(found, QueryFailure):
-            self._errors += 1
-            self._renewed_at = 0.0
-            self._expect_trouble()
-            if self._silent_since is not None or self._both_serve:
-                self._due = min(
-                    self._due, now + min(MAX_RETRY_SECONDS, MIN_RETRY_SECONDS * 2 ** min(self._errors - 1, 10))
-                )
-            return
-        self._errors, self._is_logged = 0, False
-        if found.others is not None:
-            self._handle_peer_claim(found.others, now)
-        elif found.is_lost:
-            if not self._is_starting():
-                self._lost = self._peer_has_eip = True
-                self._sure_until = 0.0
-                if found.claimed:
-                    self._hidden_until = self._asked_at + MAX_RENEW_SECONDS + RENEW_MARGIN_SECONDS
-                elif not self._asked_in_silence:
-                    self._hidden_until = 0.0
-        else:
-            if self._peer_has_eip and self._silent_since is not None:  # the Elastic IP is back but not yet claimed
-                self._due = now
-            self._lost = self._peer_has_eip = False
-            if found.claimed:
-                self._claimed_until = self._asked_at + found.claimed
-            self._sure_until = max(self._sure_until, self._asked_at + found.claimed, now + SURE_SECONDS)
-
-    def _handle_peer_claim(self, claimed_for: float, now: float) -> None:
-        """Record the seconds left on the peer's claim and schedule the next query."""
-        seconds = max(claimed_for, self._hidden_until - now)
-        if self._silent_since is None:
-            self._peer_claim = None
-        elif seconds > 0:
-            self._peer_claim = seconds
-            # Check again on expiry, because a dead node does not renew its claim.
-            self._due = max(now + EXPIRY_POLL_SECONDS, self._asked_at + seconds)
-            self._confirmations_left = CONFIRMATIONS if self._has_trouble else 0
-        elif self._confirmations_left:
-            self._confirmations_left -= 1
-            self._due = now + CONFIRM_SECONDS
-        else:
-            if self._peer_claim is None:
-                self._due = now  # query once more while the cluster is still waiting for the peer
-            self._peer_claim = 0.0
-
-    def _expect_trouble(self) -> None:
-        """Require confirmations after the first EC2 error in a silence, as the peer's claim may have failed too."""
-        if not self._has_trouble:
-            self._has_trouble, self._confirmations_left, self._peer_claim = True, CONFIRMATIONS, None
-
-
-def _claim(witness: Witness, seconds: float, verifies: bool, is_sure: bool) -> QueryResult:
-    """Write a claim and, if `verifies` is set, check that this node still has the Elastic IP.
-
-    The claim comes first, because the peer may be about to read it.
-    """
-    witness.claim(seconds)
-    try:
-        return QueryResult(is_lost=verifies and witness.is_lost(is_sure), claimed=seconds)
-    except Exception:
-        if not is_sure:
-            raise
-        return QueryResult(claimed=seconds)
+        The nodes rejoin within a second, and Pacemaker keeps the service on the node that is not barred.
+        """
+        return (
+            now - self._both_active_at < PEER_STOPPED_SECONDS
+            and now >= self._ownership.sure_until
+            and not self._ownership.is_latest
+            and not self._is_starting()
+        )

@@ -1,93 +1,135 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Query EC2 for which node has an Elastic IP during a network partition. Used by claims.py.
+"""The watcher's EC2 calls about an Elastic IP: write and read its lease ("claim"), and reconcile it and its routes.
 
-A claim is a lease that the active node stores as a tag on the Elastic IP. EC2 reads are eventually consistent and can
-be seconds out of date. To get a current result, this module writes a marker tag and reads until that tag appears.
+EC2 reads are eventually consistent and can be seconds out of date. A claim is therefore read after a marker tag has
+appeared, and ownership is confirmed by a write.
 """
 
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
 
-from _evernat_core.api import UNAUTHORIZED_CODE, AdaptiveTimeout, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
+from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth
 from evernat.aws.imds import Metadata, find_instance_id
-from evernat.resources.eip import claim_tags
-from evernat.resources.eip.client import ATTEMPT_SECONDS
+from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER
+from evernat.resources.eip.client import CALL_SECONDS
 from evernat.resources.eip.dependencies import connect
 
 if TYPE_CHECKING:
     from evernat.resources.eip.association import Association
     from evernat.resources.eip.client import Client
+    from evernat.util.log import Log
     from evernat.watcher.settings import Settings
 
 
-CALL_SECONDS = 3.0  # timeout for an EC2 call
-CLAIM_SECONDS = 0.5  # initial timeout per attempt to write a claim; EC2 may store it even if the response is late
-FRESH_READ_SECONDS = 12.0  # how long to keep trying for an up-to-date read
+METADATA_SECONDS = 3.0  # timeout for reading the instance ID
+# An unanswered claim is repeated sooner than other calls: before the peer reads it, and before the last one expires.
+CLAIM_HEDGE_SECONDS = (0.5, 4.0)
 UNMARKED_SECONDS = 6.0  # how long to wait for EC2 to catch up if the IAM role may not write the marker tag
+ROUTE_SECONDS = 5.0  # a route is written only this soon after EC2 has confirmed the association, unless EC2 is slow
+TABLE_GONE_CODE = "InvalidRouteTableID.NotFound"
+
+
+class ClaimReading(NamedTuple):
+    """The seconds left on the peer's claim when the query began, and whether any call had to be repeated."""
+
+    seconds_left: float
+    had_errors: bool
 
 
 class Witness:
     """EC2 as the tiebreaker between the nodes. Each method opens a new connection and may raise ApiError."""
 
-    def __init__(self, settings: Settings) -> None:
-        self._region, self._endpoint = settings.region, settings.endpoint
-        self._allocation_id = str(settings.elastic_ip)
-        self._place = str(settings.interface_id), settings.private_ip
-        self._peer_ip = settings.peer_ip
-        self._call_time, self._claim_time = AdaptiveTimeout(ATTEMPT_SECONDS), AdaptiveTimeout(CLAIM_SECONDS)
+    def __init__(self, settings: Settings, log: Log) -> None:
+        self._settings = settings
+        self._log = log
+        self._interface_id, self._peer_ip = str(settings.interface_id), str(settings.peer_ip)
+        self._health = ApiHealth()
 
     def claim(self, seconds: float) -> None:
         """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""
-        client, instance_id = self._connect()
-        began = time.monotonic()
+        self._connect(CLAIM_HEDGE_SECONDS).claim(_instance_id(), seconds)
+
+    def read_claim(self) -> ClaimReading:
+        began, errors = time.monotonic(), self._health.errors
+        client, instance_id = self._connect(), _instance_id()
+        seen = _describe_consistent(client, instance_id)
+        then = client.now() - (time.monotonic() - began)
+        return ClaimReading(seen.claimed_for(instance_id, self._peer_ip, then), self._health.errors > errors)
+
+    def reconcile_address(self, doubts: bool, may_reclaim: bool) -> str:
+        """Return the location of the Elastic IP (see association.py), after taking it back if `may_reclaim` is set.
+
+        A stale read must neither stop a service nor resolve a doubt, so `Client.keep` decides.
+        """
+        client, private_ip = self._connect(), self._settings.private_ip
+        seen = client.call_with_retries(client.describe)
+        location = seen.location(private_ip, self._peer_ip)
+        if location == FOREIGN or (location == HERE and not doubts):
+            return location
+        if location == UNASSOCIATED and (not may_reclaim or client.is_replaced(self._interface_id, private_ip)):
+            return location
+        if not client.keep(self._interface_id, private_ip):
+            return WITH_PEER
+        if location == UNASSOCIATED:
+            self._log("notice", action="reconcile", step="associate", interface=self._interface_id, address=private_ip)
+        return HERE
+
+    def reconcile_routes(self, is_owed: bool) -> bool:
+        """Point the routes that lead to the peer at this node. Return False if the Elastic IP has moved away.
+
+        is_owed: no pass has completed since this node became active.
+        """
+        client, errors, confirmed_at = self._connect(), [], None
+        for table in self._tables_to_repoint(client, is_owed):
+            if confirmed_at is None or time.monotonic() - confirmed_at > ROUTE_SECONDS:
+                if not client.keep(self._interface_id, self._settings.private_ip):
+                    return False
+                confirmed_at = time.monotonic()
+            try:
+                put = partial(client.put_route, table, self._interface_id)
+                client.call_with_retries(put, self._health.overdue_after(ROUTE_SECONDS))
+                self._log("notice", action="reconcile", step="route", table=table, interface=self._interface_id)
+            except ApiError as error:  # one table must not block the others
+                if error.code != TABLE_GONE_CODE:
+                    errors.append(error)
+        if errors:
+            raise errors[0]
+        return True
+
+    def _tables_to_repoint(self, client: Client, is_owed: bool) -> list[str]:
+        """Return the tables whose default route leads to the peer.
+
+        The CIB and IAM role of an earlier release may not allow finding them. Then repeat the start's writes once.
+        """
+        tables, peer_interface_id = self._settings.route_tables or [], self._settings.peer_interface_id
+        if tables and peer_interface_id:
+            try:
+                return client.tables_routed_to(peer_interface_id, tables)
+            except ApiError as error:
+                if error.code != UNAUTHORIZED_CODE or self._settings.checks_drift:  # that check needs the same read
+                    raise
+        return tables if is_owed else []
+
+    def _connect(self, delays: tuple[float, float] = HEDGE_SECONDS) -> Client:
+        settings = self._settings
+        return connect(settings.region, settings.endpoint, str(settings.elastic_ip), self._health, delays)
+
+
+def _instance_id() -> str:
+    return find_instance_id(Metadata(), METADATA_SECONDS)
+
+
+def _describe_consistent(client: Client, instance_id: str) -> Association:
+    for _unused in range(2):  # a single refusal must not cost UNMARKED_SECONDS
         try:
-            client.claim(instance_id, seconds, CALL_SECONDS, self._claim_time.seconds)
+            return client.describe_consistent(instance_id, 3 * CALL_SECONDS)
         except ApiError as error:
-            self._claim_time.failed(error)
-            raise
-        self._claim_time.answered(time.monotonic() - began)
-
-    def is_lost(self, is_sure: bool) -> bool:
-        """Return whether the peer has taken the Elastic IP. `is_sure` means this node has no reason to suspect so.
-
-        A stale read must neither stop a service nor resolve a doubt, so a write decides: associating the address with
-        this node fails if it is associated elsewhere, and changes nothing if it is already here. An address that
-        someone has disassociated stays disassociated.
-        """
-        client, instance_id = self._connect()
-        seen = client.call_with_retries(client.describe, CALL_SECONDS)
-        if not is_sure and not self._leads_to_pair(seen):
-            seen = _describe_consistent(client, instance_id)
-        if not self._leads_to_pair(seen) or (is_sure and seen.private_ip != self._peer_ip):
-            return False
-        return not client.keep(*self._place, CALL_SECONDS)
-
-    def claimed_for(self, is_patient: bool) -> float:
-        """Return the seconds left on the peer's claim, or 0 if there is none.
-
-        is_patient: retry calls that are throttled or time out.
-        """
-        began = time.monotonic()
-        client, instance_id = self._connect()
-        seen = _describe_consistent(client, instance_id, is_patient)
-        return claim_tags.seconds_left(seen.claim, instance_id, client.now() - (time.monotonic() - began))
-
-    def _leads_to_pair(self, seen: Association) -> bool:
-        return bool(seen.association_id) and not seen.is_elsewhere((self._place[1], str(self._peer_ip)))
-
-    def _connect(self) -> tuple[Client, str]:
-        client = connect(self._region, self._endpoint, self._allocation_id, self._call_time)
-        return client, find_instance_id(Metadata(), CALL_SECONDS)
-
-
-def _describe_consistent(client: Client, instance_id: str, is_patient: bool = True) -> Association:
-    try:
-        return client.describe_consistent(instance_id, FRESH_READ_SECONDS, is_patient)
-    except ApiError as error:
-        if error.code != UNAUTHORIZED_CODE:
-            raise
+            if error.code != UNAUTHORIZED_CODE:
+                raise
     time.sleep(UNMARKED_SECONDS)
-    return client.call_with_retries(client.describe, CALL_SECONDS) if is_patient else client.describe(CALL_SECONDS)
+    return client.call_with_retries(client.describe)

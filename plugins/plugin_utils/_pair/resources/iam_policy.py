@@ -94,7 +94,9 @@ def per_zone_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
         attach = "ec2:AttachNetworkInterface"
         statements.append(_allow("TakeTheClientsInterface", attach, [*resources.interfaces]))
         instance_actions.append(attach)
-    reads = ["Addresses", *(["NetworkInterfaces", *DRIFT_CHECK_RESOURCE_TYPES] if wanted["drift_check"] else [])]
+    # Even without the drift check, a switchover checks the target's ENI, and the active node reconciles the routes.
+    checked = DRIFT_CHECK_RESOURCE_TYPES if wanted["drift_check"] else ["RouteTables"]
+    reads = ["Addresses", "NetworkInterfaces", *checked]
     return _document(wanted, resources, reads, statements, instance_actions)
 
 

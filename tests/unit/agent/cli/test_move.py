@@ -298,6 +298,29 @@ def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) 
     assert request._child.stdin  # it waits for this program's end, not for that of the terminal's input
 
 
+def test_a_switchover_that_is_still_in_progress_is_not_reported_as_done(monkeypatch: pytest.MonkeyPatch) -> None:
+    shared = seen_in_zones()[0].cluster
+    shared.holder, shared.is_shared = "nat-b", True
+    monkeypatch.setattr(move, "_wait", lambda service, is_over, deadline: shared)
+    monkeypatch.setattr(move, "Request", Mock())
+    monkeypatch.setattr(move, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
+    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move._switch_over(made, Deadline(0.0))
+    assert (made.holder, move.exit_code([made], checks=False)) == ("nat-a", move.NOT_MOVED)
+    assert "still in progress" in move._describe_result(made)
+
+
+def test_a_failed_switchover_is_reported_with_the_targets_reason(pacemaker: Path, monkeypatch: Any) -> None:
+    (pacemaker / "attrd_updater").write_text("""#!/bin/sh\necho 'name="refusal" host="nat-b" value="Unavailable"'\n""")
+    after = seen_in_zones()[0].cluster
+    after.hosts["nat-b"].failed_starts = {("9", ""): "Error occurred"}
+    monkeypatch.setattr(move, "_wait", lambda service, is_over, deadline: is_over(after) and after)
+    monkeypatch.setattr(move, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
+    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move._switch_over(made, Deadline(60.0))
+    assert (made.holder, made.failed) == ("nat-a", "Unavailable")
+
+
 def test_it_ends_in_time(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-a"))
     made = move.Move(seen(), "nat-a", "nat-b")

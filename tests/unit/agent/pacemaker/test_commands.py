@@ -94,22 +94,6 @@ def test_a_host_is_lost_if_pacemaker_says_so(
 
 
 @pytest.mark.parametrize(
-    ("said", "expected"),
-    [
-        ((0, "1 nat-a member\n2 nat-b member\n"), True),
-        ((0, "1 nat-a member\n2 nat-b member\n3 nat-c lost\n"), False),
-        ((0, "1 nat-a member\n2 nat-b \n"), False),  # not seen since this node booted
-        ((0, "1 nat-a member\n"), False),
-        (AWAY, False),
-        (LATE, False),
-    ],
-)
-def test_the_membership_is_complete_only_if_every_node_is_a_member(monkeypatch, said, expected):
-    answer(monkeypatch, {"crm_node -l": said})
-    assert commands.sees_all() is expected
-
-
-@pytest.mark.parametrize(
     ("who", "state", "is_idle"),
     [
         ((0, "Designated Controller is: nat-b\n"), (0, "Controller on nat-b in state S_IDLE: ok\n"), True),

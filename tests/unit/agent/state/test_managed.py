@@ -101,7 +101,7 @@ def test_an_egress_ip_without_route_tables_moves(method: str, log: Recorder, mon
     if method == "take":
         bench.take()
     else:
-        bench.service.take_planned(bench.service._call.deadline)
+        bench.switch_over()
     assert (bench.ec2.place[0], bench.ec2.routes) == (OWN_ENI, {})
 
 

@@ -78,7 +78,7 @@ def test_the_host_that_serves_is_barred_once_ec2_names_the_other_one(is_lost: bo
 
 @pytest.mark.parametrize(("claim", "value"), [("", FREE), (CLAIMED, BARRED)])
 def test_a_silent_host_keeps_what_it_claims(claim: str, value: int) -> None:
-    loop = watcher(claims=Mock(**{"tick.return_value": False, "is_claimed.return_value": claim}))
+    loop = watcher(claims=Mock(is_holder=False, **{"tick.return_value": False, "is_claimed.return_value": claim}))
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (False, False)})
     for _unused in range(12):
         loop.round(time.monotonic())

@@ -256,10 +256,10 @@ def test_the_table_has_the_median_the_p95_and_the_worst() -> None:
 def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: pytest.MonkeyPatch) -> None:
     connect = Mock(side_effect=[Mock(), TimeoutError])
     monkeypatch.setattr(socket, "create_connection", connect)
-    monkeypatch.setattr(eip, "connect", lambda region, endpoint, allocation_id: endpoint)
+    monkeypatch.setattr(eip.session, "ec2_client", lambda region, endpoint: endpoint)
     monkeypatch.setattr(eip, "Metadata", lambda: Mock(**{"item.return_value": "t3.small"}))
     made = Measurement("nat-a", Mock(**OURS, endpoint="https://ec2.example"))
-    assert (made.client, made.instance_type) == ("https://ec2.example", "t3.small")
+    assert (made.client.ec2, made.instance_type) == ("https://ec2.example", "t3.small")
     assert (made._flows(), made._flows()) == (True, False)
     assert connect.call_args.args[::2] == (("ec2.example", 443), ("10.0.1.20", 0))
 
@@ -267,8 +267,8 @@ def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: p
 def test_without_an_endpoint_the_regions_own_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
     connect, client = Mock(), Mock()
     monkeypatch.setattr(socket, "create_connection", connect)
-    monkeypatch.setattr(eip, "connect", client)
+    monkeypatch.setattr(eip.session, "ec2_client", client)
     monkeypatch.setattr(eip, "Metadata", Mock())
     Measurement("nat-a", Mock(**vars(SETTINGS), endpoint=None))._flows()
-    client.assert_called_once_with("eu-west-1", None, "eipalloc-1")
+    client.assert_called_once_with("eu-west-1", None)
     assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), eip.CONNECT_SECONDS)

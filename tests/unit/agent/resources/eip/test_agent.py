@@ -124,6 +124,7 @@ def test_a_start_asks_the_other_host_and_ec2_while_it_is_loaded(monkeypatch: pyt
 
 
 def test_each_half_of_a_planned_move_has_its_action(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    monkeypatch.setattr(migrate.rollback, "prepare", Mock())
     monkeypatch.setattr(migrate, "migrate_to", lambda call: "gives")
     monkeypatch.setattr(migrate, "migrate_from", lambda call: "takes")
     assert (agent.migrate_to(call), agent.migrate_from(call)) == ("gives", "takes")
@@ -180,7 +181,7 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
     made = Mock()
     monkeypatch.setattr(follower, "MultiServiceFollower", made)
     call.settings.elastic_ip, call.settings.link = EIP, 2
-    monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda witness, is_starting, log: is_starting)
+    monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda *arguments: arguments[2])
     is_starting: Any = eip.build_components(call)[1]
     *named, alone = made.call_args.args
     assert (named, made.call_args.kwargs) == ([EIP, PARAMETERS["public_ip"]], {"link": 2})
@@ -192,7 +193,7 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
 
 def test_the_watcher_mirrors_the_packets_of_its_own_service(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     call.settings.elastic_ip = EIP
-    monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda witness, is_starting, log: log)
+    monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda settings, witness, is_starting, log: log)
     monkeypatch.setattr("evernat.watcher.partition.dual_active.DualActive", lambda mirror, log: (mirror(True), log))
     monkeypatch.setattr(mirror, "mirror", lambda mark, begins: (mark, begins))
     assert eip.build_components(call)[1:] == (call.log, ((70, True), call.log))
@@ -202,30 +203,6 @@ def test_a_witness_claims_its_own_elastic_ip_at_its_own_endpoint(monkeypatch: py
     call.settings.elastic_ip, call.settings.endpoint = EIP, "https://ec2.example"
     monkeypatch.setattr(session, "ec2_client", to_ec2 := Mock(return_value=Mock(clock_error=0.0)))
     monkeypatch.setattr(eip_witness, "find_instance_id", lambda service, seconds: "i-1")
-    monkeypatch.setattr("evernat.resources.eip.client.time", clock := VirtualClock())
-    monkeypatch.setattr("_evernat_core.api.time", clock)
-    made = eip_witness.Witness(call.settings)
-    made.claim(0)
+    eip_witness.Witness(call.settings, call.log).claim(0)
     assert to_ec2.call_args.args == ("eu-west-1", "https://ec2.example")
-    to_ec2.return_value.ask.assert_called_once_with(claim_tags.write(EIP, "i-1", 0), eip_witness.CLAIM_SECONDS)
-    to_ec2.return_value.ask.side_effect, began = ApiError("RequestLimitExceeded"), clock.now()
-    with pytest.raises(ApiError):
-        made.claim(0)
-    assert 2.0 < clock.now() - began <= eip_witness.CALL_SECONDS, "it is tried again while EC2 throttles"
-    with pytest.raises(ApiError):
-        made.claimed_for(is_patient=False)
-    assert to_ec2.return_value.ask.call_args.args[1] == eip_witness.ATTEMPT_SECONDS, (
-        "a question has more time than a claim"
-    )
-
-
-@pytest.mark.parametrize("is_patient", [True, False])
-def test_a_witness_that_may_write_no_mark_asks_again_only_if_it_is_patient(
-    monkeypatch: pytest.MonkeyPatch, is_patient: bool
-) -> None:
-    client = Mock(**{"describe_consistent.side_effect": ApiError("UnauthorizedOperation")})
-    monkeypatch.setattr(eip_witness, "time", VirtualClock())
-    assert (
-        eip_witness._describe_consistent(client, "i-1", is_patient)
-        is (client.call_with_retries if is_patient else client.describe)()
-    )
+    assert to_ec2.return_value.ask.call_args.args[0] == claim_tags.write(EIP, "i-1", 0)

@@ -37,7 +37,7 @@ NO_CLAIM = {"ResourceId.1": "eipalloc-1", "Tag.1.Key": "evernat:serves", "Tag.1.
         ("associate", ["eni-1", "10.0.1.20", 3.0, True], "AssociateAddress", {**TO_OWN, "AllowReassociation": "true"}),
         ("keep", ["eni-1", "10.0.1.20", 3.0], "AssociateAddress", {**TO_OWN, "AllowReassociation": "false"}),
         ("put_route", ["rtb-1", "eni-1", 3.0], "ReplaceRoute", ROUTE),
-        ("claim", ["i-1", 0, 3.0], "CreateTags", NO_CLAIM),
+        ("claim", ["i-1", 0], "CreateTags", NO_CLAIM),
     ],
 )
 def test_what_ec2_is_asked(method: str, arguments: list[Any], action: str, parameters: dict[str, str]) -> None:
@@ -78,23 +78,16 @@ def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock
 def test_answers_that_stay_old_are_given_up_in_time(clock: VirtualClock) -> None:
     ec2: Any = StaleEc2(clock, 60.0)
     began = clock.now()
-    with pytest.raises(ApiError, match="for 10 s, EC2 returned only stale data"):
+    with pytest.raises(ApiError, match="EC2 returned only stale data"):
         Client(ec2, EIP).describe_consistent(A, 10.0)
     assert clock.now() - began <= 10.0
-
-
-def test_who_has_no_patience_is_told_the_first_error(clock: VirtualClock) -> None:
-    ec2 = Mock(**{"ask.side_effect": ApiError("RequestLimitExceeded")})
-    with pytest.raises(ApiError):
-        Client(ec2, EIP).describe_consistent(A, 10.0, is_patient=False)
-    assert ec2.ask.call_count == 1
 
 
 def test_a_claim_by_a_wrong_clock_is_written_again_by_ec2s(clock: VirtualClock) -> None:
     """It would be over at once for the other host, which would take the address."""
     ec2 = Mock(clock_error=0.0)
     ec2.ask.side_effect = lambda parameters, timeout: setattr(ec2, "clock_error", 10.0)
-    Client(ec2, EIP).claim(A, 10.0, 3.0)
+    Client(ec2, EIP).claim(A, 10.0)
     assert ec2.ask.call_args.args[0]["Tag.1.Value"] == f"{A} {clock.time() + 20:.0f}"
 
 

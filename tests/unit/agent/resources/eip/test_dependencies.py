@@ -21,16 +21,16 @@ from .test_mover import EIP, PARAMETERS
 def made(monkeypatch: pytest.MonkeyPatch) -> Any:
     """Of a service whose connections the second conntrackd has."""
     given = {**PARAMETERS, "link": "2", "data_path": "/usr/local/sbin/evernat-router"}
-    monkeypatch.setattr(session, "ec2_client", lambda *place, **more: (*place, more))
+    monkeypatch.setattr(session, "ec2_client", Mock())
     return dependencies.Dependencies(
         agent.AGENT.settings_of({f"OCF_RESKEY_{name}": value for name, value in given.items()})
     )
 
 
 def test_each_connection_is_opened_at_once_and_is_about_the_elastic_ip(made: Any) -> None:
-    region, another = PARAMETERS["region"], made.connect()
-    assert made.elastic_ip.ec2 == (region, None, {"private_ip": PARAMETERS["private_ip"], "is_urgent": True})
-    assert another.ec2 == (region, None, {"is_urgent": True})
+    session.ec2_client.assert_called_once_with("eu-west-1", None, private_ip=PARAMETERS["private_ip"], is_urgent=True)
+    another = dependencies.connect("eu-west-1", "https://ec2.example", EIP, made.api_health, (1.0, 2.0))
+    session.ec2_client.assert_called_with("eu-west-1", "https://ec2.example", is_urgent=True)
     assert made.elastic_ip.allocation_id == another.allocation_id == EIP
 
 

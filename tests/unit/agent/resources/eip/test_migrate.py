@@ -41,7 +41,7 @@ MOVE = [
     "conntrackd -c -f external",
     "only this host gets them",
 ]
-UNDONE = ["give the service's address up", "attrd --name wanted-nat-a --delete"]
+UNDONE = ["give the service's address up", "publish the reason"]
 
 
 class Bench:
@@ -54,7 +54,9 @@ class Bench:
         monkeypatch.setattr(failed_starts, "COUNT_FILE", f"{tmp_path}/{{}}.starts")
         monkeypatch.setattr(cleanup, "SOURCE_NODE_FILE", f"{tmp_path}/{{}}.moved")
         monkeypatch.setattr(migrate, "Lock", lambda *_unused: nullcontext())
-        monkeypatch.setattr(migrate, "EipMover", lambda call, tools: SimpleNamespace(take_planned=self._take))
+        self.mover = SimpleNamespace(check_planned=Mock(), take_planned=self._take)
+        monkeypatch.setattr(migrate, "EipMover", lambda call, tools: self.mover)
+        monkeypatch.setattr(migrate.rollback, "publish_reason", self._step(UNDONE[1]))
         outcome = self._step(MOVE[6], 3.0)
         monkeypatch.setattr(migrate, "_wait_for_effect", outcome)
         monkeypatch.setattr(mirror, "enable", self._step(MOVE[0]))
@@ -72,7 +74,6 @@ class Bench:
             clock=SimpleNamespace(now=lambda: 1000.0),
             commit=lambda: commit,
             ask_conntrackd=lambda options: self._step(f"conntrackd {' '.join(options)}")(),
-            attrd=lambda options, deadline: self._step(f"attrd {' '.join(options)}")(deadline),
         )
 
     def _step(self, name: str, returns: Any = None) -> Callable[..., Any]:
@@ -85,7 +86,7 @@ class Bench:
 
         return run
 
-    def _take(self, until: Deadline) -> Any:
+    def _take(self, seen: Any, has_arrived: Any, until: Deadline) -> Any:
         self.given = until.left()
         return self._step(MOVE[5], SimpleNamespace(previous_instance_id=PEER, phases={"associate": 0.1}))()
 
@@ -183,7 +184,7 @@ def test_a_planned_move_that_fails_leaves_nothing_on_the_new_host(bench: Bench, 
     with pytest.raises(ocf.Failure):
         migrate.migrate_from(bench.call, bench.tools)
     assert bench.steps == [*MOVE[: MOVE.index(step) + 1], *UNDONE]
-    assert bench.arguments[UNDONE[1]] == (bench.call.deadline,)
+    assert bench.arguments[UNDONE[1]] == (bench.call, str(error))
     assert moves.read() == []
 
 
@@ -193,6 +194,13 @@ def test_a_host_that_serves_by_now_goes_on_without_conntrackd(bench: Bench) -> N
     assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
     assert "may break: no daemon" in dict(bench.call.log.lines)["warning"]["reason"]
+
+
+def test_a_target_that_fails_its_check_never_becomes_active(bench: Bench) -> None:
+    bench.mover.check_planned.side_effect = ocf.Failure("Unavailable")
+    with pytest.raises(ocf.Failure, match="Unavailable"):
+        migrate.migrate_from(bench.call, bench.tools)
+    assert bench.steps == UNDONE
 
 
 def test_the_old_host_shares_the_clients_packets_and_goes_on(bench: Bench) -> None:

@@ -8,6 +8,7 @@ import os
 import threading
 import time
 from collections.abc import Callable
+from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
@@ -19,6 +20,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
 
 from _evernat_core.api import ApiError
+from evernat.aws.hedging import ApiHealth
 from evernat.kernel import netconfig, netlink
 from evernat.kernel.netconfig import PermanentLinkConfig, View
 from evernat.kernel.netlink import Address, Link, Route, Rule
@@ -28,6 +30,7 @@ from evernat.resources.eip.agent import AGENT
 from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, REREAD, TAKE_OVER, Association, next_step
 from evernat.resources.eip.client import Client
 from evernat.resources.eip.mover import EipMover
+from evernat.state.flags import HELD, PEER_UP, Flag
 from evernat.util.deadline import Deadline
 from evernat.watcher.modes import eip
 
@@ -61,7 +64,7 @@ class FakeEc2:
     def __init__(self, holder: str = "") -> None:
         self.place = {"": ("", "", ""), PEER: (PEER_ENI, PEER_IP, PEER), ME: (OWN_ENI, OWN_IP, ME)}[holder]
         self.association = f"eipassoc-{holder}" if holder else ""
-        self.claim = ""
+        self.claim, self.health = "", ApiHealth()
         self.mark = a_mark()  # the watcher has asked a moment ago
         self.routes: dict[str, str] = {}
         self.errors: dict[str, list[str]] = {}
@@ -111,7 +114,10 @@ class FakeEc2:
         self.calls.append(action)
         self.wait(action, timeout)
         if self.errors.get(action):
-            raise ApiError(self.errors[action].pop(0), "says the test")
+            error = ApiError(self.errors[action].pop(0), "says the test")
+            if error.lost or error.busy:
+                self.health.record_error(error.lost)
+            raise error
 
 
 class Bench:
@@ -119,8 +125,8 @@ class Bench:
         self.ec2, self.clock, self.log = FakeEc2(holder), VirtualClock(), log
         environ = {f"OCF_RESKEY_{name}": value for name, value in PARAMETERS.items()}
         tools: Any = SimpleNamespace(
-            elastic_ip=self.ec2, connect=lambda: self.ec2, clock=self.clock, answers=lambda: answers,
-            instance_id=lambda timeout: ME, sees_all=lambda: False,
+            elastic_ip=self.ec2, api_health=self.ec2.health, clock=self.clock, answers=lambda: answers,
+            instance_id=lambda timeout: ME, are_members=lambda hosts: "split" not in hosts,
         )  # fmt: skip
         self.deps = tools
         call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(60), log)  # type: ignore[arg-type]
@@ -128,6 +134,11 @@ class Bench:
 
     def take(self, fenced: bool = False) -> Any:
         return self.service.take(fenced, Deadline(30, self.clock.now))
+
+    def switch_over(self, unfit: str = "", has_arrived: bool = False) -> Any:
+        until = Deadline(140, self.clock.now)
+        seen = self.service.check_planned(lambda _timeout: unfit, until)
+        return self.service.take_planned(seen, lambda: has_arrived, until)
 
 
 @pytest.fixture
@@ -175,23 +186,18 @@ def test_a_host_that_tells_ec2_so_keeps_it(bench: Callable[..., Bench]) -> None:
 
 
 def test_the_claim_of_a_peer_that_pacemaker_has_stopped_is_ignored(bench):
+    Flag(EIP, PEER_UP).set("joined")
     made = bench(PEER)
     made.ec2.claim = f"{PEER} 1010"
-    made.deps.sees_all = lambda: True
     made.take()
     assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
 
 
 def test_an_active_peer_that_rejoins_during_the_start_keeps_the_address(bench):
+    Flag(EIP, PEER_UP).set("split")
     made = bench(PEER)
-    made.ec2.claim = f"{PEER} 1010"
-
-    def rejoin():
-        made.deps.answers = lambda: True
-        return True
-
-    made.deps.sees_all = rejoin
-    with pytest.raises(ocf.Failure, match="so it is active"):
+    made.deps.are_members = lambda hosts: True
+    with pytest.raises(ocf.Failure, match="has rejoined the cluster"):
         made.take()
     assert made.ec2.place == (PEER_ENI, PEER_IP, PEER)
 
@@ -204,7 +210,7 @@ def test_what_somebody_has_moved_elsewhere_stays_there(bench: Callable[..., Benc
     with pytest.raises(ocf.Failure, match="outside this cluster"):
         made.take(fenced=True)
     with pytest.raises(ocf.Failure, match="outside this cluster"):
-        made.service.take_planned(Deadline(30, made.clock.now))
+        made.switch_over()
     assert not {"disassociate", "associate"} & set(made.ec2.calls)
 
 
@@ -231,28 +237,44 @@ def test_who_loses_the_race_writes_no_route(bench: Callable[..., Bench]) -> None
     assert made.ec2.routes == {}
 
 
-def test_who_stood_still_after_taking_it_looks_again_before_a_route(bench: Callable[..., Bench]) -> None:
+def test_a_node_that_was_paused_after_the_association_writes_no_route(bench):
     made = bench()
-
-    def stand_still(action: str) -> None:
-        if action == "associate":
-            made.clock.seconds += 0.1
-        if action == "route" and not made.ec2.routes:
-            return
-        if action == "keep" and made.ec2.association == "eipassoc-new":
-            made.ec2.place, made.ec2.association = (PEER_ENI, PEER_IP, PEER), "eipassoc-the-others"
-
-    made.ec2.before = stand_still
-    usual = made.service._put_routes
-
-    def late(until: Deadline) -> None:
-        made.clock.seconds += 5.0
-        usual(until)
-
-    made.service._put_routes = late  # type: ignore[method-assign]
-    with pytest.raises(ocf.Failure, match="has moved away again"):
-        made.take()
+    made.service._call.log = lambda level, step="", **fields: made.clock.sleep(6 if step == "route" else 0)
+    made.take()
     assert made.ec2.routes == {}
+
+
+def test_a_node_that_was_paused_after_its_read_reads_again(bench):
+    made = bench(PEER)
+
+    def pause_during_the_probes():
+        made.clock.sleep(6)
+        made.ec2.claim = f"{PEER} 1010"
+
+    made.deps.answers = pause_during_the_probes
+    with pytest.raises(ocf.Failure, match="has claimed it"):
+        made.take()
+    assert "disassociate" not in made.ec2.calls
+
+
+@pytest.mark.parametrize(
+    ("holder", "errors", "answers", "resumes"),
+    [(ME, [], False, True), (ME, ["Timeout"], False, True), (ME, ["Timeout"], True, False), (PEER, [], False, False)],
+)
+def test_the_last_holder_resumes_unless_the_peer_has_the_address(bench, holder, errors, answers, resumes):
+    Flag(EIP, HELD).set()
+    made = bench(holder, answers)
+    made.ec2.errors["keep"] = errors
+    assert (made.service.is_ours(), Flag(EIP, HELD).is_set()) == (resumes, holder == ME)
+
+
+def test_a_start_without_ec2_gives_way_to_a_peer_that_may_not_need_it(bench):
+    Flag(EIP, PEER_UP).set("joined")
+    made = bench(PEER)
+    made.ec2.errors["describe"], began = ["Unavailable"] * 999, made.clock.now()
+    with pytest.raises(ocf.Failure, match="the peer may not need it"):
+        made.take()
+    assert made.clock.now() - began < 7
 
 
 @pytest.mark.parametrize("code", ["RequestLimitExceeded", "Timeout", "InternalError"])
@@ -305,20 +327,6 @@ def test_an_end_without_an_answer_is_not_repeated_after_a_fence_either(bench: Ca
     made.ec2.errors["disassociate"] = ["Timeout"]
     made.take(fenced=True)
     assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
-
-
-def test_a_slow_ec2_is_given_more_time(bench: Callable[..., Bench]) -> None:
-    """Each answer takes 5 s, and calls that give up after 3 would never end well."""
-    made = bench(PEER)
-
-    def slow(action: str, timeout: float) -> None:
-        made.clock.seconds += min(5.0, timeout)
-        if timeout < 5.0:
-            raise ApiError("Timeout")
-
-    made.ec2.wait = slow
-    made.service.take(False, Deadline(120, made.clock.now))
-    assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
 
 
 def test_what_was_read_long_ago_is_read_again_before_an_end(bench: Callable[..., Bench]) -> None:
@@ -403,8 +411,7 @@ def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Ben
     ("action", "code", "reason"),
     [
         ("associate", "Resource.AlreadyAssociated", "gave up after"),
-        ("route", "RequestLimitExceeded", "could not be pointed at this node"),
-        ("route", "Timeout", "could not be pointed at this node"),
+        ("describe", "RequestLimitExceeded", "gave up after"),
     ],
 )
 def test_errors_without_end_fail_the_start_and_ec2_is_not_hammered(
@@ -425,12 +432,10 @@ def test_no_call_is_given_more_time_than_the_start_has(bench: Callable[..., Benc
 
 
 def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
-    """That one takes all the 30 s of the start, and would not keep the agent from ending."""
-
     def late(target: Any, args: Any, daemon: bool) -> Any:
         assert daemon
         start = Mock()
-        return SimpleNamespace(start=start, join=lambda timeout: start.called and timeout > 30 and target(*args))
+        return SimpleNamespace(start=start, join=lambda timeout: start.called and timeout > 5 and target(*args))
 
     monkeypatch.setattr(mover, "threading", SimpleNamespace(Thread=late))
     made = bench()
@@ -460,7 +465,7 @@ def test_a_table_that_may_not_be_changed_keeps_no_others_waiting(bench: Callable
 
 def test_a_planned_move_never_leaves_it_free(bench: Callable[..., Bench]) -> None:
     made = bench(PEER, answers=True)
-    outcome = made.service.take_planned(Deadline(30, made.clock.now))
+    outcome = made.switch_over()
     assert made.ec2.calls == ["mark", "describe", "associate", "route", "route"]
     assert outcome.previous_instance_id == PEER
     assert outcome.phases == dict.fromkeys(("describe", "associate", "routes"), 0.0)
@@ -470,47 +475,58 @@ def test_a_planned_move_never_leaves_it_free(bench: Callable[..., Bench]) -> Non
 @pytest.mark.parametrize("code", ["RequestLimitExceeded", "Timeout"])
 @pytest.mark.parametrize("action", ["describe", "associate", "route"])
 def test_an_error_does_not_end_a_planned_move(bench: Callable[..., Bench], action: str, code: str) -> None:
-    """Its failure would have Pacemaker stop the service on both hosts."""
     made = bench(PEER, answers=True)
     made.ec2.errors[action] = [code, code]
-    made.service.take_planned(Deadline(30, made.clock.now))
+    made.switch_over()
     assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
     assert made.ec2.routes == dict.fromkeys(TABLES, OWN_ENI)
 
 
-def test_a_planned_move_waits_for_the_metadata_service(bench: Callable[..., Bench]) -> None:
-    """It gave up after 20 s. Pacemaker stopped both hosts, and no start succeeded before the service was back."""
+@pytest.mark.parametrize("code", ["UnauthorizedOperation", "Unavailable"])
+@pytest.mark.parametrize("action", ["describe", "associate"])
+def test_only_a_lasting_error_ends_a_switchover(bench, action, code):
     made = bench(PEER, answers=True)
+    made.ec2.errors[action], began = [code] * 999, made.clock.now()
+    with pytest.raises(ocf.Failure, match=code):
+        made.switch_over()
+    assert made.clock.now() - began <= mover.SWITCHOVER_RETRY_SECONDS
+    assert (made.ec2.place[2], Flag(EIP, HELD).is_set()) == (PEER, False)
+    made.ec2.errors[action] = [code]
+    made.switch_over()
+    assert (made.ec2.place[2], Flag(EIP, HELD).is_set()) == (ME, True)
 
-    def instance_id(_timeout: float) -> str:
-        if made.clock.now() < 1060.0:
-            raise ApiError("Timeout")
-        return ME
 
-    made.service._deps.instance_id = instance_id
-    made.service.take_planned(Deadline(140, made.clock.now))
-    assert (made.ec2.place, made.service.instance_id) == ((OWN_ENI, OWN_IP, ME), ME)
-
-
-def test_a_refusal_ends_a_planned_move(bench: Callable[..., Bench]) -> None:
+def test_traffic_decides_a_switchover_whose_response_was_lost(bench):
     made = bench(PEER, answers=True)
-    made.ec2.errors["associate"] = ["UnauthorizedOperation"]
-    with pytest.raises(ApiError):
-        made.service.take_planned(Deadline(30, made.clock.now))
-    assert made.ec2.calls == ["mark", "describe", "associate"]
+    made.ec2.errors["associate"], began = ["Timeout"] * 9999, made.clock.now()
+    with pytest.raises(ocf.Failure, match="Timeout"):
+        made.switch_over(has_arrived=False)
+    assert made.clock.now() - began > 130
+    made.switch_over(has_arrived=True)
+    assert Flag(EIP, HELD).is_set()
+
+
+def test_no_switchover_goes_to_an_unfit_eni(bench):
+    made = bench(PEER, answers=True)
+    with pytest.raises(ocf.Failure, match="is not attached"):
+        made.switch_over(unfit="is not attached")
+    assert "associate" not in made.ec2.calls
 
 
 def test_a_claim_holds_for_a_while() -> None:
     text = claim_tags.write(EIP, PEER, 1010.0)["Tag.1.Value"]
-    assert claim_tags.seconds_left(text, ME, 1000.0)
-    assert not claim_tags.seconds_left(text, PEER, 1000.0)
-    assert not claim_tags.seconds_left(text, ME, 1010.0)
-    assert not claim_tags.seconds_left(
-        text, ME, 1010.0 - claim_tags.MAX_CLAIM_SECONDS - 1
-    )  # a clock that was far ahead
-    assert not claim_tags.seconds_left(text, ME, 1010.0 - 600)
-    assert not any(claim_tags.seconds_left(other, ME, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0"))
-    assert not claim_tags.seconds_left(" 1010", ME, 1000.0)
+    assert [claim_tags.seconds_left(text, now) for now in (1000.0, 1010.0)] == [10, 0]
+    assert not claim_tags.seconds_left(text, 1010.0 - claim_tags.MAX_CLAIM_SECONDS - 1)  # a clock that was far ahead
+    assert not any(claim_tags.seconds_left(other, 1000.0) for other in ("", PEER, f"{PEER} soon", f"{PEER} 0", " 1010"))
+
+
+@pytest.mark.parametrize(
+    ("address", "author", "seconds"),
+    [(PEER_IP, PEER, 10), (PEER_IP, ME, 10), (OWN_IP, PEER, 0), (OWN_IP, ME, 0), ("", PEER, 10), ("", ME, 0)],
+)
+def test_a_claim_protects_the_node_that_has_the_address(address, author, seconds):
+    seen = Association(EIP, address and "eipassoc-1", private_ip=address, claim=f"{author} 1010")
+    assert seen.claimed_for(ME, PEER_IP, 1000.0) == seconds
 
 
 def test_a_mark_has_an_age_for_the_host_that_wrote_it() -> None:
@@ -547,7 +563,7 @@ def test_ec2_is_asked_in_its_own_words() -> None:
     assert (seen.association_id, seen.private_ip, seen.claim) == ("eipassoc-1", PEER_IP, f"{PEER} 5")
     assert client.associate(OWN_ENI, OWN_IP, 1.0) == "eipassoc-2"
     assert ec2.asked[-1]["AllowReassociation"] == "false"
-    client.claim(ME, 0, 1.0)
+    client.claim(ME, 0)
     assert ec2.asked[-1]["Tag.1.Value"] == f"{ME} 0"
     client.put_route(TABLES[0], OWN_ENI, 1.0)
     assert ec2.asked[-1]["Action"] == "ReplaceRoute"
@@ -658,6 +674,16 @@ def test_who_no_longer_serves_no_longer_answers(monkeypatch: pytest.MonkeyPatch)
     assert kernel.gone == [f"group {CONFIG.mark}", CONFIG.mark, OWN_IP]
 
 
+@pytest.mark.parametrize("addresses", [[], [Address(3, OWN_IP, 32)]])
+def test_a_standby_brings_up_only_a_link_that_was_never_configured(monkeypatch, addresses):
+    kernel = Mock(links=lambda: [Link(3, "ens6", CONFIG.mac, False, False)], addresses=lambda: addresses)
+    kernel.routes.return_value = []
+    monkeypatch.setattr(netconfig, "Netlink", lambda: nullcontext(kernel))
+    monkeypatch.setattr("evernat.kernel.udev.wait_until_named", Mock())
+    netconfig.open_standby_link(CONFIG.mac)
+    assert kernel.set_link.call_count == kernel.set_sysctls.call_count == (not addresses)
+
+
 def test_the_hosts_own_interface_is_known_by_its_mac(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(netlink, "Netlink", KernelWithBoth)
     assert (eip.has_interface(str(CONFIG.mac)), eip.has_interface("02:00:00:00:00:02")) == (True, False)
@@ -755,18 +781,8 @@ def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has
             raise ApiError("RequestLimitExceeded")
 
     made.ec2.before = throttle
-    with pytest.raises(ocf.Failure, match="has moved away again"):
-        made.take()
-    assert made.ec2.routes == {}
-
-
-def test_an_ec2_that_is_quick_again_is_given_the_usual_time(bench: Callable[..., Bench]) -> None:
-    """A call that is lost then would keep the clients waiting for twice as long."""
-    made, given = bench(), list[float]()
-    made.ec2.errors["associate"] = ["Timeout"]
-    made.ec2.wait = lambda action, timeout: given.append(timeout)
     made.take()
-    assert given == [3.0, 3.0, 6.0, 3.0, 3.0]
+    assert made.ec2.routes == {}
 
 
 def test_a_move_tells_what_each_step_took(bench: Callable[..., Bench]) -> None:

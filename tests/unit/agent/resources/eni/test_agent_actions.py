@@ -89,7 +89,7 @@ def test_the_replicas_commit_knows_the_command_of_the_data_path(monkeypatch: pyt
     assert dependencies.Dependencies(settings).commit() == {"data_path": settings.data_path}
 
 
-@pytest.mark.parametrize("question", ["is_alone", "has_lost_a_host", "sees_all", "sees_others"])
+@pytest.mark.parametrize("question", ["is_alone", "has_lost_a_host", "sees_others"])
 def test_each_question_about_the_cluster_is_pacemakers_own(
     monkeypatch: pytest.MonkeyPatch, settings: Any, question: str
 ) -> None:

@@ -5,65 +5,83 @@
 from __future__ import annotations
 
 import random
-import threading
 from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
-from unittest.mock import Mock
 
 import pytest
 
 # Where ansible-test runs this, conftest.py makes the agents' library known.
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
 
+from evernat.pacemaker import membership
 from evernat.replication import conntrackd, markers
 from evernat.replication.conntrackd import ReplicaError
 from evernat.replication.follower import MultiServiceFollower
+from evernat.resources.eip.association import HERE, WITH_PEER
+from evernat.state.flags import HELD, PEER_UP, Flag
+from evernat.util import background
 from evernat.watcher.attributes import Attribute
 from evernat.watcher.decision import BARRED, CLAIMED, FREE, LOST, UNKNOWN, ProbeThresholds, decide
 from evernat.watcher.failback import REQUEST_TIMEOUT_SECONDS, Failback
-from evernat.watcher.partition.claims import (
+from evernat.watcher.partition.claim_reader import (
     CONFIRM_SECONDS,
     CONFIRMATIONS,
     FIRST_QUERY_SECONDS,
     MAX_QUERY_SECONDS,
-    MAX_RENEW_SECONDS,
-    MAX_RETRY_SECONDS,
     MIN_QUERY_SECONDS,
-    MIN_RENEW_SECONDS,
-    RENEW_MARGIN_SECONDS,
-    SILENT_SECONDS,
-    WITHDRAW_SECONDS,
-    Claims,
 )
+from evernat.watcher.partition.claim_writer import CLAIM_SECONDS, RENEW_SECONDS, SILENT_SECONDS, WITHDRAW_SECONDS
+from evernat.watcher.partition.claims import Claims
+from evernat.watcher.partition.eip_witness import ClaimReading
+from evernat.watcher.partition.queries import MAX_RETRY_SECONDS
+from evernat.watcher.partition.reconciler import MAX_PASS_SECONDS
 
 
 class World:
-    """Time, and EC2's answers as watcher/partition/eip_witness.py has them; keeps what was asked, and what was claimed.
+    """A clock and a fake witness that records the queries and claims. tests/simulation runs two real nodes.
 
-    others: seconds for which the other host claims the Elastic IP. lost: it leads to the other host.
+    others: the seconds left on the peer's claim. lost: the peer has the Elastic IP.
+    stalls: new queries do not finish until `resume()`.
     """
 
     def __init__(self, log: Recorder) -> None:
         self.time = 100.0
-        self.others, self.lost, self.answers = 0.0, False, True
+        self.others, self.lost, self.answers, self.is_member = 0.0, False, True, True
         self.claimed: list[float] = []
         self.asked: list[str] = []
-        witness: Any = self
-        self.claims = Claims(witness, lambda: self.starting, log, lambda: self.time)
-        self.starting = False
+        self.starting = self.stalls = False
+        self._here: bool | None = None
+        self._stalled: list[Any] = []
+        settings = SimpleNamespace(service_id="eipalloc-1", hosts=["10.0.1.1", "10.0.1.2"])
+        self.claims = Claims(settings, self, lambda: self.starting, log, lambda: self.time)
+
+    def thread(self, target, args, daemon):
+        run = partial(target, *args)
+        start = partial(self._stalled.append, run) if self.stalls else run
+        return SimpleNamespace(start=start, is_alive=lambda: run in self._stalled)
+
+    def resume(self) -> None:
+        self.stalls = False
+        while self._stalled:
+            self._stalled.pop()()
 
     def claim(self, seconds: float) -> None:
         self.claimed.append(seconds)
         self._answer("claim")
 
-    def is_lost(self, is_sure: bool) -> bool:
-        self._answer("sure" if is_sure else "doubt")
-        return self.lost
+    def reconcile_address(self, doubts: bool, may_reclaim: bool) -> str:
+        self._answer("doubt" if doubts else "sure")
+        return WITH_PEER if self.lost else HERE
 
-    def claimed_for(self, is_patient: bool) -> float:
+    def reconcile_routes(self, is_owed: bool) -> bool:
+        return True
+
+    def read_claim(self) -> ClaimReading:
         self._answer("others")
-        return self.others
+        return ClaimReading(self.others, False)
 
     def _answer(self, question: str) -> None:
         self.asked.append(question)
@@ -74,50 +92,52 @@ class World:
         self, seconds: float, here: bool, answers: bool = False, host_answers: bool = False, missed: bool = False
     ) -> bool:
         """Ten a second, each with the look that it began done."""
-        lost = False
+        if here and self._here is False:  # as the start action does
+            Flag("eipalloc-1", HELD).set()
+        lost, self._here = False, here
         for _unused in range(round(seconds * 10)):
             lost = self.claims.tick(here, answers, host_answers, missed)
-            thread = self.claims._background.thread
-            if thread is not None:
-                thread.join()
             self.time += 0.1
         return lost
 
 
 @pytest.fixture
-def world(log: Recorder) -> World:
-    return World(log)
+def world(log: Recorder, monkeypatch: pytest.MonkeyPatch) -> World:
+    made = World(log)
+    monkeypatch.setattr(background, "threading", SimpleNamespace(Thread=made.thread))
+    monkeypatch.setattr(membership, "are_members", lambda hosts: made.is_member)
+    return made
 
 
-def test_nothing_is_asked_while_the_hosts_hear_each_other(world: World) -> None:
+def test_a_settled_cluster_is_checked_once_when_the_watcher_starts(world: World) -> None:
     world.rounds(60, here=True, host_answers=True)
     world.rounds(60, here=False, answers=True, host_answers=True)
-    assert world.asked == []
+    assert world.asked == ["sure"]
 
 
 def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(SILENT_SECONDS, here=True)
-    assert world.asked == []
+    assert world.claimed == []
     world.rounds(0.2, here=True)
-    assert world.asked == ["claim"]  # a question would take its time, and an old answer would be wrong
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS] == [12.0]
+    assert world.asked == ["sure", "claim"]  # a question would take its time, and an old answer would be wrong
+    assert world.claimed == [CLAIM_SECONDS] == [12.0]
     world.rounds(3600, here=True)
-    assert world.claimed[-1] == MAX_RENEW_SECONDS + RENEW_MARGIN_SECONDS == 37.0
-    assert len(world.claimed) < 3600 / MAX_RENEW_SECONDS + 60
+    assert set(world.claimed) == {CLAIM_SECONDS}
+    assert len(world.asked) < 3600 * 0.3
     assert set(world.asked[1:]) == {"sure", "claim"}
-    world.rounds(WITHDRAW_SECONDS, here=True, host_answers=True)
+    world.rounds(WITHDRAW_SECONDS - 0.1, here=True, host_answers=True)
     assert world.claimed[-1] != 0
     world.rounds(0.2, here=True, host_answers=True)
     assert world.claimed[-1] == 0  # the other host need not be told any more
     world.rounds(1, here=True)
-    assert world.claimed[-1] == MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS
+    assert world.claimed[-1] == CLAIM_SECONDS
 
 
 def test_the_first_claim_is_short_however_long_the_hosts_have_heard_each_other(world: World) -> None:
     world.rounds(600, here=True, host_answers=True)
     world.rounds(1, here=True)
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
+    assert world.claimed == [CLAIM_SECONDS]
 
 
 def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world: World) -> None:
@@ -126,7 +146,7 @@ def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world
     world.rounds(SILENT_SECONDS + 0.2, here=True)
     world.answers = True
     world.rounds(FIRST_QUERY_SECONDS - SILENT_SECONDS - 0.2, here=True)
-    assert world.asked == ["claim"] * 2
+    assert world.asked == ["sure", "claim", "claim"]
 
 
 def test_who_does_not_serve_asks_before_it_may_take_over(world: World) -> None:
@@ -189,7 +209,7 @@ def test_the_end_of_a_claim_is_noticed_at_once(world: World, monkeypatch: pytest
     """EC2's clock tells whole seconds, so a claim seems to hold for a while. The next question came 2 s later."""
     world.rounds(1 + begins / 10, here=False, answers=True, host_answers=True)
     end = int(world.time) + 12
-    monkeypatch.setattr(world, "claimed_for", lambda is_patient: max(0.0, end - int(world.time + 0.1)))
+    monkeypatch.setattr(world, "read_claim", lambda: ClaimReading(max(0.0, end - int(world.time + 0.1)), False))
     world.rounds(2, here=False)
     assert world.claims.is_claimed() == CLAIMED
     seconds_until_free(world)
@@ -209,22 +229,44 @@ def test_where_ec2_has_trouble_one_answer_says_too_little(world: World) -> None:
     assert len(world.asked) - asked >= 1 + CONFIRMATIONS
 
 
-@pytest.mark.parametrize("stop", [0.0, 10.0])
-def test_who_has_claimed_what_it_had_lost_leaves_it_alone(world: World, stop: float) -> None:
-    """Its claim stands where the other host's was, until that one renews it. So it would read that nobody serves."""
+def test_a_node_that_may_have_overwritten_a_claim_waits_for_one_renewal(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
-    world.rounds(3, here=True)
+    world.rounds(0.5, here=True)
     world.lost = True
-    assert world.rounds(MIN_RENEW_SECONDS + stop, here=True)
-    world.rounds(MAX_RENEW_SECONDS - stop, here=False)
+    assert world.rounds(1, here=True, missed=True)
+    world.rounds(0.1, here=False)
+    assert RENEW_SECONDS < seconds_until_free(world) < CLAIM_SECONDS
+
+
+def test_a_peer_outside_the_cluster_is_treated_as_silent(world: World) -> None:
+    world.is_member, world.others = False, 12
+    world.rounds(2, here=False, host_answers=True)
     assert world.claims.is_claimed() == CLAIMED
-    world.rounds(RENEW_MARGIN_SECONDS, here=False)
-    assert not world.claims.is_claimed()
+    world.rounds(1, here=True, host_answers=True)
+    assert world.claimed == [CLAIM_SECONDS]
+
+
+@pytest.mark.parametrize(("primary_only", "is_flagged"), [(0.1, False), (0.3, True)])
+def test_one_late_reply_does_not_make_a_start_wait(world: World, primary_only: float, is_flagged: bool) -> None:
+    world.rounds(1, here=False, answers=True, host_answers=True)
+    world.rounds(primary_only, here=False, host_answers=True)
+    world.rounds(0.5, here=False)
+    assert Flag("eipalloc-1", PEER_UP).is_set() == is_flagged
+    world.rounds(1, here=False)
+    assert not Flag("eipalloc-1", PEER_UP).is_set()
+
+
+def test_a_stopped_node_is_the_holder_until_the_peer_has_taken_over(world: World) -> None:
+    world.rounds(1, here=True, host_answers=True)
+    world.rounds(60, here=False, host_answers=True)
+    assert world.claims.is_holder
+    world.rounds(4, here=False, answers=True, host_answers=True)
+    assert not world.claims.is_holder
 
 
 @pytest.mark.parametrize("primary_only", [0.0, 0.1, 5.0])
 def test_the_source_of_a_switchover_writes_no_claim_when_the_target_fails(world: World, primary_only: float) -> None:
-    """A claim would delay its own failover by 37 s. `primary_only`: seconds that only the primary address replies."""
+    """A claim would delay its own failover by 12 s. `primary_only`: seconds that only the primary address replies."""
     world.rounds(1, here=True, host_answers=True)
     world.lost = True
     assert world.rounds(1, here=True, answers=True, host_answers=True)
@@ -241,7 +283,7 @@ def test_an_elastic_ip_that_returned_unnoticed_is_claimed_before_the_peer_checks
     world.rounds(5, here=True, host_answers=True)
     world.lost = False
     world.rounds(FIRST_QUERY_SECONDS - 0.2, here=True)
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
+    assert world.claimed == [CLAIM_SECONDS]
 
 
 def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
@@ -251,7 +293,7 @@ def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
     assert world.rounds(1, here=True)
     world.lost = False
     assert not world.rounds(MIN_QUERY_SECONDS, here=True)
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
+    assert world.claimed == [CLAIM_SECONDS]
 
 
 def test_a_claim_needs_one_good_answer(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -259,12 +301,12 @@ def test_a_claim_needs_one_good_answer(world: World, monkeypatch: pytest.MonkeyP
     world.rounds(1, here=True, host_answers=True)
     world.rounds(1, here=True)
 
-    def fails(is_sure: bool) -> bool:
+    def fails(*_arguments: bool) -> bool:
         raise OSError("EC2 throttles")
 
-    monkeypatch.setattr(world, "is_lost", fails)
+    monkeypatch.setattr(world, "reconcile_address", fails)
     world.rounds(20, here=True)
-    assert len(world.claimed) == 1 + 20 // MIN_RENEW_SECONDS
+    assert len(world.claimed) == 1 + 20 // RENEW_SECONDS
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)  # it has no doubts
 
 
@@ -274,7 +316,8 @@ def test_a_bad_way_between_the_zones_is_no_reason_to_ask_all_the_time(world: Wor
     dice = random.Random(1)
     for _unused in range(6000):
         world.rounds(0.1, here, answers=not here, host_answers=dice.random() < (2 / 3) ** 2)
-    assert 0 < len(world.asked) <= 2 * 600 / MIN_RENEW_SECONDS
+    assert bool(world.claimed) == here
+    assert len(world.asked) <= 2 * 600 / RENEW_SECONDS
     assert 0 not in world.claimed
 
 
@@ -284,7 +327,7 @@ def test_a_claim_that_did_not_reach_ec2_is_made_again_at_the_next_silence(world:
     world.rounds(0.5, here=True)
     world.rounds(0.5, here=True, host_answers=True)
     world.rounds(0.5, here=True)
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS] * 2
+    assert world.claimed == [CLAIM_SECONDS] * 2
 
 
 def test_what_ec2_does_not_say_is_not_known(world: World, log: Recorder) -> None:
@@ -309,22 +352,23 @@ def test_what_somebody_has_given_to_the_other_host_is_lost(world: World) -> None
     assert not world.rounds(0.2, here=False, host_answers=True)
 
 
-def test_what_the_slow_check_finds_here_again_is_not_lost(world: World) -> None:
+def test_an_elastic_ip_that_comes_back_is_not_lost(world: World) -> None:
     world.lost = True
     assert world.rounds(2, here=True, host_answers=True, missed=True)
-    assert not world.rounds(0.1, here=True, host_answers=True)
+    world.lost = False
+    assert not world.rounds(2.2, here=True, host_answers=True)
 
 
 def test_hosts_that_hear_each_other_do_not_press_an_ec2_that_is_away(world: World) -> None:
     world.answers = False
     world.rounds(300, here=True, host_answers=True, missed=True)
-    assert len(world.asked) <= 300 / MAX_RENEW_SECONDS + 1
+    assert len(world.asked) <= 300 / MAX_PASS_SECONDS + 8
 
 
 def test_what_leads_to_nobody_is_not_lost(world: World) -> None:
     assert not world.rounds(300, here=True, host_answers=True, missed=True)
     assert set(world.asked) == {"sure"}
-    assert len(world.asked) <= 300 / MAX_RENEW_SECONDS + 1
+    assert len(world.asked) <= 5
 
 
 def test_who_comes_back_and_is_not_alone_gives_way_at_once(world: World) -> None:
@@ -358,76 +402,38 @@ def test_who_has_taken_over_claims_it_at_once(world: World) -> None:
     assert world.asked[-1] == "claim"
 
 
-def test_what_ec2_said_before_a_start_does_not_count(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    answered = threading.Event()
-
-    def ask_slowly(is_patient: bool) -> float:
-        answered.wait(10)
-        return 12.0
-
-    monkeypatch.setattr(world, "claimed_for", ask_slowly)
-    for _unused in range(15):
-        world.claims.tick(False, answers=False, host_answers=False)
-        world.time += 0.1
-    slow = world.claims._background.thread
-    assert slow is not None
-    world.rounds(0.2, here=True)
-    assert world.asked == ["claim"]  # it does not wait for the old answer
-    answered.set()
-    slow.join()
-    assert not any(world.rounds(0.1, here=True, answers=True, host_answers=True) for _unused in range(50))
-
-
-def test_a_claim_waits_for_no_other_question(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    answered = threading.Event()
-    monkeypatch.setattr(world, "is_lost", lambda is_sure: not answered.wait(10))
-    world.rounds(1, here=True, host_answers=True)
-    world.claims.tick(True, answers=False, host_answers=True, missed=True)
-    slow = world.claims._background.thread
-    assert slow is not None
+@pytest.mark.parametrize("here", [True, False])
+def test_a_claim_waits_for_no_other_query(world: World, here: bool) -> None:
+    world.stalls = True
+    world.rounds(1.5, here=here, host_answers=here)
+    world.stalls = False
     world.rounds(SILENT_SECONDS + 0.2, here=True)
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS]
-    answered.set()
-    slow.join()
+    assert world.claimed == [CLAIM_SECONDS]
 
 
-def test_what_ec2_said_of_the_last_silence_does_not_count(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The host that serves had not claimed it by then."""
-    answered = threading.Event()
-    monkeypatch.setattr(world, "claimed_for", lambda is_patient: 0.0 if answered.wait(10) else 1.0)
-    for heard in [False] * 15 + [True] * 5 + [False]:
-        world.claims.tick(False, answers=heard, host_answers=heard)
-        world.time += 0.1
-    answered.set()
+def test_a_response_from_an_earlier_silence_does_not_count(world: World) -> None:
+    world.stalls = True
+    world.rounds(1.5, here=False)
+    world.rounds(0.5, here=False, answers=True, host_answers=True)
+    world.rounds(0.1, here=False)
+    world.resume()
     world.rounds(0.5, here=False)
-    assert world.claims.is_claimed()
+    assert (world.asked, world.claims.is_claimed()) == (["others"], UNKNOWN)
 
 
-def test_nor_does_what_ec2_says_after_the_silence(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    answered = threading.Event()
-    monkeypatch.setattr(world, "claimed_for", lambda is_patient: 0.0 if answered.wait(10) else 1.0)
-    for heard in [False] * 15 + [True]:
-        world.claims.tick(False, answers=heard, host_answers=heard)
-        world.time += 0.1
-    answered.set()
-    world.rounds(1, here=False, answers=True, host_answers=True)
-    world.rounds(0.5, here=False)
-    assert world.claims.is_claimed() == UNKNOWN
-
-
-def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    thread = Mock()  # it never ends
-    monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
+def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World) -> None:
+    world.stalls = True
     for heard in (True, False, True, False):
-        world.rounds(MIN_RENEW_SECONDS, here=True, host_answers=heard)
-    assert thread.call_count == 1
+        world.rounds(RENEW_SECONDS, here=True, host_answers=heard)
+    world.resume()
+    assert world.claimed == [CLAIM_SECONDS]
 
 
 def test_who_stood_still_in_a_silence_believes_no_old_answer(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.time += 8
     world.rounds(1, here=True)
-    assert world.asked == ["claim", "doubt"]
+    assert world.asked == ["sure", "doubt", "claim"]
 
 
 def test_who_comes_back_and_serves_alone_goes_on(world: World) -> None:
@@ -449,7 +455,7 @@ def test_who_stood_still_and_is_alone_asks_who_has_it(world: World) -> None:
     assert not world.rounds(5, here=True, host_answers=True)
     world.time += 2
     assert not world.rounds(5, here=True, host_answers=True)
-    assert world.asked == ["doubt"]
+    assert world.asked.count("doubt") == 1
     world.answers = False
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
 
@@ -470,6 +476,7 @@ def test_who_has_let_it_go_and_takes_it_back_has_not_lost_it(world: World) -> No
     assert world.rounds(2, here=True, answers=True, host_answers=True)
     assert world.rounds(2, here=True)
     world.rounds(0.8, here=False)
+    world.answers = False
     assert not any(world.rounds(0.1, here=True) for _unused in range(5))
 
 
@@ -484,12 +491,12 @@ def test_a_start_asks_for_itself(world: World) -> None:
 def test_who_doubts_is_not_sure_before_ec2_has_said_so(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """EC2 takes its claim, and does not tell who has the Elastic IP."""
 
-    def fails(is_sure: bool) -> bool:
+    def fails(*_arguments: bool) -> bool:
         raise OSError("EC2 throttles")
 
     world.rounds(1, here=True, host_answers=True)
     world.time += 8  # it stands still
-    monkeypatch.setattr(world, "is_lost", fails)
+    monkeypatch.setattr(world, "reconcile_address", fails)
     world.rounds(5, here=True)
     assert world.claimed
     assert world.rounds(0.1, here=True, answers=True, host_answers=True)
@@ -509,7 +516,8 @@ def test_what_ec2_says_counts_where_both_are_silent() -> None:
 
     assert said() == FREE
     assert said(claimed=lambda: True) == BARRED
-    assert said(claimed=lambda: True, host=True) == FREE  # that host speaks for itself
+    assert said(claimed=lambda: True, host=True) == BARRED
+    assert said(claimed=lambda: True, is_holder=True) == FREE
     assert said(here=True) == FREE
     lost = decide(True, 0, True, patience, lambda: True, lost=True)
     assert lost is not None
@@ -632,16 +640,16 @@ def test_the_end_of_a_claim_is_one_call(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(1, here=True)
     world.rounds(60, here=True, host_answers=True)
-    assert (world.asked, world.claimed) == (["claim"] * 2, [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS, 0.0])
+    assert world.claimed == [CLAIM_SECONDS, 0.0]
 
 
 def test_who_takes_it_back_claims_it_anew(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
-    world.rounds(1, here=True)
-    world.rounds(0.5, here=False, answers=True, host_answers=True)
+    world.rounds(0.5, here=True)
+    world.rounds(3.2, here=False, answers=True, host_answers=True)
     world.rounds(0.5, here=True, host_answers=True)
     world.rounds(SILENT_SECONDS + 0.2, here=True)
-    assert world.claimed == [MIN_RENEW_SECONDS + RENEW_MARGIN_SECONDS] * 2
+    assert world.claimed == [CLAIM_SECONDS] * 2
 
 
 def test_each_outage_of_ec2_is_logged(world: World, log: Recorder) -> None:
@@ -665,16 +673,10 @@ def test_only_the_first_error_of_a_silence_makes_a_host_ask_again(world: World) 
 def test_that_nobody_claimed_it_in_an_earlier_silence_allows_no_takeover(world: World, here: bool) -> None:
     world.rounds(3, here=False)
     assert not world.claims.is_claimed()
+    world.lost = True
     world.rounds(1, here=here, host_answers=not here)
     world.rounds(0.5, here=False)
     assert world.claims.is_claimed() == UNKNOWN
-
-
-def test_ec2_gets_more_time_only_after_its_first_error(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    ask = Mock(side_effect=[OSError("no answer"), 60.0])
-    monkeypatch.setattr(world, "claimed_for", ask)
-    world.rounds(5, here=False)
-    assert [each.args for each in ask.call_args_list] == [(False,), (True,)]
 
 
 def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world: World) -> None:
@@ -715,13 +717,3 @@ def test_where_both_serve_a_question_that_failed_is_asked_again_at_once(world: W
     world.answers = False
     world.rounds(0.5, here=True, answers=True, host_answers=True)
     assert len(world.asked) >= 2
-
-
-def test_an_own_claim_hides_nothing_once_the_hosts_have_heard_each_other(world: World) -> None:
-    world.rounds(1, here=True, host_answers=True)
-    world.rounds(3, here=True)
-    world.lost = True
-    assert world.rounds(MIN_RENEW_SECONDS, here=True)
-    assert world.rounds(1, here=True, answers=True, host_answers=True)
-    world.rounds(FIRST_QUERY_SECONDS + 0.3, here=False)
-    assert not world.claims.is_claimed()

@@ -1,0 +1,51 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Track whether this node has the Elastic IP, from the probes, its claims and EC2's responses. No I/O."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING
+
+from evernat.watcher.partition.claim_writer import CLAIM_SECONDS
+from evernat.watcher.partition.contact import DETECTION_SECONDS
+
+if TYPE_CHECKING:
+    from evernat.watcher.partition.contact import Contact
+
+
+class Ownership:
+    """This node's knowledge of who has the Elastic IP.
+
+    After EC2 has reported the address here, the node is "sure" as long as the peer has had no opportunity to take it:
+    while the nodes are in contact, or while one claim follows another without a gap.
+
+    is_lost: EC2 last reported the Elastic IP on the peer.
+    is_latest: this node took over after the contact was lost, so a peer that is also active has lost the address.
+    """
+
+    def __init__(self) -> None:
+        self.is_lost = self.is_latest = False
+        self.sure_until = -math.inf
+
+    def acquire(self, now: float) -> None:
+        """Record that the resource agent has associated the Elastic IP with this node."""
+        self.confirm(now)
+        self.is_latest = True
+
+    def confirm(self, now: float) -> None:
+        self.is_lost, self.sure_until = False, max(self.sure_until, now + DETECTION_SECONDS)
+
+    def lose(self) -> None:
+        self.is_lost, self.is_latest, self.sure_until = True, False, -math.inf
+
+    def record_claim(self, sent_at: float) -> None:
+        if sent_at < self.sure_until:
+            self.sure_until = max(self.sure_until, sent_at + CLAIM_SECONDS)
+
+    def record_contact(self, contact: Contact, now: float) -> None:
+        if contact.was_paused:
+            self.is_latest = False
+        if contact.is_intact and now < self.sure_until:
+            self.sure_until = max(self.sure_until, now + DETECTION_SECONDS)
+            self.is_latest = False

@@ -1,0 +1,52 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test hedged requests with real threads. tests/simulation covers their timing."""
+
+from __future__ import annotations
+
+import threading
+from unittest.mock import Mock
+
+import pytest
+
+from _evernat_core.api import ApiError
+from evernat.aws import hedging
+from evernat.aws.hedging import ApiHealth, HedgedEc2
+
+READ, DELAYS = {"Action": "DescribeAddresses"}, (0.01, 0.01)
+
+
+@pytest.fixture
+def hanging(monkeypatch):
+    monkeypatch.setattr(hedging, "PAUSED_SECONDS", 600)  # a busy machine is not a paused node
+    end = threading.Event()
+    yield Mock(ask=lambda parameters, timeout: end.wait(60))
+    end.set()
+
+
+def test_a_lost_request_is_repeated_and_counted(hanging):
+    second, health = Mock(clock_error=7.0, **{"ask.return_value": "second"}), ApiHealth()
+    ec2 = HedgedEc2(hanging, lambda: second, health, DELAYS)
+    assert (ec2.ask(READ, 60), ec2.clock_error, health.lost) == ("second", 7.0, 1)
+
+
+def test_a_slow_response_is_used_and_is_no_error(hanging):
+    repeated, health = threading.Event(), ApiHealth()
+    slow = Mock(ask=lambda parameters, timeout: repeated.wait(60) and "first")
+    assert HedgedEc2(slow, lambda: repeated.set() or hanging, health, DELAYS).ask(READ, 60) == "first"
+    assert (health.errors, health.latency > 0) == (0, True)
+
+
+def test_a_disassociation_is_never_repeated(hanging):
+    connect = Mock()
+    with pytest.raises(ApiError, match="Timeout"):
+        HedgedEc2(hanging, connect, ApiHealth(), DELAYS).ask({"Action": "DisassociateAddress"}, 0.1)
+    connect.assert_not_called()
+
+
+def test_a_response_from_before_a_pause_is_discarded(monkeypatch):
+    clock = Mock(**{"monotonic.return_value": 0.0})
+    monkeypatch.setattr(hedging, "time", clock)
+    ec2 = Mock(ask=lambda parameters, timeout: setattr(clock.monotonic, "return_value", 8.0))
+    with pytest.raises(ApiError, match="was paused"):
+        HedgedEc2(ec2, Mock(), ApiHealth()).ask(READ, 30)
