@@ -1,0 +1,141 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A model of the EC2 API. Reads can be stale, and a request takes effect even if its sender has given up or died."""
+
+from __future__ import annotations
+
+import queue
+from xml.etree.ElementTree import fromstring
+
+from .scheduler import SimpleQueue
+
+FOREIGN = "foreign"  # an ENI outside the cluster
+ERROR_CODES = {"throttled": "RequestLimitExceeded", "unavailable": "Unavailable", "refused": "UnauthorizedOperation"}
+# What can happen to a call. With "no ...", the caller waits until it gives up.
+FAILURES = (*ERROR_CODES, "request lost", "response lost", "no request", "no response", "unreachable")
+
+
+class Rejected(Exception):
+    """An error response. The argument is its code."""
+
+
+class Service:
+    """An Elastic IP and its route tables, with the history of their states. `members` are its two nodes."""
+
+    def __init__(self, world, name, tables):
+        self.world, self.name, self.members = world, name, []
+        self.tables = [f"{name}/{number}" for number in range(tables)]
+        self.state = {"eni": name, "association": f"{name}/0", "tags": {}, "routes": dict.fromkeys(self.tables, name)}
+        self.history = [(-1e6, self.state)]
+        self.holder = name  # the node that the CIB records
+
+    @property
+    def owner(self):
+        return next((each for each in self.members if each.node.name == self.state["eni"]), None)
+
+    def change(self, **changes):
+        self.state = {**self.state, **changes}
+        self.history.append((self.world.clock.now, self.state))
+
+    def associate(self, eni):
+        self.change(eni=eni, association=eni and f"{self.name}/{len(self.history)}")
+
+    def route(self, table, eni):
+        self.change(routes={**self.state["routes"], table: eni})
+
+    def read(self):
+        then = self.world.clock.now - self.world.dice.uniform(*self.world.scenario.stale)
+        return next(state for at, state in reversed(self.history) if at <= then)
+
+
+class Connection:
+    """A node's EC2 client."""
+
+    region, clock_error = "region", 0.0
+
+    def __init__(self, node):
+        self.node, self.world = node, node.world
+
+    def ask(self, parameters, timeout):
+        world, responses = self.world, SimpleQueue()
+        error = self.node.library["_evernat_core.api"].ApiError
+        failure, latency = self.node.fate_of(parameters)
+        latency *= world.dice.uniform(0.98, 1.02)
+        sent_at, on_the_way = world.clock.now, latency * world.scenario.effect_at
+        world.calls.append((sent_at, self.node.name, parameters["Action"]))
+
+        def serve():
+            try:
+                if failure in ERROR_CODES:
+                    raise Rejected(ERROR_CODES[failure])
+                response = None if failure == "request lost" else self._execute(parameters, sent_at)
+            except Rejected as rejection:
+                response = error(str(rejection))
+            world.trigger(parameters["Action"])
+            world.clock.sleep(latency - on_the_way)
+            if failure != "no response":
+                responses.put(error("ConnectionError") if failure.endswith("lost") else response)
+
+        if failure not in ("no request", "unreachable"):
+            world.clock.spawn(serve, delay=on_the_way)
+        try:
+            response = responses.get(timeout)
+        except queue.Empty:
+            raise error("Timeout") from None
+        if isinstance(response, Exception):
+            raise response
+        return fromstring(f"<response>{response}</response>")
+
+    def _execute(self, parameters, sent_at):
+        action, name = parameters["Action"], self.node.name
+        keys = ("AllocationId", "AssociationId", "ResourceId.1", "RouteTableId", "Filter.1.Value.1")
+        resource = next(parameters[key] for key in keys if key in parameters)
+        if parameters.get("Filter.1.Name") == "network-interface-id":
+            return ""  # no other Elastic IP is ever associated with the same private address
+        service = self.world.services[resource.partition("/")[0]]
+        before = service.state
+        if action == "DescribeAddresses":
+            return _address_xml(service.name, service.read())
+        if action == "DescribeRouteTables":
+            return _tables_xml(service.read())
+        if action == "CreateTags":
+            service.change(tags={**before["tags"], parameters["Tag.1.Key"]: parameters["Tag.1.Value"]})
+        elif action == "ReplaceRoute":
+            service.route(resource, name)
+        elif action == "DisassociateAddress":
+            if resource != before["association"]:
+                raise Rejected("InvalidAssociationID.NotFound")
+            self.world.rules.check_takeover(service.owner, self.node, sent_at)
+            service.associate("")
+        elif before["eni"] != name:
+            if before["eni"] and parameters["AllowReassociation"] == "false":
+                raise Rejected("Resource.AlreadyAssociated")
+            service.associate(name)
+        if service.state != before:
+            self.node.members[service.name].trace(action, parameters.get("Tag.1.Key", ""))
+        return _xml(associationId=service.state["association"])
+
+
+def _xml(**elements):
+    return "".join(f"<{name}>{text}</{name}>" for name, text in elements.items())
+
+
+def _address_xml(name, state):
+    eni = state["eni"]
+    item = _xml(
+        allocationId=name,
+        associationId=state["association"],
+        networkInterfaceId=eni,
+        instanceId=eni,
+        privateIpAddress=eni and f"{name}@{eni}",
+        tagSet="".join(_xml(item=_xml(key=key, value=value)) for key, value in state["tags"].items()),
+    )
+    return _xml(addressesSet=_xml(item=item))
+
+
+def _tables_xml(state):
+    tables = (
+        _xml(routeTableId=table, routeSet=_xml(item=_xml(destinationCidrBlock="0.0.0.0/0", networkInterfaceId=eni)))
+        for table, eni in state["routes"].items()
+    )
+    return _xml(routeTableSet="".join(_xml(item=table) for table in tables))

@@ -1,0 +1,197 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A simulated instance, which runs the product's watcher and resource agent for each of its services."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace as Model
+
+from .sandbox import load, nothing
+from .scheduler import Process
+
+ACTION_SECONDS = 177.0  # the default timeout of a start, less the agent's margin
+DRIFT_CHECK_SECONDS = 66.0
+
+
+class Node:
+    """An instance. Its name also serves as its instance ID, ENI ID and primary address.
+
+    impaired_until: the end of the last fault that kept it from running, or from using EC2 as well as its peers can.
+    """
+
+    def __init__(self, world, name, version):
+        self.world, self.name, self.library = world, name, load(version)
+        self.members, self.files, self.processes = {}, {}, []
+        self.is_on = self.runs_corosync = True
+        self.paused_until = self.impaired_until = -1e6
+        self.api_faults = []  # (end, Fault)
+
+    @property
+    def is_running(self):
+        return self.is_on and self.world.clock.now >= self.paused_until
+
+    def spawn(self, run, delay=0.0):
+        self.processes.append(Process(self))
+        self.world.clock.spawn(run, self.processes[-1], delay)
+        return self.processes[-1]
+
+    def power_off(self):
+        self.is_on = self.runs_corosync = False
+        self.files, self.paused_until = {}, -1e6
+        for process in self.processes:
+            process.is_alive = False
+        for member in self.members.values():
+            member.reset()
+
+    def boot(self):
+        """Start the instance. Its kernel answers probes before the cluster software runs."""
+        self.is_on = True
+        self.spawn(self.start_cluster, 3.0)
+
+    def start_cluster(self):
+        self.runs_corosync = True
+        for member in self.members.values():
+            member.start_watcher(2.0)
+
+    def reaches_ec2(self):
+        return not any(fault.failure == "unreachable" and end > self.world.clock.now for end, fault in self.api_faults)
+
+    def fate_of(self, parameters):
+        """Return how a call fails (or ""), and its latency."""
+        failure, latency = "", self.world.scenario.latency
+        for end, fault in list(self.api_faults):
+            if end > self.world.clock.now and fault.action in ("", parameters["Action"], parameters.get("Tag.1.Key")):
+                latency = max(latency, fault.latency)
+                if fault.failure and self.world.dice.random() < fault.share:
+                    failure = fault.failure
+                    if fault.once:
+                        self.api_faults.remove((end, fault))
+                        self.world.trace(self.name, parameters["Action"], failure)
+        return failure, latency
+
+
+class Member:
+    """One node's part in one service: its kernel state, its watcher, and what Pacemaker records about it."""
+
+    peer: Member
+
+    def __init__(self, node, service):
+        self.node, self.service, self.world = node, service, node.world
+        self.private_ip = f"{service.name}@{node.name}"
+        self.reset()
+
+    def reset(self):
+        self.is_active = self.is_wanted = self._is_reply_late = False
+        self.active_since = -1e6
+        self.is_barred, self.state, self.failed_starts = True, "stopped", 0
+        self.action = self.watcher = self.lock_owner = None
+
+    def trace(self, *words):
+        self.world.trace(self.node.name if len(self.world.services) == 1 else self.private_ip, *words)
+
+    def set_active(self, is_active):
+        if is_active and not self.is_active:
+            self.active_since = self.world.clock.now
+        self.is_active = is_active
+
+    def is_locked(self):
+        return self.lock_owner is not None and self.lock_owner.is_alive
+
+    def peer_answers(self):
+        return self.peer.is_active and self.world.is_linked(self.node, self.peer.node, "probes")
+
+    def run_action(self, action):
+        """Run an action of the resource agent in the current process. Return whether it succeeded."""
+        library = self.node.library
+        try:
+            getattr(library["evernat.resources.eip.agent"], action)(self._call("evernat.resources.eip", action))
+        except library["evernat.pacemaker.ocf"].Failure as failure:
+            self.trace(action, "failed:", failure)
+            return False
+        return True
+
+    def start_watcher(self, delay):
+        self.watcher = self.node.spawn(self._watch, delay + self.world.dice.uniform(0, 0.1))
+
+    def _call(self, package, action):
+        library, name, peer = self.node.library, self.node.name, self.peer.node.name
+        settings = library[f"{package}.settings"].Settings
+        values = {
+            **dict.fromkeys(each.name for each in settings.parameters()),
+            **dict.fromkeys(("allocation_id", "elastic_ip"), self.service.name),
+            "region": "region",
+            "interface_id": name,
+            "private_ip": self.private_ip,
+            "peer_ip": self.peer.private_ip,
+            "peer_interface_id": peer,
+            "hosts": [name, peer],
+            "route_tables": self.service.tables,
+            "check_interval": 300,
+            **dict(self.world.scenario.parameters),
+        }
+        environ = {"OCF_RESOURCE_INSTANCE": f"eip-{self.service.name}", "OCF_RESKEY_CRM_meta_migrate_source": peer}
+        deadline = library["evernat.util.deadline"].Deadline(ACTION_SECONDS)
+        return library["evernat.pacemaker.ocf"].Call(action, environ, settings(values), deadline, self._log)
+
+    @staticmethod
+    def _log(_level, action="", reason="", **_fields):
+        """Fail on a programming error, which the watcher would only log."""
+        assert action not in ("claim", "reconcile") or not reason or reason.startswith("ApiError"), reason
+
+    def _watch(self):
+        library = self.node.library
+        decision = library["evernat.watcher.decision"]
+        thresholds = decision.ProbeThresholds(3, 12)
+        _follower, claims, _mirror = library["evernat.watcher.modes.eip"].build_components(
+            self._call("evernat.watcher", "start")
+        )
+        watcher = library["evernat.watcher.loop"].Watcher(
+            Model(is_here=lambda: self.is_active, ask=self._probe),
+            0.1,
+            thresholds,
+            Model(refresh=nothing, is_reachable=self.node.reaches_ec2),
+            decision.DetachDetector(lambda: True, thresholds),
+            Model(set=self._publish, tick=nothing),
+            nothing,
+            self.is_locked,
+            claims=claims,
+            holder=library["evernat.watcher.last_holder"].HolderRecorder(self._record_holder, nothing),
+            check=DriftCheck(self),
+        )
+        while True:
+            watcher.round(self.world.clock.now + 0.1)
+
+    def _probe(self, _until):
+        """As in Probes.ask, the first reply ends the wait, so the second can count for the next round."""
+        answers, was_late = self.peer_answers(), self._is_reply_late
+        self._is_reply_late = answers and self.world.dice.random() < 0.05
+        return answers, was_late or (not self._is_reply_late and self.world.is_linked(self.node, self.peer.node))
+
+    def _publish(self, verdict):
+        if bool(verdict.value) != self.is_barred:
+            self.is_barred = bool(verdict.value)
+            self.trace("barred:" if self.is_barred else "free:", verdict.why)
+
+    def _record_holder(self, replaces):
+        if replaces:
+            self.service.holder = self.node.name
+        return ""
+
+
+class DriftCheck:
+    """The active node's periodic comparison of AWS with the expected state."""
+
+    def __init__(self, member):
+        self._member, self._found, self._due = member, set(), DRIFT_CHECK_SECONDS
+        self.finds = self._found.__contains__
+
+    def tick(self, here):
+        member = self._member
+        if here and member.world.clock.now < self._due:
+            return
+        self._due = member.world.clock.now + DRIFT_CHECK_SECONDS
+        self._found.clear()
+        if here and member.service.owner is not member:
+            self._found.add("elastic_ip")
+        if here and set(member.service.state["routes"].values()) - {member.node.name}:
+            self._found.add("route")

@@ -1,0 +1,185 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Simulate particular sequences of faults. Those that version 0.4.0 fails also show that the rules can fail."""
+
+import statistics
+
+import pytest
+
+from lab.released import NoHistory
+
+from . import rules
+from .ec2 import FOREIGN
+from .sandbox import CURRENT, load
+from .scenario import FOREVER, Fault, Scenario
+from .search import describe, power_cut_downtime
+from .world import World
+
+TOPOLOGIES = {"single-AZ": {}, "two AZs": {"services": "ab"}, "three AZs": {"nodes": "abc", "services": "abc"}}
+ROUTE_REFUSED = Fault("api", "b", 10, failure="refused", action="ReplaceRoute", once=True), Fault("crash")
+# name: (faults, the most seconds of downtime, the rule that version 0.4.0 breaks)
+INTERRUPTED_MOVES = {
+    "a route is refused": (ROUTE_REFUSED, 4, rules.NO_NAT_ROUTE),
+    "the standby dies after freeing the address": (
+        (Fault("pause", seconds=5), Fault("crash", "b", after="DisassociateAddress")),
+        6,
+        rules.NO_NAT_UNASSOCIATED,
+    ),
+    "the standby takes over and dies": (
+        (Fault("pause", seconds=5), Fault("crash", "b", after="ReplaceRoute")),
+        17,
+        rules.NO_NAT_INACTIVE,
+    ),
+    "a switchover during an outage": (
+        (Fault("api", "ab", 200, failure="unavailable"), Fault("switchover")),
+        0,
+        rules.NEEDLESS_DOWNTIME,
+    ),
+    "a switchover is refused": (
+        (Fault("api", "b", 20, failure="refused", action="AssociateAddress"), Fault("switchover")),
+        0,
+        rules.NEEDLESS_DOWNTIME,
+    ),
+    "a switchover is killed during an outage": (
+        (Fault("api", "ab", FOREVER, failure="unavailable"), Fault("switchover"), Fault("kill agent", "b", after=3)),
+        0,
+        rules.NO_NAT_INACTIVE,
+    ),
+    "a monitor is killed during an outage": (
+        (Fault("api", "ab", FOREVER, failure="unreachable"), Fault("kill agent")),
+        2,
+        rules.NO_NAT_INACTIVE,
+    ),
+    "only the primary addresses reply": ((Fault("corosync partition", seconds=130),), 0, rules.TAKEN_FROM_HEALTHY),
+}
+
+
+@pytest.fixture
+def release():
+    try:
+        load("4feba8cc")
+    except NoHistory as error:
+        pytest.skip(str(error))
+    return "4feba8cc"
+
+
+def downtime(*faults, **options):
+    """Return the downtime of the first service in a run that must break no rule."""
+    world = World(Scenario(faults, **options))
+    assert not world.rules.violation, describe(world)
+    return world.rules.downtime["a"]
+
+
+@pytest.mark.parametrize("topology", TOPOLOGIES)
+@pytest.mark.parametrize("name", INTERRUPTED_MOVES)
+def test_an_interrupted_move_converges(name, topology):
+    faults, seconds, _rule = INTERRUPTED_MOVES[name]
+    assert downtime(*faults, **TOPOLOGIES[topology]) <= seconds
+
+
+@pytest.mark.parametrize("name", INTERRUPTED_MOVES)
+def test_the_rules_detect_the_faults_of_version_0_4(release, name):
+    faults, _seconds, rule = INTERRUPTED_MOVES[name]
+    assert World(Scenario(faults, versions=(release,))).rules.violation == rule
+
+
+@pytest.mark.parametrize("latency", [1, 2, 5, 7, 10, 20])
+def test_a_slow_api_delays_a_failover_in_proportion(latency):
+    assert power_cut_downtime(latency, seed=0) <= 5 + 8 * latency
+
+
+@pytest.mark.parametrize("effect_at", [0.1, 1.0])
+@pytest.mark.parametrize("latency", [1, 2, 5, 10])
+def test_a_slow_api_does_not_break_the_lease(latency, effect_at):
+    assert not downtime(Fault("api", "ab", 200, latency=latency), Fault("partition", seconds=200), effect_at=effect_at)
+
+
+def test_a_long_partition_does_not_prolong_the_lease():
+    assert downtime(Fault("partition", seconds=FOREVER), Fault("crash", after=400)) < 14
+
+
+def test_a_lone_node_restarts_without_ec2():
+    outage = Fault("api", "a", FOREVER, failure="unreachable")
+    assert downtime(Fault("crash", "b"), outage, Fault("kill agent", after=30)) < 2.5
+
+
+def test_a_settled_cluster_makes_no_calls():
+    world = World(Scenario((Fault("pause", seconds=5),), duration=300))
+    assert world.calls[-1][0] < 50
+
+
+@pytest.mark.parametrize(
+    ("faults", "parameters"),
+    [
+        ((), {"peer_interface_id": None}),
+        ((Fault("api", "ab", FOREVER, failure="refused", action="DescribeRouteTables"),), {"check_interval": 0}),
+    ],
+    ids=["CIB", "IAM role"],
+)
+def test_a_route_is_completed_with_the_configuration_of_an_earlier_release(faults, parameters):
+    assert downtime(*faults, *ROUTE_REFUSED, parameters=tuple(parameters.items())) < 4
+
+
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize(
+    "faults",
+    [
+        (Fault("crash"),),
+        (Fault("switchover"),),
+        (Fault("partition", seconds=400),),
+        (Fault("partition", seconds=600), Fault("pause", seconds=50, after=400)),
+        (Fault("partition", seconds=600), Fault("api", seconds=50, after=400, failure="unreachable")),
+    ],
+    ids=lambda faults: faults[-1].kind,
+)
+def test_mixed_versions_respect_each_others_leases(release, faults, order):
+    assert downtime(*faults, versions=(release, CURRENT)[::order]) < 40
+
+
+def test_a_route_to_the_standby_is_repointed_after_the_next_drift_check():
+    assert not downtime(Fault("route to", "b"), duration=80)
+
+
+@pytest.mark.parametrize(
+    ("faults", "eni", "route"),
+    [
+        ((Fault("operator frees address"),), "", "a"),
+        ((Fault("pause", seconds=5), Fault("operator frees address", after=45)), "", "b"),
+        ((Fault("crash", "b"), Fault("operator moves address")), FOREIGN, "a"),
+        ((Fault("crash"), Fault("operator moves route", after=3)), "b", FOREIGN),
+        ((Fault("operator moves route"), Fault("kill agent")), "a", FOREIGN),
+    ],
+)
+def test_an_operators_change_stays(faults, eni, route):
+    state = World(Scenario(faults, duration=200)).services["a"].state
+    assert (state["eni"], *state["routes"].values()) == (eni, route)
+
+
+@pytest.mark.parametrize("age", [0, 1, 2, 5, 8])
+def test_stale_reads_delay_a_failover_but_cause_none(age):
+    assert not downtime(Fault("partition", seconds=40), stale=(age, age))
+    assert downtime(Fault("crash"), stale=(age, age)) < 2.5 + 1.5 * age
+
+
+@pytest.mark.parametrize("age", [0, 2, 5])
+@pytest.mark.parametrize("failure", ["unavailable", "unreachable"])
+@pytest.mark.parametrize("seconds", [4.0, 4.3, 4.6, 4.9, 20, 90, 91, 92])
+def test_the_active_node_claims_first_when_ec2_returns(seconds, failure, age):
+    faults = Fault("api", "ab", seconds, failure=failure), Fault("partition", seconds=seconds + 20)
+    assert not downtime(*faults, stale=(age, age))
+
+
+@pytest.mark.parametrize(
+    ("failure", "share"),
+    [("throttled", share) for share in (0.1, 0.3, 0.5, 0.7, 0.8, 0.9)]
+    + [(failure, 0.25) for failure in ("request lost", "response lost", "no request", "no response")],
+)
+def test_api_errors_during_a_partition_cause_no_failover(failure, share):
+    faults = Fault("api", "ab", 25, failure=failure, share=share), Fault("partition", seconds=25)
+    assert [seed for seed in range(12) if downtime(*faults, seed=seed, stale=(0, 1))] == []
+
+
+@pytest.mark.parametrize(("share", "median"), [(0.0, 3), (0.2, 7), (0.5, 12), (0.8, 35)])
+def test_throttling_does_not_prevent_a_failover(share, median):
+    faults = Fault("api", "ab", 100, failure="throttled", share=share), Fault("crash")
+    assert statistics.median(downtime(*faults, seed=seed, stale=(0, 1)) for seed in range(12)) < median

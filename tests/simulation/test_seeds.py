@@ -1,0 +1,21 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run a fixed set of seeds, which takes about a minute of CPU time. The suite `simulation` runs 20,000."""
+
+import pytest
+
+from .scenario import draw
+from .search import describe, failures, shrink
+from .world import World
+
+SEEDS_PER_TEST = 200
+
+
+@pytest.mark.parametrize("first", range(0, 1000, SEEDS_PER_TEST))
+def test_random_faults_break_no_rule(first):
+    for world in failures(range(first, first + SEEDS_PER_TEST)):
+        pytest.fail(describe(shrink(world)), pytrace=False)
+
+
+def test_a_seed_always_gives_the_same_run():
+    assert all(World(draw(seed)).calls == World(draw(seed)).calls for seed in range(5))
