@@ -7,7 +7,6 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
@@ -20,6 +19,7 @@ from stage import (
     BOOT_SECONDS,
     CHECKS_OFTEN,
     START_SECONDS,
+    STEADY_SECONDS,
     TRAFFIC_SECONDS,
     Stage,
     StageError,
@@ -35,6 +35,7 @@ from lab.pair import Pair
 from lab.services import SETTLED_LIMIT, Services
 from lab.vpc.traffic import Traffic, TrafficSettings
 from plugins.module_utils._traffic.record import Record
+from plugins.module_utils._traffic.waiting import ESTABLISHED_SECONDS
 from services.observer import ServicesObserver, active_on
 from services.scene import PREFIX, Service, ServicesScene, services_of
 
@@ -115,9 +116,10 @@ class ServicesStage(Stage):
                 record = lab.state / f"faults-{zone.client}.jsonl"
                 traffics[zone.client] = stack.enter_context(Traffic(lab.fabric, record, zone.client, settings))
                 traffics[zone.client].start(time.monotonic() + START_SECONDS)
-            with ThreadPoolExecutor() as threads:
-                limit = time.monotonic() + START_SECONDS
-                list(threads.map(lambda traffic: traffic.wait_until_established(limit), traffics.values()))
+            for traffic in traffics.values():
+                traffic.wait_until_open(time.monotonic() + START_SECONDS)
+                traffic.wait_until_flowing(time.monotonic() + START_SECONDS, since=0.0)
+            time.sleep(ESTABLISHED_SECONDS - STEADY_SECONDS)  # the flows also age during the steady phase
             yield Clients(traffics)
 
     def is_sound(self) -> bool:
