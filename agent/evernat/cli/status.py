@@ -40,7 +40,7 @@ RED, PLAIN = "\033[31m", "\033[0m"  # ANSI color codes
 def main(arguments: Sequence[str]) -> int:
     subcommand, options = (arguments[0] if arguments else ""), list(arguments[1:])
     if subcommand == "status" and options in ([], ["--json"]):
-        snapshots = snapshot.take(os.geteuid() == 0)
+        snapshots = snapshot.take(os.geteuid() == 0, pings_members=True)
         problems = troubles.find_all(snapshots)
         if options:
             print(json.dumps(as_data(snapshots, problems), indent=2))

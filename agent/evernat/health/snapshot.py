@@ -150,8 +150,11 @@ class Snapshot:
         return decision.PARTITIONED in self.barred_why
 
 
-def take(is_root: bool) -> list[Snapshot]:
-    """Return one snapshot per service, within about TIMEOUT_SECONDS. A single-AZ cluster has one service."""
+def take(is_root: bool, pings_members: bool = False) -> list[Snapshot]:
+    """Return one snapshot per service, within about TIMEOUT_SECONDS. A single-AZ cluster has one service.
+
+    pings_members: also fill in `unresponsive`. Periodic callers omit that, because the peers log each ping.
+    """
     deadline = Deadline(TIMEOUT_SECONDS)
     results = _ask_all(deadline)
     try:
@@ -161,7 +164,7 @@ def take(is_root: bool) -> list[Snapshot]:
     snapshots = [_take(service, results, is_root, deadline) for service in services]
     missing, machines = daemons.missing(), _read_machines()  # the same for all services
     if is_root:
-        _read_peers(snapshots, machines, deadline)
+        _read_peers(snapshots, machines, deadline if pings_members else None)
     if replacements.uses_autoscaling():
         _read_replacements(snapshots, machines, results["cib"][1])
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()
@@ -182,8 +185,10 @@ def take(is_root: bool) -> list[Snapshot]:
     return snapshots
 
 
-def _read_peers(snapshots: Sequence[Snapshot], machines: Mapping[str, Mapping[str, str]], deadline: Deadline) -> None:
-    """Record the lost nodes that are running, and the members that do not respond."""
+def _read_peers(
+    snapshots: Sequence[Snapshot], machines: Mapping[str, Mapping[str, str]], deadline: Deadline | None
+) -> None:
+    """Record the lost nodes that are running and, given a deadline, the members that do not respond."""
     others = [host for host in hosts_of(snapshots).values() if host.name != snapshots[0].name and not host.leaves]
     active = hosts_of([seen for seen in snapshots if seen.is_served_elsewhere])
     mac = next((seen.settings.mac_address for seen in snapshots if seen.settings), "")
@@ -193,7 +198,7 @@ def _read_peers(snapshots: Sequence[Snapshot], machines: Mapping[str, Mapping[st
         return name in active or bool(address and peers.answers_ping(address, mac))
 
     partitioned = [host.name for host in others if not (host.online or host.in_corosync) and is_running(host.name)]
-    unresponsive = peers.unresponsive([host.name for host in others if host.online], deadline)
+    unresponsive = peers.unresponsive([host.name for host in others if host.online], deadline) if deadline else []
     for snapshot in snapshots:
         snapshot.partitioned, snapshot.unresponsive = partitioned, unresponsive
 

@@ -462,7 +462,7 @@ def test_what_is_not_known_has_no_metric() -> None:
 def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, user: int) -> None:
     asked: list[bool] = []
     monkeypatch.setattr(os, "geteuid", lambda: user)
-    monkeypatch.setattr(snapshot, "take", lambda is_root: asked.append(is_root) or [seen()])
+    monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: asked.append(is_root) or [seen()])
     assert status.main(["status"]) == status.main(["metrics", str(tmp_path / "evernat.prom")]) == 0
     assert (asked, (tmp_path / "evernat.prom").exists()) == ([user == 0] * 2, True)
 
@@ -471,7 +471,7 @@ def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]
-    monkeypatch.setattr(snapshot, "take", lambda is_root: found if is_root else [])
+    monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: found if is_root else [])
     monkeypatch.setattr(collect.spool, "read_settings", lambda: {"pair": "nat"})
     monkeypatch.setattr(collect.notify, "queue_events", tell)
     assert (collect.main([]), tell.call_args.args) == (1, (found,))

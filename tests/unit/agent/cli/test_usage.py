@@ -91,7 +91,7 @@ def test_critical_is_red_on_a_terminal_alone(
     assert "\033[31mCRITICAL\033[0m broken: " in red
     assert "\nWARNING crowded" in red
     assert "\033" not in "\n".join(status.format_lines([found], named, 0.0))
-    monkeypatch.setattr(snapshot, "take", lambda is_root: [found])
+    monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: [found])
     for terminal, environment, likes in (
         (True, {}, True), (False, {}, False), (True, {"NO_COLOR": "1"}, False), (True, {"TERM": "dumb"}, False),
     ):  # fmt: skip

@@ -118,5 +118,6 @@ def test_a_member_that_does_not_reply_is_reported(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, code: int, hosts: list[str]
 ) -> None:
     Host(monkeypatch, tmp_path).outputs["crmadmin -S nat-b"] = (code, "")
-    found = troubles.find_all(snapshot.take(True))
+    assert snapshot.take(True)[0].unresponsive == []
+    found = troubles.find_all(snapshot.take(True, pings_members=True))
     assert [each.host for each in found if each.kind == "cut" and "partition" in each.text] == hosts
