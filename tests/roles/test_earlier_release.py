@@ -22,7 +22,7 @@ MEANT = ["PutRolePolicy"]  # the hosts may read more of what can cut their clien
 WITH_SHARED_INTERFACE = ["AllocateAddress", "AllocateAddress", "AssociateAddress", "AssociateAddress", *MEANT]
 
 
-@pytest.fixture(scope="module", params=RELEASES[2:4])
+@pytest.fixture(scope="module", params=RELEASES[2:])
 def release(request: pytest.FixtureRequest) -> str:
     return request.param
 
@@ -61,7 +61,8 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
     old.provision(**wanted)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
-    assert sorted(new.writes(mark)) == (WITH_SHARED_INTERFACE if release == "3215b85" and not has_services else MEANT)
+    meant = {"3215b85": MEANT if has_services else WITH_SHARED_INTERFACE, "3a49e224": MEANT, "4feba8cc": []}
+    assert sorted(new.writes(mark)) == meant[release]
     mark = new.aws.calls.mark()
     new.provision(**wanted)
     assert new.writes(mark) == []
