@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import contextlib
-import time
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -120,18 +120,11 @@ def test_corosync_gives_up_a_message_that_never_arrives(services: Services) -> N
     services.wait_settled()
 
 
-def test_corosync_rejoins_although_mtu_probes_are_lost(services: Services) -> None:
-    """If a link fails during path MTU discovery, knet does not use it again until a discovery has finished."""
-    pair, first = services.pair, services.lab.pair()[0]
-
-    def members() -> str:
-        return pair.run(first, "corosync-quorumtool", "-l", check=False)
-
-    with dropped(services, 1500):
-        for seconds in (3, 15):  # the first rejoin starts a discovery, and a probe times out during the second outage
-            with dropped(services, 0):
-                time.sleep(seconds)
-            wait_for("nat-b rejoins", lambda: "nat-b" in members(), LIMIT, members)
+def test_corosync_sends_no_mtu_probes(services: Services) -> None:
+    """While knet waits for a lost probe, it can leave a restored link unused. That race cannot be forced."""
+    for host in services.lab.pair():
+        statistics = services.pair.run(host, "corosync-cmapctl", "-m", "stats")
+        assert set(re.findall(r"\.tx_pmtu_packets \(u\d+\) = (\d+)", statistics)) == {"0"}
 
 
 def test_a_failed_stop_is_not_reported_as_maintenance_mode(services: Services) -> None:
