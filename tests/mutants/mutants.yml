@@ -103,10 +103,10 @@
   test: tests/unit/agent/resources/eni/test_agent.py::test_a_start_logs_these_fields_and_no_others
 
 - mutant: start does not commit the peer's connections
-  file: agent/evernat/replication/commit.py
+  file: agent/evernat/replication/loader.py
   old: self._run([conntrackd.COMMAND, "-c"], COMMIT_SECONDS)
   new: pass
-  test: tests/unit/agent/replication/test_follower_and_commit.py::test_a_commit_tells_how_many_and_how_long
+  test: tests/unit/agent/replication/test_commit.py::test_a_commit_tells_how_many_and_how_long
 
 - mutant: start does not check whether udev has renamed the link in the meantime
   file: agent/evernat/kernel/netconfig.py

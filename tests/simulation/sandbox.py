@@ -111,7 +111,7 @@ MODELS = {
         configure=lambda config: config.member.set_active(True),
         tear_down=lambda config: config.member.set_active(False),
     ),
-    "evernat.replication.commit": Model(Commit=None),
+    "evernat.replication.commit": Model(Commit=nothing),
     "evernat.replication.conntrackd": Model(ReplicaError=type("Error", (Exception,), {}), run_in_background=None),
     "evernat.replication.follower": Model(MultiServiceFollower=nothing),
     "evernat.resources.eip.mirror": Model(enable=nothing, disable=nothing),

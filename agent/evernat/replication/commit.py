@@ -2,44 +2,38 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Load the peer's connections into this kernel's conntrack table (`conntrackd -c`), so that they survive a failover.
 
-On the standby, conntrackd keeps a copy of these connections (the "replica") in its external cache. The start action of
-the Pacemaker resource agents commits that cache in a thread while EC2 moves the ENI or Elastic IP. A conntrackd error
-is logged but never fails the start: existing connections are then lost, but NAT works.
+On the standby, conntrackd keeps a copy of these connections (the "replica") in its external cache. A resource agent
+begins the commit of that cache before it moves the ENI or Elastic IP. The commit runs in its own process (loader.py),
+because it outlasts the agent's action if the table is large or conntrackd is slow. No error fails the action: existing
+connections are then lost, but NAT works.
 """
 
 from __future__ import annotations
 
 import contextlib
-import os
-import threading
+import json
+import socket
 import time
 
-from evernat.kernel.data_path import FAST_PATH_RULES_FILE
-from evernat.replication import conntrackd, markers
-from evernat.replication.conntrackd import ReplicaError
+from evernat.replication import conntrackd, loader, markers
+from evernat.util.deadline import Deadline
+from evernat.util.detach import detach
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable
+    from typing import Any
 
-    from evernat.util.deadline import Deadline
-
-    CommandRunner = Callable[[Sequence[str], float], str]  # (argv, timeout in seconds) -> output
-
-
-COMMIT_SECONDS = 10.0  # timeout; at about 10 us per connection, enough for a million
-RETRY_INTERVAL = 0.2  # seconds between attempts
-RETRY_SECONDS = 2.0  # a failing commit is retried for this long, to limit the delay of the start
-RESYNC_SECONDS = 10.0  # timeout of each command that follows the commit
+# A failover waits this long for the commit, while EC2 moves the traffic. That suffices for about 100,000 connections.
+FAILOVER_SECONDS = 2.0
+UNPROTECTED_SECONDS = 10.0  # the wait while TCP pickup (pickup.py) is not suspended
 
 
 class Commit:
     """A background commit of conntrackd's external cache, which holds the replica.
 
-    A failed commit is retried, because every client connection breaks without it.
-
     Attributes:
-        flows: the number of connections in the replica; None if conntrackd did not report it.
+        flows: the number of connections in the replica; None if conntrackd has not reported it.
         whole: whether the replica had all of the peer's connections, as last recorded by follower.py.
         seconds: how long the commit took; None until it has succeeded.
         error: why the commit failed, or "".
@@ -47,71 +41,62 @@ class Commit:
 
     def __init__(
         self,
-        run: CommandRunner | None = None,
-        now: Callable[[], float] = time.monotonic,
+        log: Callable[..., None],
+        is_switchover: bool = False,
         service: str = "",
+        link: int = conntrackd.DEFAULT_DAEMON,
         data_path: str | None = None,
     ) -> None:
         """Start the commit.
 
+        is_switchover: the peer keeps forwarding, and replicating new connections, until `finish`.
         service: identifies the egress IP that moves to this node, if the cluster has several.
+        link: the number of the conntrackd that holds the replica.
         data_path: the `evernat-router` command, which manages the fast path (an nftables flowtable).
         """
         self.flows: int | None = None
         self.whole = markers.is_replica_complete(service)
-        self._service = service
-        self._data_path = data_path
         self.seconds: float | None = None
         self.error = ""
-        self._resynced = False
-        self._run = run or conntrackd.run_command
-        self._now = now
-        self._began = now()
-        self._done = threading.Event()
-        threading.Thread(target=self._commit_and_resync, daemon=True).start()
+        self._is_switchover = is_switchover
+        self._is_protected = False
+        self._began = time.monotonic()
+        self._loader: socket.socket | None = None
+        markers.record_start_time(self._began, service)
+
+        def load() -> None:
+            loader.Loader(socket.socket(fileno=0), log, link, data_path).run(is_switchover, bool(service))
+
+        try:
+            self._loader, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+            with theirs:
+                detach("evernat-commit", load, lambda why: log("error", action="commit", reason=why), theirs.fileno())
+        except OSError as error:
+            self.error = f"the commit could not be started: {error}"
 
     def join(self, deadline: Deadline) -> None:
-        """Wait for the commit, until the deadline or COMMIT_SECONDS after its start, whichever comes first."""
-        left = min(deadline.left(), max(0.0, self._began + COMMIT_SECONDS - self._now()))
-        if not self._done.wait(left):
-            self.error = self.error or f"the commit did not finish within {self._now() - self._began:.1f} s"
+        """Wait until this node should begin to forward, at most until the deadline. The commit may still be running."""
+        while self._loader and self.seconds is None and not self.error:
+            self._loader.settimeout(deadline.part(self._began + self._longest_wait() - time.monotonic()).left())
+            try:
+                report = self._loader.recv(loader.REPORT_BYTES)
+            except OSError:  # the wait is over
+                return
+            self._record(json.loads(report) if report else {"error": "the commit's process ended unexpectedly"})
 
-    def afterwards(self) -> list[str]:
-        """Return the conntrackd options to run, in order, once this node is active.
+    def finish(self) -> None:
+        """Report that this node has become active, so that the replica is flushed once it is committed."""
+        if self._loader:
+            with self._loader, contextlib.suppress(OSError):  # the process ends after a failed commit
+                self._loader.send(loader.ACTIVE)
 
-        The committed connections belong to this node, so the external cache is flushed: a later commit must not revive
-        closed ones. The internal cache must be in sync with the kernel (-R), because the peer requests all connections
-        as soon as this node answers its probes.
-        """
-        done = ["-f external"] if self._resynced else ["-f external", "-R"]
-        return [*done, "-n"] if self._service else done  # the peer may still be active for another service
+    def _longest_wait(self) -> float:
+        if self._is_switchover:
+            return loader.SWITCHOVER_SECONDS
+        return FAILOVER_SECONDS if self._is_protected else UNPROTECTED_SECONDS
 
-    def _commit_and_resync(self) -> None:
-        markers.record_start_time(self._began, self._service)
-        self.error = self._commit()
-        while self.error and self._now() - self._began < RETRY_SECONDS:
-            time.sleep(RETRY_INTERVAL)
-            self.error = self._commit()
-        self._done.set()
-        if self.error:
-            return
-        if self._data_path and os.path.exists(FAST_PATH_RULES_FILE):
-            with contextlib.suppress(ReplicaError):
-                self._run([self._data_path, "fast-path"], RESYNC_SECONDS)  # set the state of TCP entries without one
-        # A large commit emits more events than conntrackd can receive (13,000 of 100,000 reached its internal cache),
-        # so resync with the kernel. Nothing waits for this, and it usually ends before the link appears.
-        with contextlib.suppress(ReplicaError):
-            self._run([conntrackd.COMMAND, "-R"], RESYNC_SECONDS)
-            self._resynced = True
-
-    def _commit(self) -> str:
-        """Attempt the commit once. Return the error, or "" on success."""
-        try:
-            self.flows = conntrackd.parse_statistics(
-                self._run([conntrackd.COMMAND, "-s"], conntrackd.STATISTICS_SECONDS), self._now()
-            ).flows
-            self._run([conntrackd.COMMAND, "-c"], COMMIT_SECONDS)
-        except ReplicaError as error:
-            return str(error)
-        self.seconds = self._now() - self._began
-        return ""
+    def _record(self, report: dict[str, Any]) -> None:
+        self._is_protected = report.get("is_protected", self._is_protected)
+        self.flows = report.get("flows", self.flows)
+        self.seconds = report.get("seconds")
+        self.error = report.get("error", "")

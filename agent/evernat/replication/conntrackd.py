@@ -26,10 +26,15 @@ DEFAULT_DAEMON = 1  # a node runs one conntrackd per peer, numbered 1 and 2
 CONFIG_FILE = "/etc/conntrackd/conntrackd-{}.conf"  # configuration file of an additional daemon, by number
 REQUEST_SECONDS = 5.0  # timeout of a flush or resync command
 STATISTICS_SECONDS = 2.0  # timeout of `conntrackd -s`
+COMMIT_SECONDS = 120.0  # timeout of a commit, which takes 10 to 20 us per connection
 
 
 class ReplicaError(Exception):
     """A failed conntrackd command, or output that cannot be parsed."""
+
+
+class CommandTimeout(ReplicaError):
+    """A command that was killed at its timeout."""
 
 
 class Statistics:
@@ -52,18 +57,21 @@ class Sample:
     at: the monotonic time of the reading.
     flows: the number of connections in the external cache.
     received: the number of packets received from the peer.
+    local: the number of connections in the internal cache, which mirrors this kernel.
     """
 
-    def __init__(self, at: float, flows: int, received: int) -> None:
+    def __init__(self, at: float, flows: int, received: int, local: int = 0) -> None:
         self.at = at
         self.flows = flows
         self.received = received
+        self.local = local
 
 
 def parse_statistics(text: str, at: float) -> Sample:
     """Parse `conntrackd -s` into a sample. Raise ReplicaError if either counter is missing."""
     statistics = read_statistics(text)
-    return Sample(at, statistics.replicated, statistics.received)
+    local = _number_after("current active connections:", text.partition("cache external:")[0])
+    return Sample(at, statistics.replicated, statistics.received, local or 0)
 
 
 def read_statistics(text: str) -> Statistics:
@@ -109,7 +117,8 @@ def run_command(argv: Sequence[str], seconds: float) -> str:
     """Run a command and return its output. Raise ReplicaError if it fails or times out."""
     done = process.run(argv, seconds)
     if done.returncode != 0:
-        raise ReplicaError(process.failure_reason(done))
+        kind = CommandTimeout if done.returncode == process.TIMED_OUT else ReplicaError
+        raise kind(process.failure_reason(done))
     return done.stdout
 
 

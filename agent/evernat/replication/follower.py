@@ -14,8 +14,8 @@ import os
 import threading
 import time
 
-from evernat.replication import conntrackd, markers
-from evernat.replication.conntrackd import ReplicaError, Sample
+from evernat.replication import conntrackd, markers, pickup
+from evernat.replication.conntrackd import CommandTimeout, ReplicaError, Sample
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ RETRY_SECONDS = 10.0  # an unanswered resync request is repeated after this time
 SILENT_SECONDS = 10.0  # without packets from the peer for this long, the replica is out of date
 BOOT_SECONDS = 2.0  # a peer that was silent for this long may have rebooted and lost its connections
 PEER_ACTIVE_SECONDS = 2.0  # once the peer has been active for this long, local conntrack entries are stale
-START_SECONDS = 600.0  # the longest time that Pacemaker's start action can take
+SECONDS_PER_ENTRY = 100e-6  # allowed for the peer's commit: five times its usual duration
 
 
 def is_resync_complete(requested: Sample, before: Sample, now: Sample) -> bool:
@@ -48,6 +48,15 @@ def is_resync_complete(requested: Sample, before: Sample, now: Sample) -> bool:
         return False
     growth = (now.flows - before.flows) / (now.at - before.at)
     return growth < max(SETTLED_FLOWS, SETTLED_FRACTION * now.flows) or now.at - requested.at > RESYNC_MAX_SECONDS
+
+
+def seconds_until_stale(is_whole: bool, entries: int) -> float:
+    """Return for how long the peer must have been active before this node deletes its own conntrack entries.
+
+    The deletions are replicated, so they must not overtake the peer's commit. Until the peer's conntrackd has answered
+    a resync request (`is_whole`), it may be stalled.
+    """
+    return PEER_ACTIVE_SECONDS + (entries * SECONDS_PER_ENTRY if is_whole else conntrackd.COMMIT_SECONDS)
 
 
 class Follower:
@@ -64,11 +73,13 @@ class Follower:
         now: Callable[[], float] = time.monotonic,
         alone: Callable[[], AbstractContextManager[bool]] = lambda: contextlib.nullcontext(True),
         service: str = "",
+        link: int = conntrackd.DEFAULT_DAEMON,
     ) -> None:
         """Set up the follower without starting its thread.
 
         alone: returns a lock that keeps a start from beginning, and yields whether it was acquired.
         service: the service to follow, if the cluster has several.
+        link: the number of the conntrackd that `run` addresses.
         """
         self.whole = False
         self.why = ""
@@ -78,9 +89,12 @@ class Follower:
         self._daemon = daemon or conntrackd.socket_identity
         self._now = now
         self._service = service
+        self._link = link
         self._alone = alone  # protects the entries that a concurrent start has just committed
         self._last_daemon: object = None  # identity of conntrackd in the previous step
         self._must_resend = False  # conntrackd has restarted, so the peer may have missed connections
+        self._must_flush = False  # the replica may contain connections that the peer no longer has
+        self._was_loading = False
         self._was_here = self._answered = False
         self._served_since: float | None = None
         self._silent_since: float | None = None
@@ -105,6 +119,7 @@ class Follower:
 
     def step(self) -> None:
         """Sample conntrackd, request a resync if needed, and update `whole`."""
+        pickup.resume()
         if self._seen is None:
             return
         here, answers = self._seen
@@ -112,7 +127,7 @@ class Follower:
         is_new, self._last_daemon = daemon != self._last_daemon, daemon
         # The new active node has its connections once it answers probes, not when the old one loses the ENI.
         moved = (self._was_here and not here) or (answers and not self._answered)
-        is_back = self._is_back(here, answers)
+        self._must_flush = (self._is_back(here, answers) or self._must_flush) and answers
         self._was_here, self._answered = here, answers
         # While no node is active, this one may be starting. The resend then follows once it is active.
         self._must_resend = (self._must_resend or is_new) and (here or not answers)
@@ -123,7 +138,7 @@ class Follower:
             self._requested = None
         else:
             try:
-                self._step_standby(is_new or moved, answers, is_back)
+                self._step_standby(is_new or moved, answers)
             except ReplicaError as error:
                 self._publish(False, str(error))
                 self._requested = None
@@ -131,6 +146,7 @@ class Follower:
     def _step_active(self) -> None:
         """Treat the local kernel as authoritative. After a conntrackd restart, resend what the peer has missed."""
         self._served_since = self._requested = self._previous = None
+        self._was_loading = False
         self._publish(True, "it is here")
         if self._must_resend and self._last_daemon is not None:
             with contextlib.suppress(ReplicaError):  # retried in the next step: the peer does not notice a short outage
@@ -146,14 +162,19 @@ class Follower:
             self._silent_since = self._now()
         return answers and since is not None and self._now() - since >= BOOT_SECONDS
 
-    def _step_standby(self, resync: bool, answers: bool, is_back: bool) -> None:
+    def _step_standby(self, resync: bool, answers: bool) -> None:
         self._clear_kernel()
         now = self._sample()
-        if is_back or (answers and self._is_receiving_again(now)):
+        is_loading = markers.is_loading(self._link)
+        resync = resync or (self._was_loading and not is_loading)  # the loader may have flushed the replica
+        self._was_loading = is_loading
+        self._must_flush = self._must_flush or (answers and self._is_receiving_again(now))
+        # The peer may have failed while a slow conntrackd delayed the sample.
+        if self._must_flush and not is_loading and self._seen == (False, True):
             # Flush the replica: connections that closed during the silence were not reported and would block new ones
             # on the same port. Do so only now: while no node is active, the replica is the only copy.
             self._run([conntrackd.COMMAND, "-f", "external"], conntrackd.REQUEST_SECONDS)
-            self._received_at, resync = now.at, True
+            self._received_at, self._must_flush, resync = now.at, False, True
         if resync or self._requested is None or self._is_lost(now):
             self._run([conntrackd.COMMAND, "-n"], conntrackd.REQUEST_SECONDS)
             self._requested = self._previous = now
@@ -182,14 +203,15 @@ class Follower:
     def _clear_kernel(self) -> None:
         """Delete local conntrack entries once the peer is active, so that connections closed there cannot revive."""
         now = self._now()
+        wait = seconds_until_stale(self.whole, self._previous.local if self._previous else 0)
         if not self._answered:
             self._served_since = None
         elif self._served_since is None:
             self._served_since = now
-        elif now - self._served_since >= PEER_ACTIVE_SECONDS and self._has_stale_entries(now, self._served_since):
+        elif now - self._served_since >= wait and self._has_stale_entries(now, self._served_since):
             with self._alone() as alone:
                 # Check again under the lock: a start may have run in the meantime.
-                if alone and self._has_stale_entries(now, self._served_since):
+                if alone and not markers.is_loading(self._link) and self._has_stale_entries(now, self._served_since):
                     self._clear()
 
     def _clear(self) -> None:
@@ -203,7 +225,7 @@ class Follower:
             began = markers.read_start_time(self._service)
         except (OSError, ValueError):
             return True
-        return began is not None and not max(served_since, now - START_SECONDS) <= began <= now
+        return began is not None and not max(served_since, now - markers.START_SECONDS) <= began <= now
 
     def _sample(self) -> Sample:
         return conntrackd.parse_statistics(
@@ -235,7 +257,7 @@ class MultiServiceFollower(Follower):
     ) -> None:
         """Follow `service` through the conntrackd with the number `link`."""
         run = run or conntrackd.runner(link)
-        super().__init__(run, lambda: conntrackd.socket_identity(link), alone=alone, service=service)
+        super().__init__(run, lambda: conntrackd.socket_identity(link), alone=alone, service=service, link=link)
         self._public_ip = public_ip
         self._cleared_at = 0.0
 
@@ -250,6 +272,11 @@ class MultiServiceFollower(Follower):
         return is_new_here or super()._has_stale_entries(now, served_since)
 
     def _clear(self) -> None:
-        self._cleared_at = self._now()
-        with contextlib.suppress(ReplicaError):  # conntrack -D fails if nothing matches
+        began = self._now()
+        try:
             self._run(["conntrack", "-D", "-f", "ipv4", "--reply-dst", self._public_ip], conntrackd.REQUEST_SECONDS)
+        except CommandTimeout:
+            return  # a large table takes several steps, between which a start can take the lock
+        except ReplicaError:
+            pass  # conntrack -D fails if nothing matches
+        self._cleared_at = began

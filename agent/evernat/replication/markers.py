@@ -11,12 +11,27 @@ A node that handles several Elastic IPs has markers for each. The argument `serv
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
+import time
+
+from evernat.util.deadline import Deadline
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from contextlib import AbstractContextManager
 
 # Holds the monotonic time of the last start action. While this file exists, the kernel may have client connections.
 START_TIME_FILE = "/run/evernat-connections"
 # Holds "1" if the replica is complete, otherwise "0". The start action logs the value.
 REPLICA_COMPLETE_FILE = "/run/evernat-replica"
+# Lock files, by the number of the conntrackd.
+LOADER_LOCK = "/run/evernat-loader-{}.lock"  # shared by the processes that may still commit or flush the replica
+COMMIT_LOCK = "/run/evernat-commit-{}.lock"  # held during `conntrackd -c`
+LOCK_INTERVAL = 0.02  # seconds between attempts to lock
+SHARED_SECONDS = 5.0  # the longest wait for a shared lock, which others exclude only for an instant
+START_SECONDS = 600.0  # the longest time that Pacemaker's start action can take
 
 
 def path_for(service: str, path: str) -> str:
@@ -56,6 +71,46 @@ def read_start_time(service: str = "") -> float | None:
             return float(file.read())
     except FileNotFoundError:
         return None
+
+
+def is_loading(link: int) -> bool:
+    """Return whether a failover or switchover is working on the replica of the conntrackd with this number."""
+    with exclusive(LOADER_LOCK.format(link), LOCK_INTERVAL) as is_alone:  # another follower may be testing it
+        return not is_alone
+
+
+def shared(path: str) -> AbstractContextManager[bool]:
+    """Hold a shared lock on a file."""
+    return _lock(path, fcntl.LOCK_SH, Deadline(SHARED_SECONDS))
+
+
+def exclusive(path: str, seconds: float = 0.0) -> AbstractContextManager[bool]:
+    """Hold an exclusive lock on a file. Yield False if another process still has a lock after `seconds`."""
+    return _lock(path, fcntl.LOCK_EX, Deadline(seconds))
+
+
+@contextlib.contextmanager
+def _lock(path: str, mode: int, deadline: Deadline) -> Iterator[bool]:
+    with contextlib.ExitStack() as stack:
+        try:
+            is_free = _acquire(stack.enter_context(open(path, "ab", opener=_open_private)).fileno(), mode, deadline)
+        except OSError:
+            is_free = True  # nobody holds a file that cannot be created
+        yield is_free
+
+
+def _open_private(path: str, flags: int) -> int:
+    return os.open(path, flags, 0o600)  # any user who can read a file can lock it
+
+
+def _acquire(file: int, mode: int, deadline: Deadline) -> bool:
+    while True:
+        with contextlib.suppress(BlockingIOError):
+            fcntl.flock(file, mode | fcntl.LOCK_NB)
+            return True
+        if deadline.left() <= 0:
+            return False
+        time.sleep(LOCK_INTERVAL)
 
 
 def write(path: str, text: str) -> None:

@@ -7,6 +7,7 @@ The resource agents pass them around as one object, which tests replace with fak
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Callable, Protocol
 
 from _evernat_core import eni_move
@@ -14,7 +15,6 @@ from _evernat_core.api import MonotonicClock
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.pacemaker.commands import attrd, has_lost_a_host, is_alone, sees_others
-from evernat.replication import conntrackd
 from evernat.replication.commit import Commit
 from evernat.resources import guard
 
@@ -57,6 +57,5 @@ class Dependencies:
         self.is_alone: Callable[[float], bool] = is_alone
         self.has_lost_a_host: Callable[[float], bool] = has_lost_a_host
         self.sees_others: Callable[[], bool] = sees_others
-        self.commit: Callable[[], Commit] = lambda: Commit(data_path=settings.data_path)
-        self.ask_conntrackd: Callable[[Sequence[str]], None] = conntrackd.run_in_background
+        self.commit: Callable[..., Commit] = partial(Commit, data_path=settings.data_path)
         self.attrd: Callable[[Sequence[str], Deadline], tuple[bool, str]] = attrd

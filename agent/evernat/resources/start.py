@@ -6,8 +6,8 @@
 2. Move the ENI or Elastic IP to this node in AWS.
 3. Wait for the ENI's network device (the "link"), configure it and verify it.
 
-Meanwhile, the connections replicated from the peer are loaded into the kernel, in time for the first packet. A failing
-step is retried for a few seconds. Then the start fails, and Pacemaker tries again on this node or the peer.
+Meanwhile, the connections replicated from the peer are loaded into the kernel. A failing step is retried for a few
+seconds. Then the start fails, and Pacemaker tries again on this node or the peer.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from evernat.kernel import netconfig
 from evernat.kernel.data_path import DataPath
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
-from evernat.replication.conntrackd import ReplicaError
 from evernat.resources import repair
 from evernat.resources.dependencies import READ_SECONDS, Dependencies
 from evernat.state import failed_starts, moves
@@ -83,14 +82,15 @@ class _Start:
         self._prepare_host()
         self._pause_after_failures()
         if self.settings.replication:
-            self.commit = self.deps.commit()
+            self.commit = self.deps.commit(self.call.log)
         if view.link is None or not self.mover.is_ours():
             self._take()
         self._wait_until_here()
         self._wait_for_connections()
         self._configure()
         self._log_success()
-        self._tidy_up_replica()
+        if self.commit is not None:
+            self.commit.finish()
         self._forget_failures()
         self._record_move()
         return ocf.OCF_SUCCESS
@@ -136,7 +136,7 @@ class _Start:
             )
 
     def _wait_for_connections(self) -> None:
-        """Wait for the commit. A packet without its conntrack entry would open a new connection from another port."""
+        """Wait briefly for the commit. A slow one continues while this node forwards."""
         if self.commit is None:
             return
         began = self.deps.clock.now()
@@ -144,14 +144,6 @@ class _Start:
         self.phases["connections"] = self.deps.clock.now() - began
         if self.commit.error:
             self.call.log("warning", action="start", commit="failed", reason=self.commit.error)
-
-    def _tidy_up_replica(self) -> None:
-        if self.commit is None:
-            return
-        try:
-            self.deps.ask_conntrackd(self.commit.afterwards())
-        except ReplicaError as error:
-            self.call.log("warning", action="start", reason=str(error))
 
     def _give_back(self) -> str:
         """Release a service that does not work here, so that the peer can take it. Return the result as a message."""

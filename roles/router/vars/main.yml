@@ -66,5 +66,6 @@ __router_sync_link: >-
      | selectattr('value.ipv4.address', 'equalto', router_sync_address) | map(attribute='value.device') | first | default('') }}
 # conntrackd's limits scale with the kernel's: twice as many entries, because it keeps dead ones for a while, and buffer bytes for bursts of events.
 __router_sync_entries: "{{ __router_conntrack.nf_conntrack_max | int * 2 }}"
-__router_sync_hash: "{{ [(__router_conntrack.nf_conntrack_max | int / 4) | int, 8192] | max }}"
+# conntrackd commits 8,192 buckets per step. After a commit of a single step, it ignores all further commits and flushes.
+__router_sync_hash: "{{ [(__router_conntrack.nf_conntrack_max | int / 4) | int, 16384] | max }}"
 __router_sync_burst: "{{ [[__router_conntrack.nf_conntrack_max | int * 64, 8388608] | max, 67108864] | min }}"

@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.realpath("/usr/lib/ocf/lib/evernat-current"))
 
 from _evernat_core.api import MonotonicClock
 from evernat.pacemaker.ocf import Call, Failure
-from evernat.replication import conntrackd, markers
+from evernat.replication import markers
 from evernat.replication.commit import Commit
 from evernat.resources import start as resources_start
 from evernat.resources.eni.agent import AGENT as ENI
@@ -29,7 +29,6 @@ from evernat.watcher import daemon, heartbeat
 from evernat.watcher.agent import AGENT as WATCH
 
 SECONDS = 60.0
-conntrackd.STATISTICS_SECONDS *= 5  # on a busy machine, the emulated CPU needs seconds to start a command
 
 
 class Plugged(EniMover):
@@ -52,14 +51,13 @@ def call_of(agent):
 
 
 def start():
-    """In a process of its own. What it still does in the background ends with it, as the agent's does."""
+    """Run the start action in its own process, as Pacemaker does."""
     child = os.fork()
     if child:
         return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
     tools = SimpleNamespace(
         clock=MonotonicClock(),
-        commit=lambda: Commit(data_path="/usr/local/sbin/evernat-router"),
-        ask_conntrackd=conntrackd.run_in_background,
+        commit=lambda log: Commit(log, data_path="/usr/local/sbin/evernat-router"),
         attrd=lambda *_: (True, ""),
         has_lost_a_host=lambda _seconds: True,
     )

@@ -64,6 +64,7 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     from evernat.events import diagnosis, failures, spool
     from evernat.health import snapshot
     from evernat.kernel import data_path
+    from evernat.replication import markers, pickup
     from evernat.state import api_errors, change_marker, directory, flags, managed, moves, terraform, throttling
     from evernat.util import lock
 
@@ -74,6 +75,10 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     monkeypatch.setattr(diagnosis, "PATH_UNIT_FILE", f"{tmp_path}/evernat-events.path")
     monkeypatch.setattr(change_marker, "MARKER_FILE", str(tmp_path / "changing"))
     monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
+    for name in ("START_TIME_FILE", "REPLICA_COMPLETE_FILE", "LOADER_LOCK", "COMMIT_LOCK"):
+        monkeypatch.setattr(markers, name, getattr(markers, name).replace("/run", str(tmp_path)))
+    for name in ("SYSCTL", "SUSPENDED_FILE", "LOCK_FILE"):
+        monkeypatch.setattr(pickup, name, f"{tmp_path}/pickup-{name}")
     monkeypatch.setattr(flags, "FLAG_FILE", str(tmp_path / "{}.{}"))
     monkeypatch.setattr(managed, "MANAGED_BY_FILE", str(tmp_path / "managed_by"))
     monkeypatch.setattr(terraform, "STATUS_FILE", str(tmp_path / "terraform.json"))

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Callable
 from evernat.aws import session
 from evernat.aws.hedging import ApiHealth, HedgedEc2
 from evernat.pacemaker import membership
-from evernat.replication import conntrackd
 from evernat.replication.commit import Commit
 from evernat.resources import dependencies as common_dependencies
 from evernat.resources.eip.client import Client
@@ -33,10 +32,7 @@ class Dependencies(common_dependencies.Dependencies):
         self.are_members = membership.are_members
         # A commit loads the peer's replicated connections into the kernel. `link` selects the conntrackd instance,
         # `service_id` identifies the Elastic IP, and `data_path` is the command that manages the NAT rules.
-        self.commit = lambda: Commit(
-            conntrackd.runner(settings.link), service=settings.service_id, data_path=settings.data_path
-        )
-        self.ask_conntrackd = lambda options: conntrackd.run_in_background(options, settings.link)
+        self.commit = partial(Commit, service=settings.service_id, link=settings.link, data_path=settings.data_path)
 
 
 def connect(

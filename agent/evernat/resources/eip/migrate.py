@@ -20,7 +20,6 @@ from evernat.aws.own_interface import why_unfit
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
-from evernat.replication.conntrackd import ReplicaError
 from evernat.resources.eip import cleanup, mirror, resend, rollback
 from evernat.resources.eip.dependencies import Dependencies
 from evernat.resources.eip.mover import EipMover
@@ -29,7 +28,6 @@ from evernat.state.flags import ARRIVING, LEAVING, Flag
 from evernat.util.lock import Lock
 
 if TYPE_CHECKING:
-    from evernat.replication.commit import Commit
     from evernat.resources.eip.settings import Settings
     from evernat.util.deadline import Deadline
 
@@ -74,19 +72,18 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
         until = call.deadline.part(call.deadline.left() - RESERVE_SECONDS)
         try:
             seen = mover.check_planned(partial(_why_unfit, settings, deps), until)
-            commit = deps.commit() if settings.replication else None
+            commit = deps.commit(call.log, is_switchover=True) if settings.replication else None
             mirror.enable(settings.mark)
             netconfig.prepare(config)
             if commit is not None:
                 commit.join(call.deadline.part(call.deadline.left() / 2))
-                deps.ask_conntrackd(["-f external"])  # entries that arrive later are committed at the end
             netconfig.configure(config)
             outcome = mover.take_planned(seen, partial(_has_arrived, settings), until)
             settled = _wait_for_effect(settings, call.deadline)
             if commit is not None:
-                _commit_the_rest(call, deps, commit)
+                commit.finish()
             mirror.disable(settings.mark)
-        except (ApiError, netconfig.HostError, ReplicaError, Failure) as error:
+        except (ApiError, netconfig.HostError, Failure) as error:
             netconfig.tear_down(config)
             rollback.publish_reason(call, str(error))
             raise Failure(str(error)) from error
@@ -124,14 +121,6 @@ def _is_here(settings: Settings, deps: Dependencies) -> bool:
         return False
     except ApiError:
         return True  # an EC2 outage must not stop a working service
-
-
-def _commit_the_rest(call: Call, deps: Dependencies, commit: Commit) -> None:
-    """Commit the connections opened during the switchover. Only log errors: a failure would stop both nodes."""
-    try:
-        deps.ask_conntrackd(["-c", *commit.afterwards()])
-    except ReplicaError as error:
-        call.log("warning", action=call.action, reason=f"connections opened in the last few seconds may break: {error}")
 
 
 def _record_success(call: Call) -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test how a node addresses its two conntrackd daemons. test_follower_and_commit.py covers output parsing."""
+"""Test how a node addresses its two conntrackd daemons. test_follower.py covers output parsing."""
 
 from __future__ import annotations
 

@@ -10,9 +10,7 @@ from unittest.mock import Mock
 import pytest
 
 from evernat.aws import session
-from evernat.replication import conntrackd
 from evernat.resources.eip import agent, dependencies
-from evernat.util import process
 
 from .test_mover import EIP, PARAMETERS
 
@@ -34,14 +32,5 @@ def test_each_connection_is_opened_at_once_and_is_about_the_elastic_ip(made: Any
     assert made.elastic_ip.allocation_id == another.allocation_id == EIP
 
 
-def test_the_services_own_conntrackd_is_asked(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    commit, asked, run = Mock(), Mock(), Mock(return_value=Mock(returncode=0))
-    monkeypatch.setattr(dependencies, "Commit", commit)
-    monkeypatch.setattr(conntrackd, "run_in_background", asked)
-    monkeypatch.setattr(process, "run", run)
-    made.ask_conntrackd(["-B"])
-    asked.assert_called_once_with(["-B"], 2)
-    made.commit()
-    assert commit.call_args.kwargs == {"service": EIP, "data_path": "/usr/local/sbin/evernat-router"}
-    commit.call_args.args[0]([conntrackd.COMMAND, "-c"], 1.0)
-    run.assert_called_once_with([*conntrackd.command(2), "-c"], 1.0)
+def test_the_services_own_conntrackd_is_asked(made: Any) -> None:
+    assert made.commit.keywords == {"service": EIP, "link": 2, "data_path": "/usr/local/sbin/evernat-router"}

@@ -20,7 +20,6 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from _evernat_core.api import ApiError
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
-from evernat.replication.conntrackd import ReplicaError
 from evernat.resources.eip import cleanup, migrate, mirror, resend
 from evernat.resources.eip.agent import AGENT
 from evernat.state import failed_starts, moves
@@ -34,11 +33,10 @@ MOVE = [
     "both hosts get the clients' packets",
     "prepare the link",
     "wait for the connections",
-    "conntrackd -f external",
     "serve",
     "take the Elastic IP",
     "wait for its effect",
-    "conntrackd -c -f external",
+    "commit the remaining connections",
     "only this host gets them",
 ]
 UNDONE = ["give the service's address up", "publish the reason"]
@@ -57,23 +55,22 @@ class Bench:
         self.mover = SimpleNamespace(check_planned=Mock(), take_planned=self._take)
         monkeypatch.setattr(migrate, "EipMover", lambda call, tools: self.mover)
         monkeypatch.setattr(migrate.rollback, "publish_reason", self._step(UNDONE[1]))
-        outcome = self._step(MOVE[6], 3.0)
+        outcome = self._step(MOVE[5], 3.0)
         monkeypatch.setattr(migrate, "_wait_for_effect", outcome)
         monkeypatch.setattr(mirror, "enable", self._step(MOVE[0]))
         monkeypatch.setattr(resend, "detach", self._step("resend"))
-        monkeypatch.setattr(mirror, "disable", self._step(MOVE[8]))
+        monkeypatch.setattr(mirror, "disable", self._step(MOVE[7]))
         monkeypatch.setattr(netconfig, "read_view", lambda config: SimpleNamespace(link=None))
         monkeypatch.setattr(netconfig, "prepare", self._step(MOVE[1]))
-        monkeypatch.setattr(netconfig, "configure", self._step(MOVE[4]))
+        monkeypatch.setattr(netconfig, "configure", self._step(MOVE[3]))
         monkeypatch.setattr(netconfig, "tear_down", self._step(UNDONE[0]))
         environ = {f"OCF_RESKEY_{name}": value for name, value in {**PARAMETERS, "replication": "true"}.items()}
         environ["OCF_RESOURCE_INSTANCE"] = "eip-nat-a"
         self.call = ocf.Call("migrate_from", environ, AGENT.settings_of(environ), Deadline(180), log)  # type: ignore[arg-type]
-        commit = SimpleNamespace(join=self._step(MOVE[2]), afterwards=lambda: ["-f external"], flows=20, seconds=0.1)
+        commit = SimpleNamespace(join=self._step(MOVE[2]), finish=self._step(MOVE[6]), flows=20, seconds=0.1)
         self.tools: Any = SimpleNamespace(
             clock=SimpleNamespace(now=lambda: 1000.0),
-            commit=lambda: commit,
-            ask_conntrackd=lambda options: self._step(f"conntrackd {' '.join(options)}")(),
+            commit=lambda log, is_switchover: commit if is_switchover else None,
         )
 
     def _step(self, name: str, returns: Any = None) -> Callable[..., Any]:
@@ -88,7 +85,7 @@ class Bench:
 
     def _take(self, seen: Any, has_arrived: Any, until: Deadline) -> Any:
         self.given = until.left()
-        return self._step(MOVE[5], SimpleNamespace(previous_instance_id=PEER, phases={"associate": 0.1}))()
+        return self._step(MOVE[4], SimpleNamespace(previous_instance_id=PEER, phases={"associate": 0.1}))()
 
 
 @pytest.fixture
@@ -101,9 +98,9 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == MOVE
     assert bench.given <= 180 - migrate.MAX_PROPAGATION_SECONDS  # what is left is for its effect, or to undo it
-    assert bench.arguments[MOVE[0]] == bench.arguments[MOVE[8]] == (70,)
+    assert bench.arguments[MOVE[0]] == bench.arguments[MOVE[7]] == (70,)
     assert bench.arguments[MOVE[2]][0].left() <= 180 / 2
-    assert bench.arguments[MOVE[6]] == (bench.call.settings, bench.call.deadline)
+    assert bench.arguments[MOVE[5]] == (bench.call.settings, bench.call.deadline)
     (move,) = moves.read()
     assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a planned move")
     assert (move["forced"], move["seconds"], move["connections"]) == (False, 0.0, 20)
@@ -121,7 +118,7 @@ def test_without_replication_conntrackd_is_not_asked(bench: Bench, monkeypatch: 
 
 
 @pytest.mark.parametrize(
-    ("faults", "steps"), [([], MOVE[8:]), (["no address"], MOVE), (netconfig.HostError("?"), MOVE)]
+    ("faults", "steps"), [([], MOVE[7:]), (["no address"], MOVE), (netconfig.HostError("?"), MOVE)]
 )
 def test_only_a_host_that_is_known_to_serve_skips_the_move(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, faults: Any, steps: list[str]
@@ -131,10 +128,10 @@ def test_only_a_host_that_is_known_to_serve_skips_the_move(
     bench.tools.elastic_ip = SimpleNamespace(keep=lambda *_unused: True)
     assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
     assert bench.steps == steps
-    assert (bench.arguments[MOVE[8]], netconfig.faults.call_args.args[0].link) == ((70,), "ens6")
+    assert (bench.arguments[MOVE[7]], netconfig.faults.call_args.args[0].link) == ((70,), "ens6")
 
 
-@pytest.mark.parametrize(("answer", "steps"), [(ApiError("Timeout"), MOVE[8:]), (False, MOVE)])
+@pytest.mark.parametrize(("answer", "steps"), [(ApiError("Timeout"), MOVE[7:]), (False, MOVE)])
 def test_a_host_that_is_configured_serves_unless_ec2_says_no(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, answer: Any, steps: list[str]
 ) -> None:
@@ -171,11 +168,10 @@ def test_a_move_that_is_over_leaves_its_traces(bench: Bench, tmp_path: Any) -> N
     [
         (MOVE[0], ocf.Failure("no set")),
         (MOVE[1], netconfig.HostError("no link")),
-        (MOVE[3], ReplicaError("no daemon")),
-        (MOVE[4], netconfig.HostError("no address")),
-        (MOVE[5], ApiError("UnauthorizedOperation")),
-        (MOVE[5], ocf.Failure("was moved to an address outside")),
-        (MOVE[8], ocf.Failure("no set")),
+        (MOVE[3], netconfig.HostError("no address")),
+        (MOVE[4], ApiError("UnauthorizedOperation")),
+        (MOVE[4], ocf.Failure("was moved to an address outside")),
+        (MOVE[7], ocf.Failure("no set")),
     ],
 )
 def test_a_planned_move_that_fails_leaves_nothing_on_the_new_host(bench: Bench, step: str, error: Exception) -> None:
@@ -186,14 +182,6 @@ def test_a_planned_move_that_fails_leaves_nothing_on_the_new_host(bench: Bench, 
     assert bench.steps == [*MOVE[: MOVE.index(step) + 1], *UNDONE]
     assert bench.arguments[UNDONE[1]] == (bench.call, str(error))
     assert moves.read() == []
-
-
-def test_a_host_that_serves_by_now_goes_on_without_conntrackd(bench: Bench) -> None:
-    """Its failure had Pacemaker stop the service on both hosts, for some connections that had just begun."""
-    bench.fails[MOVE[7]] = ReplicaError("no daemon")
-    assert migrate.migrate_from(bench.call, bench.tools) == ocf.OCF_SUCCESS
-    assert bench.steps == MOVE
-    assert "may break: no daemon" in dict(bench.call.log.lines)["warning"]["reason"]
 
 
 def test_a_target_that_fails_its_check_never_becomes_active(bench: Bench) -> None:

@@ -20,7 +20,6 @@ from evernat.aws import imds, session
 from evernat.kernel import conntrack_stats, data_path, netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.commands import is_alone
-from evernat.replication.conntrackd import ReplicaError
 from evernat.resources import mover, repair, start
 from evernat.resources import stop as resources_stop
 from evernat.resources.dependencies import Dependencies
@@ -211,8 +210,8 @@ class FakeCommit:
     def join(self, deadline: Deadline) -> None:
         self._machine.steps.append("joined")
 
-    def afterwards(self) -> list[str]:
-        return ["-f external"]
+    def finish(self) -> None:
+        self._machine.steps.append("finished")
 
 
 class Bench:
@@ -235,8 +234,7 @@ class Bench:
         self.tools.is_alone = self.tools.has_lost_a_host = lambda timeout: self.alone
         self.tools.sees_others = lambda: not self.alone
         self.commit_error = ""
-        self.tools.commit = lambda: FakeCommit(self.host, self.commit_error)  # type: ignore[assignment,return-value]
-        self.tools.ask_conntrackd = self.host.steps.extend
+        self.tools.commit = lambda log: FakeCommit(self.host, self.commit_error)  # type: ignore[assignment,return-value]
         self.forgotten: list[str] = []  # attributes of Pacemaker's that were deleted
         self.tools.attrd = self._attrd  # type: ignore[assignment]
 
@@ -376,7 +374,7 @@ def test_a_start_logs_these_fields_and_no_others(bench: Callable[..., Bench]) ->
 def test_connections_are_there_before_the_link_comes_up(bench: Callable[..., Bench]) -> None:
     made = bench(PEER, replication=True)
     assert made.start() == ocf.OCF_SUCCESS
-    assert made.host.steps == ["prepare", "commit", "wait_for_link", "joined", "configure", "-f external"]
+    assert made.host.steps == ["prepare", "commit", "wait_for_link", "joined", "configure", "finished"]
     line = made.log.last()
     assert (line["flows"], line["commit"], line["whole"]) == (20480, 0.19, "true")
     assert "warning" not in dict(made.log.lines)
@@ -389,13 +387,6 @@ def test_a_commit_that_fails_does_not_fail_the_start(bench: Callable[..., Bench]
     assert made.host.configured
     assert ("warning", {"action": "start", "commit": "failed", "reason": made.commit_error}) in made.log.lines
     assert (made.log.last()["rc"], made.log.last()["commit"]) == (0, None)
-
-
-def test_a_replica_that_cannot_be_tidied_up_does_not_fail_the_start(bench: Callable[..., Bench]) -> None:
-    made = bench(PEER, replication=True)
-    made.tools.ask_conntrackd = Mock(side_effect=ReplicaError("no daemon"))
-    assert made.start() == ocf.OCF_SUCCESS
-    assert made.log.lines[-1] == ("warning", {"action": "start", "reason": "no daemon"})
 
 
 @pytest.mark.parametrize("is_taken", [False, True])

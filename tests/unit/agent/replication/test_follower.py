@@ -1,13 +1,11 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the conntrackd commands of a start and of the standby, and the detection of a complete replica."""
+"""Test the conntrackd commands of the standby, and the detection of a complete replica."""
 
 from __future__ import annotations
 
 import errno
 import os
-import threading
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -16,14 +14,13 @@ from unittest.mock import Mock, call
 
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from ansible_collections.evernat.aws.tests.unit.virtual_time import Over, VirtualClock
+from ansible_collections.evernat.aws.tests.unit.virtual_time import Over
 from hypothesis import given
 from malformed import broken, outcome
 
 from evernat.replication import conntrackd, markers
-from evernat.replication.commit import COMMIT_SECONDS, RESYNC_SECONDS, RETRY_SECONDS, Commit
 from evernat.replication.follower import Follower, MultiServiceFollower, is_resync_complete
-from evernat.util.deadline import Deadline
+from evernat.util import process
 from evernat.watcher.attributes import Attribute, Replica
 
 STATISTICS = """cache internal:
@@ -97,9 +94,7 @@ class Conntrackd:
 
 
 @pytest.fixture
-def daemon(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Conntrackd:
-    monkeypatch.setattr(markers, "START_TIME_FILE", str(tmp_path / "mark"))
-    monkeypatch.setattr(markers, "REPLICA_COMPLETE_FILE", str(tmp_path / "state"))
+def daemon() -> Conntrackd:
     return Conntrackd()
 
 
@@ -167,7 +162,7 @@ def test_a_mark_of_another_time_keeps_no_connections(daemon: Conntrackd, text: s
 def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
     daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, clears: str
 ) -> None:
-    run = Mock(return_value=STATISTICS.format(flows=1, received=1))
+    run = Mock(side_effect=lambda *_unused: STATISTICS.format(flows=1, received=daemon.received))
     monkeypatch.setattr(conntrackd, "socket_identity", lambda link=1: link)
     daemon.follower = (
         Follower(run) if clears == "-F" else MultiServiceFollower("eipalloc-1", "198.51.100.1", daemon.alone, run)
@@ -175,7 +170,7 @@ def test_a_mark_that_can_be_neither_read_nor_removed_keeps_none_either(
     monkeypatch.setattr(daemon.follower, "_now", lambda: daemon.now)
     Path(markers.START_TIME_FILE).mkdir()
     daemon.follower.observe(here=False, answers=True)
-    daemon.steps(3)
+    daemon.steps(5)
     assert clears in [each.args[0][1] for each in run.call_args_list]
 
 
@@ -453,7 +448,7 @@ def test_the_other_host_must_serve_without_a_break_before_they_are_cleared(daemo
 def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleared(
     daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    run = Mock(return_value=STATISTICS.format(flows=1, received=1))
+    run = Mock(side_effect=lambda *_unused: STATISTICS.format(flows=1, received=daemon.received))
     monkeypatch.setattr(conntrackd, "run_command", run)
     monkeypatch.setattr(conntrackd, "socket_identity", lambda link: link)
     daemon.follower = MultiServiceFollower("eipalloc-1", "198.51.100.1", daemon.alone, link=2)
@@ -489,8 +484,9 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
     markers.record_start_time(began, service)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(3)
-    assert (delete.call_count, daemon.follower.why) == (times, "requested a resync from the peer")
-    daemon.steps(1)
+    assert (delete.call_count, daemon.follower.why) == (0, "requested a resync from the peer")
+    daemon.steps(2)
+    assert delete.call_count == times
     assert (markers.is_replica_complete("eipalloc-1"), markers.is_replica_complete()) == (True, False)
 
 
@@ -499,7 +495,7 @@ def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_hol
     daemon.before_clearing = Mock()
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(60)
-    Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    markers.record_start_time(daemon.now)
     daemon.steps(3)
     assert "-F" not in daemon.asked
     daemon.before_clearing.assert_not_called()  # nor is a start held up
@@ -515,7 +511,7 @@ def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_hol
 def test_nothing_is_cleared_while_a_start_is_under_way(daemon: Conntrackd) -> None:
     """The old holder came back for some seconds after the commit, and lost the interface all the same."""
     daemon.steps(5)
-    Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    markers.record_start_time(daemon.now)
     daemon.starting = True
     daemon.steps(2)
     daemon.follower.observe(here=False, answers=True)
@@ -530,17 +526,17 @@ def test_a_start_that_came_in_between_keeps_what_it_has_committed(daemon: Conntr
     """Both hosts are busy, and the interface comes back at once."""
     Path(markers.START_TIME_FILE).write_text("50.0")
     daemon.steps(5)
-    daemon.before_clearing = lambda: Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    daemon.before_clearing = lambda: markers.record_start_time(daemon.now)
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(10)
-    assert "-c" in daemon.asked
+    assert markers.read_start_time() > 100
     assert "-F" not in daemon.asked
 
 
 def test_what_a_start_that_was_refused_has_committed_is_cleared_in_the_end(daemon: Conntrackd) -> None:
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
-    Commit(daemon, lambda: daemon.now).join(Deadline(10))
+    markers.record_start_time(daemon.now)
     daemon.steps(600)
     assert "-F" not in daemon.asked
     daemon.steps(2)
@@ -601,167 +597,78 @@ def test_a_moment_without_it_is_not_written(daemon: Conntrackd, log: Recorder) -
     assert told == [0, 1, 0]
 
 
-# The commit
+# During a commit
 
 
-def test_a_commit_tells_how_many_and_how_long(daemon: Conntrackd) -> None:
-    daemon.flows = 20480
-    commit = Commit(daemon)
-    commit.join(Deadline(10))
-    assert daemon.asked[0] == "-c"
-    assert Path(markers.START_TIME_FILE).exists()
-    assert (commit.flows, commit.whole) == (20480, False)
-    assert commit.seconds is not None
-    assert commit.error == ""
+def fall_silent_and_return(daemon: Conntrackd) -> None:
+    for answers in (True, False):
+        daemon.follower.observe(here=False, answers=answers)
+        daemon.steps(5)
+    daemon.follower.observe(here=False, answers=True)
 
 
-def test_a_full_run_keeps_no_connection_from_the_commit(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(markers, "write", _no_room)
-    Path(markers.START_TIME_FILE).write_text("")  # what is left of it
-    commit = Commit(daemon)
-    commit.join(Deadline(10))
-    assert daemon.asked[0] == "-c"
-    assert commit.error == ""
-    assert not Path(markers.START_TIME_FILE).exists()
+def test_nothing_is_flushed_or_cleared_until_a_commit_ends(daemon: Conntrackd) -> None:
+    fall_silent_and_return(daemon)
+    markers.record_start_time(daemon.now)
+    with markers.shared(markers.LOADER_LOCK.format(1)):
+        daemon.steps(8)
+        assert set(daemon.asked) == {"-n"}
+    daemon.steps(1)
+    assert daemon.asked[-3:] == ["-F", "-f", "-n"]
 
 
-@pytest.mark.usefixtures("daemon")
+def test_a_standby_requests_a_resync_after_a_late_commit(daemon: Conntrackd) -> None:
+    with markers.shared(markers.LOADER_LOCK.format(1)):
+        daemon.steps(5)
+    daemon.steps(5)
+    assert daemon.asked == ["-n", "-n"]
+
+
+def test_the_replica_is_kept_if_the_peer_fails_while_conntrackd_is_slow(daemon: Conntrackd) -> None:
+    def slow(argv: Sequence[str], seconds: float) -> str:
+        daemon.follower.observe(here=False, answers=False)
+        return daemon(argv, seconds)
+
+    fall_silent_and_return(daemon)
+    daemon.follower._run = slow
+    daemon.steps(5)
+    assert "-f" not in daemon.asked
+
+
+@pytest.mark.parametrize(("peer_runs", "entries", "seconds"), [(False, 3, 122), (True, 250_000, 27)])
+def test_deletions_do_not_overtake_the_peers_commit(
+    daemon: Conntrackd, peer_runs: bool, entries: int, seconds: int
+) -> None:
+    daemon.peer_runs = peer_runs
+    daemon.follower._run = lambda argv, seconds: daemon(argv, seconds).replace(" 3\n", f" {entries}\n")
+    markers.record_start_time(50.0)
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(seconds)
+    assert "-F" not in daemon.asked
+    daemon.steps(2)
+    assert "-F" in daemon.asked
+
+
+def test_a_deletion_that_times_out_is_continued(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
+    delete = Mock(side_effect=[Mock(returncode=process.TIMED_OUT, stderr="slow"), Mock(returncode=0)])
+    monkeypatch.setattr(process, "run", delete)
+    monkeypatch.setattr(conntrackd, "socket_identity", lambda link: link)
+    commands = {"conntrack": conntrackd.run_command, "conntrackd": daemon}
+    daemon.follower = MultiServiceFollower(
+        "eipalloc-1", "198.51.100.1", daemon.alone, lambda argv, seconds: commands[argv[0]](argv, seconds)
+    )
+    daemon.follower._now = lambda: daemon.now
+    markers.record_start_time(50.0, "eipalloc-1")
+    daemon.follower.observe(here=False, answers=True)
+    daemon.steps(10)
+    assert delete.call_count == 2
+
+
 def test_a_mark_that_cannot_even_be_made_fails_no_start(monkeypatch: pytest.MonkeyPatch) -> None:
+    Path(markers.START_TIME_FILE).touch()
     monkeypatch.setattr(markers, "write", _no_room)
     markers.record_start_time(50.0)
     assert markers.read_start_time() is None
-
-
-def test_the_internal_cache_is_compared_with_the_kernel_after_the_commit_and_only_once(daemon: Conntrackd) -> None:
-    """The other host asks for the internal cache, and a large commit is mostly missing in it."""
-    slow = threading.Event()
-
-    def compare(argv: Sequence[str], seconds: float) -> str:
-        if argv[1] == "-R":
-            slow.wait(20)
-        return daemon(argv, seconds)
-
-    commit = Commit(compare)
-    commit.join(Deadline(10))
-    assert commit.afterwards() == ["-f external", "-R"]
-    slow.set()
-    end = time.monotonic() + 10
-    while len(commit.afterwards()) == 2 and time.monotonic() < end:
-        time.sleep(0.01)
-    assert commit.afterwards() == ["-f external"]
-    assert daemon.asked == ["-c", "-R"]
-
-
-def test_what_was_committed_is_told_to_the_fast_path(
-    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    """It gives connections a state that came without."""
-    monkeypatch.setattr("evernat.replication.commit.FAST_PATH_RULES_FILE", str(tmp_path))
-    asked: list[str] = []
-
-    def run(argv: Sequence[str], seconds: float) -> str:
-        asked.append(argv[1])
-        return "" if argv[0] == "router" else daemon(argv, seconds)
-
-    commit = Commit(run, data_path="router")
-    end = time.monotonic() + 10
-    while len(commit.afterwards()) == 2 and time.monotonic() < end:
-        time.sleep(0.01)
-    assert asked == ["-s", "-c", "fast-path", "-R"]
-
-
-def test_a_commit_that_fails_says_why(daemon: Conntrackd) -> None:
-    daemon.errors["-s"] = "conntrackd -s ended with 1: can't connect"
-    commit = Commit(daemon)
-    commit.join(Deadline(10))
-    assert (commit.flows, commit.seconds, commit.error) == (None, None, "conntrackd -s ended with 1: can't connect")
-
-
-@pytest.mark.parametrize("times", [1, 3])
-def test_a_commit_that_is_refused_is_asked_for_again(daemon: Conntrackd, times: int) -> None:
-    """Each connection died of it."""
-    refusals = ["conntrackd -c ended with 1: Device or resource busy"] * times
-
-    def refuse(argv: Sequence[str], seconds: float) -> str:
-        if argv[1] == "-c" and refusals:
-            raise conntrackd.ReplicaError(refusals.pop())
-        return daemon(argv, seconds)
-
-    commit = Commit(refuse)
-    commit.join(Deadline(10))
-    assert daemon.asked[0] == "-c"
-    assert commit.error == ""
-    assert commit.seconds is not None
-
-
-@pytest.fixture
-def threads(monkeypatch: pytest.MonkeyPatch) -> Mock:
-    """A commit's thread, which the test runs itself."""
-    made = Mock()
-    monkeypatch.setattr("evernat.replication.commit.threading", made)
-    return made
-
-
-@pytest.mark.usefixtures("daemon")
-def test_a_commit_that_is_refused_for_long_is_given_up(threads: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
-    clock = VirtualClock()
-    monkeypatch.setattr("evernat.replication.commit.time", clock)
-    run = Mock(side_effect=[conntrackd.ReplicaError("busy")] * 100)
-    commit = Commit(run, clock.now)
-    threads.Thread.call_args.kwargs["target"]()
-    assert (commit.error, clock.now() - 1000) == ("busy", pytest.approx(RETRY_SECONDS, abs=0.3))
-    assert {each.args[0][1] for each in run.call_args_list} == {"-s"}
-    threads.Event.return_value.wait.return_value = False
-    commit.join(Deadline(0.0))
-    assert commit.error == "busy"  # a deadline does not hide the reason
-
-
-@pytest.mark.parametrize(("command", "fast_path"), [(None, ""), ("router", "missing")])
-def test_without_a_fast_path_only_conntrackd_is_asked(
-    daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, command: str, fast_path: str
-) -> None:
-    monkeypatch.setattr("evernat.replication.commit.FAST_PATH_RULES_FILE", str(tmp_path / fast_path))
-    monkeypatch.setattr(conntrackd, "run_command", daemon)
-    commit = Commit(now=lambda: daemon.now, data_path=command)
-    daemon.now += 0.5
-    threads.Thread.call_args.kwargs["target"]()
-    assert (daemon.asked, commit.seconds) == (["-c", "-R"], 0.5)
-    assert Commit(service="eipalloc-1").afterwards() == ["-f external", "-R", "-n"]  # the other host serves another one
-
-
-def test_what_fails_after_a_commit_is_left_for_afterwards(
-    daemon: Conntrackd, threads: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    monkeypatch.setattr("evernat.replication.commit.FAST_PATH_RULES_FILE", str(tmp_path))
-    run = Mock(side_effect=[STATISTICS.format(flows=1, received=1), "", *[conntrackd.ReplicaError("busy")] * 2])
-    commit = Commit(run, lambda: daemon.now, data_path="router")
-    threads.Thread.call_args.kwargs["target"]()
-    assert (commit.error, commit.afterwards()) == ("", ["-f external", "-R"])
-    limits = [conntrackd.STATISTICS_SECONDS, COMMIT_SECONDS, RESYNC_SECONDS, RESYNC_SECONDS]
-    assert [each.args[1] for each in run.call_args_list] == limits
-
-
-def test_a_commit_holds_a_start_up_for_some_seconds_at_most(daemon: Conntrackd, threads: Mock) -> None:
-    commit = Commit(daemon, lambda: daemon.now)
-    daemon.now += 4
-    commit.join(Deadline(90, lambda: daemon.now))
-    threads.Event.return_value.wait.assert_called_once_with(COMMIT_SECONDS - 4)
-    assert threads.Thread.call_args.kwargs["daemon"]  # nor the agent's end
-
-
-@pytest.mark.usefixtures("daemon")
-def test_a_commit_that_hangs_is_left_at_the_deadline() -> None:
-    end = threading.Event()
-
-    def hang(argv: Sequence[str], seconds: float) -> str:
-        end.wait(20)
-        return STATISTICS.format(flows=1, received=1)
-
-    commit = Commit(hang)
-    commit.join(Deadline(0.05))
-    assert commit.error.startswith("the commit did not finish within ")
-    assert commit.seconds is None
-    end.set()
 
 
 @pytest.mark.parametrize(
