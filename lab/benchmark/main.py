@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from lab.benchmark import (
+    connections,
     egress,
     moves,
     packets,
@@ -49,6 +50,7 @@ class Benchmark(Protocol):
 DEFAULT = "takeover"
 BENCHMARKS: dict[str, Benchmark] = {
     DEFAULT: takeover,
+    "connections": connections,
     "egress": egress,
     "moves": moves,
     "packets": packets,

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A worker process per contender, because the AWS emulator is process-global and the runs are interleaved.
 
-The parent sends requests (build, steady, measure, restore) to one contender at a time. Labs stay up between rounds.
+The parent sends requests (build, steady, measure, or a contender's method) to one contender at a time.
+Labs stay up between rounds.
 """
 
 from __future__ import annotations
@@ -107,7 +108,6 @@ def serve(pipe: Connection, task: Task) -> None:
             "build": lambda: (contender.build(), contender.settings())[1],
             "steady": lambda seconds: steady(contender, seconds),
             "measure": lambda fault: measure(contender, fault, OUT / f"bench-traffic-{task.name}.jsonl"),
-            "restore": contender.restore,
         }
         while True:
             try:
@@ -115,7 +115,7 @@ def serve(pipe: Connection, task: Task) -> None:
             except EOFError:
                 return
             try:
-                reply = (True, doing[what](*arguments))
+                reply = (True, (doing.get(what) or getattr(contender, what))(*arguments))
             except Exception as error:  # goes into the record; the benchmark goes on
                 reply = (False, f"{type(error).__name__}: {error}")
             pipe.send(reply)

@@ -16,14 +16,22 @@ from collections.abc import Iterable, Iterator
 from lab import netns
 
 NETLINK_NETFILTER = 12
-CT_GET, CT_DELETE = 0x101, 0x102
-REQUEST, ACKNOWLEDGE, DUMP = 0x1, 0x4, 0x300
+CT_NEW, CT_GET, CT_DELETE = 0x100, 0x101, 0x102
+REQUEST, ACKNOWLEDGE, DUMP, CREATE = 0x1, 0x4, 0x300, 0x400
 ERROR, DONE = 2, 3
 TUPLE_ORIG, TUPLE_IP, V4_SRC, V4_DST = 1, 1, 1, 2
+TUPLE_REPLY, STATUS, PROTOINFO, NAT_SRC, LIFETIME = 2, 3, 4, 6, 7
+TUPLE_PROTO, PROTO_NUM, SRC_PORT, DST_PORT = 2, 1, 2, 3
+PROTOINFO_TCP, TCP_STATE, ESTABLISHED = 1, 1, 3
+NAT_IP, NAT_PROTO, NAT_PORT = 1, 3, 1
+SEEN_REPLY, ASSURED, CONFIRMED = 0x2, 0x4, 0x8
+NESTED = 0x8000
 TYPE_MASK = 0x3FFF  # the upper two bits are flags
 HEADER = struct.Struct("=IHHII")  # length, type, flags, sequence, port
 FAMILY = struct.pack("=BBH", socket.AF_INET, 0, 0)
 TIMEOUT = 5.0  # seconds; the kernel walks through its whole table in a tenth of one
+FIRST_PORT, PORTS = 10_000, 50_000  # of the connections that `add_idle` creates
+IDLE_SECONDS = 7200
 
 
 def forget(namespace: str, addresses: Iterable[str]) -> None:
@@ -39,6 +47,33 @@ def count(namespace: str, address: str) -> int:
         return len(_connections(table, [address]))
 
 
+def add_idle(namespace: str, client: str, server: str, public: str, numbers: range) -> None:
+    """Add an established TCP connection for each number, translated to `public` and another port. Raises OSError."""
+    common = (
+        _attribute(STATUS, struct.pack(">I", SEEN_REPLY | ASSURED | CONFIRMED))
+        + _attribute(LIFETIME, struct.pack(">I", IDLE_SECONDS))
+        + _nested(PROTOINFO, _nested(PROTOINFO_TCP, _attribute(TCP_STATE, bytes([ESTABLISHED]))))
+    )
+    address = _attribute(NAT_IP, socket.inet_aton(public))
+    with _table(namespace) as table:
+        for number in numbers:
+            source, destination = FIRST_PORT + number % PORTS, FIRST_PORT + number // PORTS
+            connection = (
+                _tuple(TUPLE_ORIG, client, source, server, destination)
+                + _tuple(TUPLE_REPLY, server, destination, client, source)
+                + _nested(NAT_SRC, address, _nested(NAT_PROTO, _port(NAT_PORT, source + 1)))
+            )
+            table.send(_message(CT_NEW, REQUEST | CREATE | ACKNOWLEDGE, connection + common))
+            _raise_if_failed(*next(_messages(table.recv(4096))))
+
+
+def translations(namespace: str, server: str) -> set[bytes]:
+    """Return the addresses and ports, before and after NAT, of each connection to `server`. Raises OSError."""
+    wanted = _attribute(V4_DST, socket.inet_aton(server))
+    with _table(namespace) as table:
+        return {each[TUPLE_ORIG] + each[TUPLE_REPLY] for each in _dump(table) if wanted in each[TUPLE_ORIG]}
+
+
 def _table(namespace: str) -> socket.socket:
     def make() -> socket.socket:
         return socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_NETFILTER)
@@ -51,17 +86,17 @@ def _table(namespace: str) -> socket.socket:
 def _connections(table: socket.socket, addresses: Iterable[str]) -> list[bytes]:
     """The original direction of each connection from or to one of the addresses, in the kernel's attributes."""
     wanted = {socket.inet_aton(address) for address in addresses}
-    return [original for original in _dump(table) if _ends(original) & wanted]
+    return [each[TUPLE_ORIG] for each in _dump(table) if _ends(each[TUPLE_ORIG]) & wanted]
 
 
-def _dump(table: socket.socket) -> Iterator[bytes]:
+def _dump(table: socket.socket) -> Iterator[dict[int, bytes]]:
     table.send(_message(CT_GET, REQUEST | DUMP, b""))
     while True:
         for kind, body in _messages(table.recv(1 << 20)):
             if kind == DONE:
                 return
             _raise_if_failed(kind, body)
-            yield dict(_attributes(body[len(FAMILY) :]))[TUPLE_ORIG]
+            yield dict(_attributes(body[len(FAMILY) :]))
 
 
 def _ends(original: bytes) -> set[bytes]:
@@ -70,11 +105,29 @@ def _ends(original: bytes) -> set[bytes]:
 
 
 def _delete(table: socket.socket, original: bytes) -> None:
-    attribute = struct.pack("=HH", 4 + len(original), TUPLE_ORIG | 0x8000) + original
-    table.send(_message(CT_DELETE, REQUEST | ACKNOWLEDGE, attribute))
+    table.send(_message(CT_DELETE, REQUEST | ACKNOWLEDGE, _nested(TUPLE_ORIG, original)))
     for kind, body in _messages(table.recv(1 << 16)):
         with contextlib.suppress(FileNotFoundError):  # it ended meanwhile
             _raise_if_failed(kind, body)
+
+
+def _tuple(kind: int, source: str, source_port: int, destination: str, destination_port: int) -> bytes:
+    addresses = _attribute(V4_SRC, socket.inet_aton(source)), _attribute(V4_DST, socket.inet_aton(destination))
+    ports = _port(SRC_PORT, source_port), _port(DST_PORT, destination_port)
+    protocol = _attribute(PROTO_NUM, bytes([socket.IPPROTO_TCP]))
+    return _nested(kind, _nested(TUPLE_IP, *addresses), _nested(TUPLE_PROTO, protocol, *ports))
+
+
+def _port(kind: int, port: int) -> bytes:
+    return _attribute(kind, struct.pack(">H", port))
+
+
+def _nested(kind: int, *attributes: bytes) -> bytes:
+    return _attribute(kind | NESTED, b"".join(attributes))
+
+
+def _attribute(kind: int, value: bytes) -> bytes:
+    return struct.pack("=HH", 4 + len(value), kind) + value + bytes(-len(value) % 4)
 
 
 def _message(kind: int, flags: int, attributes: bytes) -> bytes:

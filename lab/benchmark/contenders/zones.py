@@ -11,6 +11,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
+from lab import ROOT
 from lab.benchmark.contenders.contender import Contender
 from lab.benchmark.contenders.instances import instance_with
 from lab.benchmark.contenders.totem import running_on
@@ -21,10 +22,11 @@ from lab.services import Services
 class Zones(Contender):
     title = "evernat.aws, two zones"
     two_zones = True
+    source = ROOT  # the checkout to deploy
 
     def build(self) -> None:
         pair = Pair(self.lab)
-        pair.install()
+        pair.install(self.source)
         pair.playbook("site")
         self._services = Services(pair)
         self._service = pair.name(self.lab.pair()[0])

@@ -1,0 +1,95 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The contender elastic-ip from any commit, with idle connections in its conntrack table."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from lab.account import CLIENT_ADDRESS
+from lab.benchmark.contenders.contender import measure
+from lab.benchmark.contenders.elastic_ip import ElasticIp
+from lab.benchmark.runs import POWER_CUT
+from lab.cluster import wait_for
+from lab.lab import Lab
+from lab.pair import Pair
+from lab.released import unpack
+from lab.vpc import conntrack
+from plugins.module_utils._traffic.record import read
+
+IDLE_SERVER = "192.0.2.30"  # receives no packets
+LIMIT = 180.0  # seconds for replicating or committing a table
+
+
+class LargeTable(ElasticIp):
+    def __init__(self, lab: Lab, say: Callable[[str], None], commit: str | None, entries: int) -> None:
+        """commit: the version to deploy; None for the working tree. entries: the size of the kernel's table."""
+        super().__init__(lab, say)
+        self._pair = Pair(lab)
+        self._commit = commit
+        self._entries = entries
+
+    def build(self) -> None:
+        if self._commit:
+            self.source = self.lab.state / "released"
+            self.source.mkdir()
+            unpack(self._commit, self.source)
+        self._pair.set_variables({"router_conntrack": {"nf_conntrack_max": self._entries}})  # sizes conntrackd
+        super().build()
+
+    def cut_power(self, idle: int) -> dict[str, Any]:
+        """Measure one failover with this many idle connections, and remove them.
+
+        arrived: the idle connections that the new node has, with their public ports.
+        longest_pause_ms: the longest stall of a live connection, which includes TCP's retransmission backoff.
+        standby_mib, peak_mib: conntrackd's memory on the new node, before the failover and at its maximum.
+        """
+        active = self.holder()
+        standby = self.lab.peer(active)
+        expected = self.fill(active, idle) if idle else set()
+        began, record = time.monotonic(), self.lab.state / "traffic.jsonl"
+        memory = self._memory(standby, "VmRSS")
+        result = measure(self, POWER_CUT, record)
+        wait_for("the commit ends", lambda: not self._commits(standby), LIMIT, lambda: self._commits(standby))
+        journal = "\n".join(self._pair.journal(standby, began))
+        commits = re.findall(r"(?:action=commit (?:flows=\d+ )?seconds| commit)=([\d.]+)", journal)
+        result.update(
+            arrived=len(expected & self.idle_connections(standby)),
+            longest_pause_ms=round(read(record).longest_pause * 1000),
+            commit_ms=round(float(commits[-1]) * 1000) if commits else 0,
+            standby_mib=memory,
+            peak_mib=self._memory(standby, "VmHWM"),
+        )
+        if idle:
+            self._pair.run(standby, "sh", "-ec", "systemctl stop conntrackd; conntrack -F; systemctl start conntrackd")
+        return result
+
+    def fill(self, active: str, idle: int) -> set[bytes]:
+        """Add idle connections, wait until the standby has them, and return them."""
+        standby = self.lab.peer(active)
+        self._pair.run(active, "systemctl", "stop", "conntrackd")  # one resync is much faster than an event for each
+        namespace = self.lab.fabric.namespace(active)
+        conntrack.add_idle(namespace, CLIENT_ADDRESS, IDLE_SERVER, self._elastic_ip, range(idle))
+        self._pair.run(active, "systemctl", "start", "conntrackd")
+        added = self.idle_connections(active)
+        wait_for(
+            f"the standby has {idle} connections",
+            lambda: self._services.is_settled() and self._pair.replica(standby) >= idle,
+            LIMIT,
+            lambda: self._pair.run(standby, "conntrackd", "-s"),
+        )
+        return added
+
+    def idle_connections(self, node: str) -> set[bytes]:
+        return conntrack.translations(self.lab.fabric.namespace(node), IDLE_SERVER)
+
+    def _commits(self, node: str) -> str:
+        return self._pair.run(node, "pgrep", "--list-name", "evernat-commit", check=False)
+
+    def _memory(self, node: str, field: str) -> int:
+        status = Path(f"/proc/{self.lab.hosts[node].daemon_pid('conntrackd')}/status").read_text()
+        return int(status.partition(f"{field}:")[2].split()[0]) // 1024
