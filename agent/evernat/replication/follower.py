@@ -35,6 +35,7 @@ RETRY_SECONDS = 10.0  # an unanswered resync request is repeated after this time
 SILENT_SECONDS = 10.0  # without packets from the peer for this long, the replica is out of date
 BOOT_SECONDS = 2.0  # a peer that was silent for this long may have rebooted and lost its connections
 PEER_ACTIVE_SECONDS = 2.0  # once the peer has been active for this long, local conntrack entries are stale
+MIN_DELETED = 1000  # a deletion that times out is continued if it has removed this many entries
 SECONDS_PER_ENTRY = 100e-6  # allowed for the peer's commit: five times its usual duration
 
 
@@ -272,11 +273,12 @@ class MultiServiceFollower(Follower):
         return is_new_here or super()._has_stale_entries(now, served_since)
 
     def _clear(self) -> None:
-        began = self._now()
+        began, before = self._now(), self._sample().local
         try:
             self._run(["conntrack", "-D", "-f", "ipv4", "--reply-dst", self._public_ip], conntrackd.REQUEST_SECONDS)
         except CommandTimeout:
-            return  # a large table takes several steps, between which a start can take the lock
+            if before - self._sample().local >= MIN_DELETED:
+                return  # a large table takes several steps, between which a start can take the lock
         except ReplicaError:
             pass  # conntrack -D fails if nothing matches
         self._cleared_at = began

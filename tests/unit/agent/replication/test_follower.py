@@ -649,11 +649,16 @@ def test_deletions_do_not_overtake_the_peers_commit(
     assert "-F" in daemon.asked
 
 
-def test_a_deletion_that_times_out_is_continued(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
-    delete = Mock(side_effect=[Mock(returncode=process.TIMED_OUT, stderr="slow"), Mock(returncode=0)])
+def test_a_deletion_that_times_out_is_continued_while_it_makes_progress(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def shrinking(argv: Sequence[str], seconds: float) -> str:
+        return daemon(argv, seconds).replace(" 3\n", f" {(9000, 8000, 7001)[delete.call_count]}\n")
+
+    delete = Mock(return_value=Mock(returncode=process.TIMED_OUT, stderr="slow"))
     monkeypatch.setattr(process, "run", delete)
     monkeypatch.setattr(conntrackd, "socket_identity", lambda link: link)
-    commands = {"conntrack": conntrackd.run_command, "conntrackd": daemon}
+    commands = {"conntrack": conntrackd.run_command, "conntrackd": shrinking}
     daemon.follower = MultiServiceFollower(
         "eipalloc-1", "198.51.100.1", daemon.alone, lambda argv, seconds: commands[argv[0]](argv, seconds)
     )
