@@ -6,12 +6,15 @@ from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
 from lab.benchmark import connections, main
 from lab.benchmark.connections import TREE, failures, room_for, table
+from lab.benchmark.contenders import contender, large_table
 from lab.benchmark.results import delays_of
+from lab.benchmark.runs import POWER_CUT
 
 
 def run(outage: int, idle: int = 0, version: str = TREE, **changes: int) -> dict[str, Any]:
@@ -44,6 +47,21 @@ def test_the_table_has_the_medians_of_each_variant() -> None:
         "tree 0 3 4100-4300 4150 6500 30 8 9",
         "tree 900 1 5000-5000 5000 6500 30 8 9",
     ]
+
+
+def test_live_connections_get_the_tcp_backoff_of_the_whole_commit(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = large_table.LargeTable(Mock(power_cut=lambda node: 100.0), print, None, 1024)
+    monkeypatch.setattr(cluster, "holder", lambda: "i-1")
+    monkeypatch.setattr(cluster, "_commits", Mock(side_effect=["7 evernat-commit", ""]))
+    for module in (contender, large_table):
+        monkeypatch.setattr(module, "time", Mock(monotonic=lambda: 123.0))
+    monkeypatch.setattr(contender, "seen", lambda record, moment: {})
+    monkeypatch.setattr(contender, "Traffic", MagicMock())
+    traffic = contender.Traffic().__enter__()
+    traffic.wait_until_flowing.return_value = 105.0
+    contender.measure(cluster, POWER_CUT, Path())
+    assert cluster._commits.call_count == 2
+    traffic.wait_for_flows.assert_called_once_with(123.0 + contender.recovery_timeout(23.0), since=105.0)
 
 
 @pytest.mark.parametrize(("entries", "during"), [(600, ["600", "150"]), (601, ["1024", "1024"])])

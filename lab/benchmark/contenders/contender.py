@@ -64,6 +64,10 @@ class Contender(ABC):
     def settle(self) -> None:  # noqa: B027 # most act at once or not at all
         """After the end of a freeze: wait until the hosts have agreed on who has what."""
 
+    def connections_loaded(self, flowing: float) -> float:
+        """Wait until the new host has all connections, and return that time. It has forwarded since `flowing`."""
+        return flowing
+
     def failed_starts(self, since: float) -> int:
         """How often the resource was started in vain since a moment (monotonic), where the hosts write that down."""
         return 0
@@ -87,8 +91,9 @@ def measure(contender: Contender, fault: str, record: Path) -> dict[str, Any]:
         traffic.mark(fault)
         moment = _make(contender, fault, before)
         flowing = traffic.wait_until_flowing(time.monotonic() + TAKEOVER_LIMIT, since=moment, probes=20)
+        loaded = contender.connections_loaded(flowing)
         with contextlib.suppress(TrafficError):  # a flow that never comes back is told as dead by the record
-            traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - moment), since=flowing)
+            traffic.wait_for_flows(time.monotonic() + recovery_timeout(loaded - moment), since=flowing)
         after = contender.holder()
         failed = contender.failed_starts(moment)
         return {**seen(traffic.stop(), moment), "moved": after != before, "failed_starts": failed}

@@ -54,7 +54,6 @@ class LargeTable(ElasticIp):
         began, record = time.monotonic(), self.lab.state / "traffic.jsonl"
         memory = self._memory(standby, "VmRSS")
         result = measure(self, POWER_CUT, record)
-        wait_for("the commit ends", lambda: not self._commits(standby), LIMIT, lambda: self._commits(standby))
         journal = "\n".join(self._pair.journal(standby, began))
         commits = re.findall(r"(?:action=commit (?:flows=\d+ )?seconds| commit)=([\d.]+)", journal)
         result.update(
@@ -67,6 +66,11 @@ class LargeTable(ElasticIp):
         if idle:
             self._pair.run(standby, "sh", "-ec", "systemctl stop conntrackd; conntrack -F; systemctl start conntrackd")
         return result
+
+    def connections_loaded(self, flowing: float) -> float:
+        active = self.holder()
+        wait_for("the commit ends", lambda: not self._commits(active), LIMIT, lambda: self._commits(active))
+        return time.monotonic()
 
     def fill(self, active: str, idle: int) -> set[bytes]:
         """Add idle connections, wait until the standby has them, and return them."""
