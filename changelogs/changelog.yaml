@@ -210,3 +210,41 @@ releases:
         name: egress_plan
         namespace: null
     release_date: '2026-12-28'
+  0.5.0:
+    changes:
+      breaking_changes:
+      - On an active node whose lost peer is still running, ``evernat status`` reports
+        a partition and exits with 1.
+      - Upgrade with all nodes online. The upgrade reloads Corosync, and restarts
+        conntrackd once.
+      - With Elastic IP failover, the active node repoints a client route that leads
+        to its standby, even without ``cluster_repair_drift``. It also reassociates
+        a free Elastic IP for about 30 s after a move, and while its peer is unreachable.
+      bugfixes:
+      - A lease delays a failover by at most 12 s instead of 37 s, and also protects
+        a node whose peer replies only on its primary address.
+      - A single-AZ standby that was never active passes client packets to the active
+        node.
+      - A slow EC2 API delays an Elastic IP failover in proportion to its latency,
+        instead of preventing it.
+      - A switchover during an EC2 outage leaves the source forwarding, and ``evernat
+        move`` reports the failure and its reason.
+      - Automatic failback waits while Terraform or a playbook changes the preferred
+        node.
+      - Connections survive a failover while conntrackd is slow, a resync of more
+        than 131,072 connections, and repeated failovers with a small conntrack table.
+      - Corosync recovers after packet loss.
+      - The node that has the Elastic IP restarts NAT without EC2.
+      - '``evernat status`` reports a failed stop and a full ``/run`` as such.'
+      major_changes:
+      - NAT resumes while a large conntrack table is still being loaded. The start's
+        log line then omits ``commit``, and a later ``action=commit`` line has the
+        duration.
+      - The active node completes an Elastic IP failover that stopped halfway.
+      - With Elastic IP failover, the standby checks its own ENI. Both nodes report
+        a fault as ``unready``, and refuse switchovers and failback to it.
+      release_summary: Elastic IP failover completes interrupted moves, and tolerates
+        a slow or unavailable EC2 API.
+    fragments:
+    - 0.5.0.yml
+    release_date: '2026-12-28'
