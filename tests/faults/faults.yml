@@ -28,7 +28,8 @@ H1-power-cut:
   expect: {moves: 1, holder: peer, outage: detection + move}
   fencing: {outage: detection + fence + move, fenced: holder, calls: 200}
 
-# The first node requests the connections from the second as soon as its conntrackd runs.
+# The first node requests the connections from the second as soon as its conntrackd runs. With an Elastic IP, it has to wait for the lease (12 s) that
+# the second node held while it was alone.
 H2-both-in-turn:
   title: The active node crashes and boots, and its successor crashes as soon as it has rejoined
   skip: {multi_az: &active "The case needs an idle standby, and in multi-AZ every node is active."}
@@ -36,7 +37,8 @@ H2-both-in-turn:
     - power_cut: {at: holder, until: moved}
     - wait: {until: joined}
     - power_cut: {at: standby, until: flowing}
-  expect: {moves: 2, holder: same, outage: detection + move, outages: 2, calls: 120}
+  expect: {moves: 2, holder: same, outage: detection + move + 12, outages: 2, calls: 120}
+  eni: {expect: {outage: detection + move}}
 
 H2-standby-power-cut:
   title: The standby loses power
@@ -484,7 +486,7 @@ N3-nothing-between:
     steps:
       - partition: {for: 40, stretch: for}
 
-# The standby takes over when the lease has expired.
+# The standby takes over when the lease (12 s) has expired.
 N3-lease-holder-dies:
   title: The nodes are partitioned, and the active node then loses power
   skip: {eni: &no_lease "A floating ENI has no lease, so a partition causes a failover: see N3-nothing-between.",
@@ -492,7 +494,7 @@ N3-lease-holder-dies:
   steps:
     - partition: {for: 8, and_next: true}
     - power_cut: {at: holder, for: 1, until: flowing}
-  expect: {moves: 1, holder: peer, outage: detection + move + 30, calls: 200}
+  expect: {moves: 1, holder: peer, outage: detection + move + 12, calls: 200}
 
 # EC2 still reports the instance as running, so the other node waits for the partition to end.
 N3-taker-dies:
