@@ -22,7 +22,7 @@ ON_HOST = "/usr/lib/ocf/lib/evernat-current/evernat/__init__.py"
 VERSION = re.compile(r'^__version__ = "(.*?)"', re.MULTILINE)
 REACHED_SECONDS = 900.0  # as long as a playbook may take: minutes, on a busy machine
 ATTEMPTS = 3  # a playbook that was refused may be refused again while a host boots
-INTERVALS = ("10", "9")  # of the drift check: the value that the cluster is built with, and another
+INTERVALS = ("10", "11")  # of the drift check: the value that the cluster is built with, and another
 
 
 @injector
