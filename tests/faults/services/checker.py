@@ -26,6 +26,8 @@ SURE = 1.0  # seconds for which a host must have served to be called one that se
 HELD = 3.0  # seconds: a host looks again whether it has the Elastic IP where its last look is older than 2
 COPIES = 20  # packets whose copies were on their way to the other host when the Elastic IP went there
 BOTH = 30.0  # seconds after the healing in which a host may still learn that it serves no more
+CHECK_INTERVAL = 10.0  # the cluster_check_interval of the tested cluster, in seconds
+STANDBY_READS_SINGLE_AZ, STANDBY_READS_MULTI_AZ = 2, 5  # for each check (aws/own_interface.py)
 
 
 class Facts(checker.Facts):
@@ -36,8 +38,10 @@ class Facts(checker.Facts):
         self.hosts = (*self.hosts, *(home for home in homes if home not in self.hosts))
 
     def most_calls(self) -> int:
-        """The hosts look after each service."""
-        return super().most_calls() * len(self.services)
+        """Allow the common budget for each service, plus its standby's periodic checks of its own ENI."""
+        checks = int((self.end - self.phases["steady"]) / CHECK_INTERVAL)
+        reads = STANDBY_READS_MULTI_AZ if len(self.services) > 1 else STANDBY_READS_SINGLE_AZ
+        return (super().most_calls() + checks * reads) * len(self.services)
 
     def serving(self, service: str, host: str, surely: bool = True) -> list[Span]:
         """When a host's kernel served a service."""
