@@ -54,7 +54,10 @@ class Connection:
     region, clock_error = "region", 0.0
 
     def __init__(self, node):
-        self.node, self.world = node, node.world
+        self.node, self.world, self.server = node, node.world, self
+
+    def retire(self):
+        """Do nothing: in the worst case, a canceled request has already been sent."""
 
     def ask(self, parameters, timeout):
         world, responses = self.world, SimpleQueue()

@@ -17,5 +17,10 @@ def test_random_faults_break_no_rule(first):
         pytest.fail(describe(shrink(world)), pytrace=False)
 
 
+@pytest.mark.parametrize("seed", [1337, 10391, 11573], ids=["late silence", "reordered claims", "refused mark"])
+def test_a_rare_sequence_breaks_no_rule(seed):
+    assert [describe(world) for world in failures([seed])] == []
+
+
 def test_a_seed_always_gives_the_same_run():
     assert all(World(draw(seed)).calls == World(draw(seed)).calls for seed in range(5))

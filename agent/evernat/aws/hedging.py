@@ -8,6 +8,7 @@ and a long one would prolong the downtime after a single lost packet. Hedging ha
 
 from __future__ import annotations
 
+import contextlib
 import queue
 import threading
 import time
@@ -20,6 +21,8 @@ if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
 
     from evernat.aws.ec2 import Ec2
+
+    Refresh = Callable[[Mapping[str, str], float], Mapping[str, str]]
 
 HEDGE_SECONDS = (1.5, 15.0)  # the shortest and longest wait for a response before the request is repeated
 LATENCY_FACTOR = 1.5  # a response is overdue after this multiple of the latest latency
@@ -65,22 +68,34 @@ class _Attempt:
     def __init__(self, ec2: Ec2) -> None:
         self.ec2 = ec2
         self.sent_at = time.monotonic()
+        self.is_aborted = False
+
+    def abort(self) -> None:
+        self.is_aborted = True
+        self.ec2.server.retire()
 
 
 class HedgedEc2:
     """A thread-safe replacement for `Ec2.ask`, for idempotent calls.
 
     ec2: the first connection. `connect` opens the others.
+    refresh: returns the parameters for a repetition, given the seconds since the first attempt.
     """
 
     def __init__(
-        self, ec2: Ec2, connect: Callable[[], Ec2], health: ApiHealth, delays: tuple[float, float] = HEDGE_SECONDS
+        self,
+        ec2: Ec2,
+        connect: Callable[[], Ec2],
+        health: ApiHealth,
+        delays: tuple[float, float] = HEDGE_SECONDS,
+        refresh: Refresh = lambda parameters, _seconds: parameters,
     ) -> None:
         self.region = ec2.region
         self.clock_error = 0.0  # as in Ec2
         self._idle = [ec2]
         self._connect = connect
         self._health = health
+        self._refresh = refresh
         self._min_delay, self._max_delay = delays
 
     def ask(self, parameters: Mapping[str, str], timeout: float) -> Element:
@@ -111,28 +126,37 @@ class HedgedEc2:
             return self._connect()
 
     def _race(self, parameters: Mapping[str, str], timeout: float) -> _Attempt:
-        """Send the request, repeat it while it is overdue, and return the attempt that ends first."""
+        """Send the request, repeat it while it is overdue, and return the attempt that ends first.
+
+        Only the first and the latest attempt stay open. Otherwise they would all reach EC2 at the end of an outage.
+        """
         finished: queue.SimpleQueue[_Attempt] = queue.SimpleQueue()
-        now = time.monotonic()
+        first = latest = self._send(parameters, timeout, finished)
+        now, winner = first.sent_at, None
         end, delay = now + timeout, min(self._health.overdue_after(self._min_delay), self._max_delay)
-        first = self._send(parameters, timeout, finished)
         repeat_at = end if parameters["Action"] in UNHEDGED_ACTIONS else now + delay
-        while now < end:
+        problem = f"no answer from the EC2 endpoint within {timeout:.1f} s"
+        while winner is None and now < end:
             if now >= repeat_at:
-                self._send(parameters, end - now, finished)
+                if latest is not first:
+                    latest.abort()
+                latest = self._send(self._refresh(parameters, now - first.sent_at), end - now, finished)
                 repeat_at = now + max(delay, 2 * self._min_delay)
-            try:
+            with contextlib.suppress(queue.Empty):
                 attempt = finished.get(timeout=min(POLL_SECONDS, repeat_at - now, end - now))
-            except queue.Empty:
-                attempt = None
+                winner = None if attempt.is_aborted else attempt
             before, now = now, time.monotonic()
             if now - before > PAUSED_SECONDS:
-                raise ApiError("Timeout", "this node was paused during the call, so the response may be out of date")
-            if attempt is not None:
-                if attempt is not first:
-                    self._health.record_error(is_lost=True)
-                return attempt
-        raise ApiError("Timeout", f"no answer from the EC2 endpoint within {timeout:.1f} s")
+                winner, problem = None, "this node was paused during the call, so the response may be out of date"
+                break
+        for attempt in (first, latest):
+            if attempt is not winner:
+                attempt.abort()
+        if winner is None:
+            raise ApiError("Timeout", problem)
+        if winner is not first:
+            self._health.record_error(is_lost=True)
+        return winner
 
     def _send(self, parameters: Mapping[str, str], timeout: float, finished: queue.SimpleQueue[_Attempt]) -> _Attempt:
         attempt = _Attempt(self._borrow())

@@ -80,6 +80,7 @@ class HttpClient:
         self.target = f"{self.path}?{parts.query}" if parts.query else self.path
         self._connection: http.client.HTTPConnection | None = None
         self._opening: threading.Thread | None = None
+        self._is_retired = False
 
     def open_early(self, timeout: float) -> None:
         """Connect in the background. If that fails, the first request connects again and reports any error."""
@@ -119,8 +120,12 @@ class HttpClient:
             self._connection = self._connect(timeout)
         connection = self._connection
         connection.timeout = timeout
-        if connection.sock is not None:
-            connection.sock.settimeout(timeout)
+        if connection.sock is None:
+            connection.connect()
+        if self._is_retired:
+            connection.close()
+            raise ConnectionAbortedError("the request was canceled")
+        connection.sock.settimeout(timeout)
         connection.request(method, path, body=body or None, headers=dict(headers))
         response = connection.getresponse()
         answer = response.read(MAX_RESPONSE_BYTES)
@@ -132,6 +137,11 @@ class HttpClient:
         if not self.secure:
             return http.client.HTTPConnection(self.name, self.port, timeout=timeout)
         return _SecureConnection(self.name, self.port, timeout)
+
+    def retire(self) -> None:
+        """Close this client for good. A request that another thread has not sent yet is never sent."""
+        self._is_retired = True
+        self.close()
 
     def close(self) -> None:
         """Abort the connection. Only shut the socket down: closing its reader would wait for a thread still reading."""

@@ -23,12 +23,20 @@ if TYPE_CHECKING:
 CLAIM_TAG_KEY = "evernat:serves"  # key of the claim tag
 MARK_TAG_KEY = "evernat:asked"  # a separate key, so that marks and claims do not overwrite each other
 MAX_CLAIM_SECONDS = 120  # an expiry further ahead comes from a wrong clock and is ignored
+UNMARKED_SECONDS = 6.0  # how long to wait for reads to catch up if the IAM role may not write the mark
 MARK_VALID_SECONDS = 15.0  # a node that is taking over trusts a response if its own mark in it is at most this old
 
 
 def write(allocation_id: str, instance_id: str, until: float) -> Mapping[str, str]:
     """Build the call that writes a claim. `until` is its expiry in epoch seconds by EC2's clock; 0 releases it."""
     return _tag(allocation_id, CLAIM_TAG_KEY, f"{instance_id} {until:.0f}")
+
+
+def postpone(call: Mapping[str, str], seconds: float) -> Mapping[str, str]:
+    """Return a call for sending `seconds` later: a claim then expires later, and any other call is unchanged."""
+    instance_id, _unused, end = call.get("Tag.1.Value", "").partition(" ")
+    until = number(end) if call.get("Tag.1.Key") == CLAIM_TAG_KEY else None
+    return write(call["ResourceId.1"], instance_id, until + seconds) if until else call
 
 
 def author(value: str) -> str:

@@ -12,6 +12,7 @@ from evernat.aws.hedging import ApiHealth, HedgedEc2
 from evernat.pacemaker import membership
 from evernat.replication.commit import Commit
 from evernat.resources import dependencies as common_dependencies
+from evernat.resources.eip import claim_tags
 from evernat.resources.eip.client import Client
 
 if TYPE_CHECKING:
@@ -40,4 +41,4 @@ def connect(
 ) -> Client:
     """Create a client for the Elastic IP on a new connection. hedging.py explains `health` and `delays`."""
     open_connection = partial(session.ec2_client, region, endpoint, is_urgent=True)
-    return Client(HedgedEc2(open_connection(), open_connection, health, delays), allocation_id)
+    return Client(HedgedEc2(open_connection(), open_connection, health, delays, claim_tags.postpone), allocation_id)

@@ -301,6 +301,8 @@ class EipMover(Mover):
                 "warning",
                 reason=f"EC2 reads may be stale, because this node may not write {claim_tags.MARK_TAG_KEY}: {error}",
             )
+            if self._is_corosync_split():  # in a silence, the watcher has already waited
+                self._deps.clock.sleep(min(claim_tags.UNMARKED_SECONDS, until.left()))
             return client.describe(min(CALL_SECONDS, until.left()))
 
     def _finish(self, seen: Association, until: Deadline) -> Outcome:

@@ -16,7 +16,9 @@ if TYPE_CHECKING:
 
 SILENT_SECONDS = 0.3  # the first claim follows a silence of this length (three probes)
 RENEW_SECONDS, CLAIM_SECONDS = 5.0, 12.0  # the time between claims, and their lifetime
-# The contact must last this long before a claim is withdrawn, because a lossy link drops out every second.
+# When a slow API recovers, earlier claims can arrive after later ones. Renewals are then this frequent for a while.
+QUICK_RENEW_SECONDS = 1.5
+# The probes must succeed for this long before a claim is withdrawn, because a lossy link drops out every second.
 WITHDRAW_SECONDS = 6.0
 
 
@@ -32,7 +34,7 @@ class ClaimWriter:
         self._contact = contact
         self._claims: Queries[float] = Queries("claim", log)
         self._withdrawals: Queries[float] = Queries("claim", log)  # separate, so that no claim waits for one
-        self._due = self._expires_at = 0.0
+        self._due = self._expires_at = self._quick_until = 0.0
 
     def tick(self, may_claim: bool, now: float) -> float | None:
         """Write or withdraw the claim if that is due. If EC2 has just accepted a claim, return when it was sent."""
@@ -41,10 +43,11 @@ class ClaimWriter:
             return sent_at
         if contact.silent_for(now) >= SILENT_SECONDS or not contact.is_member:
             if now >= self._due:
-                self._due, self._expires_at = now + RENEW_SECONDS, now + CLAIM_SECONDS
+                self._due = now + (QUICK_RENEW_SECONDS if now < self._quick_until else RENEW_SECONDS)
+                self._expires_at = now + CLAIM_SECONDS
                 self._claims.begin(lambda: self._write(CLAIM_SECONDS, now), now)
         elif now < self._expires_at and now - contact.interrupted_at >= WITHDRAW_SECONDS:
-            self._expires_at = 0.0
+            self._due = self._expires_at = 0.0
             self._withdrawals.begin(lambda: self._write(0.0, now), now)
         return sent_at
 
@@ -65,6 +68,8 @@ class ClaimWriter:
         if isinstance(outcome, Exception):
             self._due = now + self._claims.retry_delay()
             return None
+        if outcome is not None and now - outcome > RENEW_SECONDS:
+            self._quick_until = now + CLAIM_SECONDS
         if outcome is None and now - self.written_at > RENEW_SECONDS:
             self._claims.errors = 0  # errors in an earlier partition must not delay a retry
         return outcome

@@ -23,7 +23,7 @@ class Contact:
     silent_since: when the peer stopped replying, or None while it replies.
     is_member: False if the peer replies, but is outside this node's Corosync partition.
     was_paused: this node did not run for DETECTION_SECONDS before the current round.
-    interrupted_at: the last time that the peer missed a probe or was not a member.
+    interrupted_at: the last time that the peer missed a probe.
     lost_at: the last time that the peer may have considered this node failed.
     """
 
@@ -51,7 +51,7 @@ class Contact:
         elif self.silent_since is None or self.was_paused:
             self.silent_since = now
         self._poll_membership(host_answers, needs_membership, now)
-        if not self.is_intact:
+        if not host_answers:
             self.interrupted_at = now
         if self.was_paused or not self.is_member or self.silent_for(now) >= SUSPECT_SECONDS:
             self.lost_at = now

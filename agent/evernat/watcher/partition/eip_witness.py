@@ -16,6 +16,7 @@ from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER
+from evernat.resources.eip.claim_tags import UNMARKED_SECONDS
 from evernat.resources.eip.client import CALL_SECONDS
 from evernat.resources.eip.dependencies import connect
 
@@ -29,7 +30,6 @@ if TYPE_CHECKING:
 METADATA_SECONDS = 3.0  # timeout for reading the instance ID
 # An unanswered claim is repeated sooner than other calls: before the peer reads it, and before the last one expires.
 CLAIM_HEDGE_SECONDS = (0.5, 4.0)
-UNMARKED_SECONDS = 6.0  # how long to wait for EC2 to catch up if the IAM role may not write the marker tag
 ROUTE_SECONDS = 5.0  # a route is written only this soon after EC2 has confirmed the association, unless EC2 is slow
 TABLE_GONE_CODE = "InvalidRouteTableID.NotFound"
 

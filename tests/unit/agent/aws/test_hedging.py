@@ -12,6 +12,7 @@ import pytest
 from _evernat_core.api import ApiError
 from evernat.aws import hedging
 from evernat.aws.hedging import ApiHealth, HedgedEc2
+from evernat.aws.http_client import HttpClient
 
 READ, DELAYS = {"Action": "DescribeAddresses"}, (0.01, 0.01)
 
@@ -35,6 +36,28 @@ def test_a_slow_response_is_used_and_is_no_error(hanging):
     slow = Mock(ask=lambda parameters, timeout: repeated.wait(60) and "first")
     assert HedgedEc2(slow, lambda: repeated.set() or hanging, health, DELAYS).ask(READ, 60) == "first"
     assert (health.errors, health.latency > 0) == (0, True)
+
+
+def test_only_two_attempts_stay_open(hanging):
+    opened = []
+
+    def connect():
+        assert all(each.server.retire.called for each in opened)
+        assert not hanging.server.retire.called
+        opened.append(Mock(ask=hanging.ask) if len(opened) < 3 else Mock())
+        return opened[-1]
+
+    HedgedEc2(hanging, connect, ApiHealth(), DELAYS).ask(READ, 60)
+    assert (hanging.server.retire.called, opened[-1].server.retire.called) == (True, False)
+
+
+def test_a_canceled_request_is_not_sent_once_its_connection_opens():
+    client = HttpClient("http://127.0.0.1:9", "the server")
+    connection = Mock(sock=None, connect=client.retire)
+    client._connect = lambda timeout: connection
+    with pytest.raises(ApiError, match="canceled"):
+        client.request("POST", "/", {}, b"", 60)
+    connection.request.assert_not_called()
 
 
 def test_a_disassociation_is_never_repeated(hanging):

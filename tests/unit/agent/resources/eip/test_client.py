@@ -51,6 +51,12 @@ def test_a_claim_is_tried_again_at_once_at_first_and_more_slowly_later() -> None
     assert [eager_retry_delay(times, longest) for times in (1, 8, 20)] == [0.1, 0.1, 0.7]
 
 
+def test_only_a_claim_changes_when_it_is_repeated() -> None:
+    assert claim_tags.postpone(claim_tags.write(EIP, A, 1012), 3) == claim_tags.write(EIP, A, 1015)
+    for call in (claim_tags.write(EIP, A, 0), claim_tags.mark(EIP, A, 1000), ROUTE):
+        assert claim_tags.postpone(call, 3) == call
+
+
 def test_an_elastic_ip_leads_to_one_address_of_an_interface() -> None:
     seen = Association("eipalloc-1", "eipassoc-1", "eni-1", "10.0.1.20")
     places = (("eni-1", "10.0.1.20"), ("eni-1", "10.0.1.21"), ("eni-2", "10.0.1.20"))

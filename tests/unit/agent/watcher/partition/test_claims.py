@@ -568,7 +568,7 @@ def test_only_the_connections_of_the_service_are_cleared(monkeypatch: pytest.Mon
         asked.append(" ".join(argv))
         if argv[0] == "conntrack":
             raise ReplicaError("0 flow entries have been deleted")
-        return "cache external:\ncurrent active connections: 5\nUDP traffic:\n 7 Pckts recv\n"
+        return f"cache external:\ncurrent active connections: 5\nUDP traffic:\n {len(asked)} Pckts recv\n"
 
     follower = MultiServiceFollower("eipalloc-1", "198.51.100.1", lambda: nullcontext(True), run)
     monkeypatch.setattr(follower, "_daemon", lambda: 1)
