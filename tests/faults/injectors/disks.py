@@ -17,6 +17,7 @@ from lab.hosts import disk
 from lab.hosts.errors import HostError
 
 STATE = ("/var/lib/pacemaker", "/var/lib/corosync")
+CIB_BACKUPS = "/var/lib/pacemaker/cib/cib-*.raw*"
 # Has mounts of its own (PrivateTmp), so that it must be told of new ones.
 APART = ("corosync",)
 RUN_FULL = """
@@ -40,6 +41,9 @@ def state_disk(scene: Scene, instance: str, *, trouble: Trouble) -> Iterator[Non
     Then an operator has Pacemaker write to it again: it stops that at the first failure.
     """
     host = scene.lab.hosts[instance]
+    if trouble == "full":
+        # Once it has 100 backups, Pacemaker deletes one before each write, which frees enough space for that write.
+        scene.pair.run(instance, "sh", "-c", f"rm -f {CIB_BACKUPS}")
     with disk.trouble(host, trouble, STATE, APART):
         yield
     with contextlib.suppress(HostError):  # one that is yet to start writes by itself
