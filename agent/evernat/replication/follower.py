@@ -10,6 +10,7 @@ this node was active.
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import threading
 import time
@@ -35,6 +36,7 @@ RETRY_SECONDS = 10.0  # an unanswered resync request is repeated after this time
 SILENT_SECONDS = 10.0  # without packets from the peer for this long, the replica is out of date
 BOOT_SECONDS = 2.0  # a peer that was silent for this long may have rebooted and lost its connections
 PEER_ACTIVE_SECONDS = 2.0  # once the peer has been active for this long, local conntrack entries are stale
+HANDSHAKE_SECONDS = 10.0  # a restarted conntrackd recovers no lost message before its handshake, so it resends twice
 MIN_DELETED = 1000  # a deletion that times out is continued if it has removed this many entries
 SECONDS_PER_ENTRY = 100e-6  # allowed for the peer's commit: five times its usual duration
 
@@ -94,6 +96,7 @@ class Follower:
         self._alone = alone  # protects the entries that a concurrent start has just committed
         self._last_daemon: object = None  # identity of conntrackd in the previous step
         self._must_resend = False  # conntrackd has restarted, so the peer may have missed connections
+        self._resend_again_at = math.inf
         self._must_flush = False  # the replica may contain connections that the peer no longer has
         self._was_loading = False
         self._was_here = self._answered = False
@@ -149,9 +152,11 @@ class Follower:
         self._served_since = self._requested = self._previous = None
         self._was_loading = False
         self._publish(True, "it is here")
-        if self._must_resend and self._last_daemon is not None:
+        is_due = self._must_resend or self._now() >= self._resend_again_at
+        if is_due and self._last_daemon is not None:
             with contextlib.suppress(ReplicaError):  # retried in the next step: the peer does not notice a short outage
                 self._run([conntrackd.COMMAND, "-B"], conntrackd.REQUEST_SECONDS)
+                self._resend_again_at = self._now() + HANDSHAKE_SECONDS if self._must_resend else math.inf
                 self._must_resend = False
 
     def _is_back(self, here: bool, answers: bool) -> bool:

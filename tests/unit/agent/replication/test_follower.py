@@ -357,6 +357,12 @@ def test_the_holder_is_whole_and_sends_all_after_a_restart_of_its_daemon(daemon:
     assert (daemon.asked, daemon.follower.whole) == (["-n", "-B"], True)
 
 
+def test_the_resend_is_repeated_once_after_the_handshake(daemon):
+    daemon.follower.observe(here=True, answers=False)
+    daemon.steps(60)
+    assert daemon.asked == ["-B", "-B"]
+
+
 def test_a_failed_resend_is_retried(daemon):
     daemon.follower.observe(here=True, answers=False)
     daemon.errors = {"-B": "can't connect"}
