@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from evernat.watcher.decision import CLAIMED, UNKNOWN
+from evernat.watcher.partition.contact import ROUND_JITTER_SECONDS
 from evernat.watcher.partition.queries import Queries
 
 if TYPE_CHECKING:
@@ -34,7 +35,7 @@ class ClaimReader:
         self._contact = contact
         self._is_starting = is_starting
         self._queries: Queries[ClaimReading] = Queries("claim", log)
-        self._due = now + FIRST_QUERY_SECONDS
+        self._due = now + FIRST_QUERY_SECONDS - ROUND_JITTER_SECONDS
         self._is_claimed: bool | None = None
         self._had_errors = False
         self._confirmations_left = 0

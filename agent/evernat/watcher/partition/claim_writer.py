@@ -7,6 +7,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
+from evernat.watcher.partition.contact import ROUND_JITTER_SECONDS
 from evernat.watcher.partition.queries import Queries
 
 if TYPE_CHECKING:
@@ -41,7 +42,7 @@ class ClaimWriter:
         sent_at, contact = self._collect(now), self._contact
         if not may_claim or not self._claims.is_idle:
             return sent_at
-        if contact.silent_for(now) >= SILENT_SECONDS or not contact.is_member:
+        if contact.silent_for(now) >= SILENT_SECONDS - ROUND_JITTER_SECONDS or not contact.is_member:
             if now >= self._due:
                 self._due = now + (QUICK_RENEW_SECONDS if now < self._quick_until else RENEW_SECONDS)
                 self._expires_at = now + CLAIM_SECONDS

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 DETECTION_SECONDS = 1.5  # the cluster needs this long to detect a failure
 SUSPECT_SECONDS = 1.0  # a shorter silence is packet loss, which cannot begin a failover
+ROUND_JITTER_SECONDS = 0.03  # a timer that is due within this time must not wait for another round of probes
 
 
 class Contact:
