@@ -122,6 +122,8 @@ def test_a_host_without_the_interface_rehearses_to_take_it_and_tells_nothing(wor
     assert world.agent("a", "stop").returncode == 0
     file = Path(f"/run/evernat-{world.interface_id}.drift")
     wait_for(lambda: not file.exists(), 30, "the findings to be removed")
+    stopped = world.mark()  # a scan that began before the stop may run until the first dry run
+    wait_for(lambda: "AttachNetworkInterface" in world.actions(stopped), 30, "the first dry run")
     mark = world.mark()
     wait_for(lambda: "AttachNetworkInterface" in world.actions(mark), 30, "a rehearsal")  # as DryRun
     assert set(world.actions(mark)) == {"DescribeNetworkInterfaces", "AttachNetworkInterface"}
