@@ -28,7 +28,7 @@ PACKAGES = ("opentofu=1.11", "terraform-provider-aws=6.46")
 TFLINT, CHECKOV = "tflint=0.62", "checkov==3.4.5"
 MODULE_DIRECTORIES = ("agent", "meta", "playbooks", "plugins", "roles", "terraform")
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
-INSTALL_SECONDS, COMMAND_SECONDS = 600.0, 3000.0
+INSTALL_SECONDS, COMMAND_SECONDS = 1800.0, 3000.0
 # Else the provider writes a trace of each call, also to nobody: `validate` took three times as long.
 QUIET = dict.fromkeys(("TF_LOG", "TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_SDK_FRAMEWORK"), "off")
 # Both programs spend much of their CPU time on garbage collection, mostly for the provider's schema.
