@@ -87,10 +87,6 @@ class SharedClock(VirtualClock):
         if self._failures:
             raise self._failures[0]
 
-    def end(self) -> None:
-        """Have `run` return now."""
-        self._queue(0, self._over)
-
     def _queue(self, seconds: float, who: threading.Semaphore) -> None:
         heapq.heappush(self._waiting, (self.seconds + max(seconds, 0.0), next(self._order), who))
 

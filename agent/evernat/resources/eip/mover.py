@@ -33,7 +33,7 @@ from evernat.resources.eip.association import (
     REREAD,
     next_step,
 )
-from evernat.resources.eip.client import CALL_SECONDS, retry_delay
+from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS, retry_delay
 from evernat.resources.mover import Mover, retry_refused
 from evernat.state import failed_starts
 from evernat.state.flags import HELD, PEER_UP, Flag
@@ -56,7 +56,6 @@ REREAD_INTERVAL = 0.2  # seconds before a possibly stale read is repeated
 # An association may be removed only this soon after it was read, because the peer may write a claim meanwhile.
 READ_VALID_SECONDS = 3.0
 DISASSOCIATE_SECONDS = 3.0  # timeout for that call, unless EC2 is slow
-ROUTE_SECONDS = 5.0  # routes are written only this soon after the association; a paused node may have lost it
 RESUME_SECONDS = 1.0  # the last holder waits this long for EC2, and then starts regardless
 # If the peer could start instead, a start gives up after this many seconds of errors. The limit grows with each start.
 GIVE_WAY_SECONDS = 5.0

@@ -17,7 +17,7 @@ from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER
 from evernat.resources.eip.claim_tags import UNMARKED_SECONDS
-from evernat.resources.eip.client import CALL_SECONDS
+from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS
 from evernat.resources.eip.dependencies import connect
 
 if TYPE_CHECKING:
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
 METADATA_SECONDS = 3.0  # timeout for reading the instance ID
 # An unanswered claim is repeated sooner than other calls: before the peer reads it, and before the last one expires.
 CLAIM_HEDGE_SECONDS = (0.5, 4.0)
-ROUTE_SECONDS = 5.0  # a route is written only this soon after EC2 has confirmed the association, unless EC2 is slow
 TABLE_GONE_CODE = "InvalidRouteTableID.NotFound"
 
 
