@@ -4,7 +4,8 @@
 
 from __future__ import annotations
 
-from collections import Counter, OrderedDict
+from collections import Counter
+from itertools import islice
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -49,7 +50,7 @@ class Lookups:
 
     def __init__(self, start: Callable[[str, float], object]) -> None:
         self._start = start
-        self._addresses: OrderedDict[bytes, float] = OrderedDict()  # address and name -> expiry, the earliest first
+        self._addresses: dict[bytes, float] = {}  # address and name -> expiry, the earliest first
         self._histories: dict[str, History] = {}
         self._queued: dict[str, None] = {}
         self._running: set[str] = set()
@@ -88,10 +89,12 @@ class Lookups:
         history.same, history.digest = history.same + 1 if digest == history.digest else 1, digest
         for address in answer.addresses:
             key = address + name.encode()
+            self._addresses.pop(key, None)
             self._addresses[key] = expiry
-            self._addresses.move_to_end(key)
-        while len(self._addresses) > MAX_ADDRESSES:
-            self._addresses.popitem(last=False)
+        if (excess := len(self._addresses) - MAX_ADDRESSES) > 0:
+            # A dict needs half the memory of an OrderedDict, but finds its first key slowly, so evict a batch.
+            for key in list(islice(self._addresses, excess + MAX_ADDRESSES // 64)):
+                del self._addresses[key]
 
     def tick(self, awaited: Collection[str], listed: Collection[str], now: float) -> None:
         """Start the queued lookups that are still awaited, and refresh the names that are listed or followed."""

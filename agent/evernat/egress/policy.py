@@ -15,6 +15,8 @@ from evernat.egress.decision import PROTOCOL_NAMES
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
+    Entries = tuple[tuple[str, Service], ...]
+
 CACHED_CLIENTS, CACHED_PORTS = 4096, 1024
 _PROTOCOL_NUMBERS = {"": 0, **{name: number for number, name in PROTOCOL_NAMES.items()}}
 _service = lru_cache(256)(Service.parse)  # thousands of entries share a few services
@@ -57,22 +59,25 @@ class AllowList:
         self.names: list[str] = document["names"]
         self.networks: list[str] = document.get("networks", [])
         self.resolved: list[tuple[str, Service]] = []  # the names that are allowed by address
-        self._index: dict[str, tuple[tuple[str, Service], ...]] = {}  # the others, by name or by `*.` and fixed suffix
-        for entry in map(parse_name, self.names):
-            pattern, service = entry
+        # The others, by name or by `*.` and fixed suffix. A pattern that equals its key is stored as "", so that most
+        # keys share one value, which halves the memory.
+        self._index: dict[str, Entries] = {}
+        shared: dict[Entries, Entries] = {}
+        for pattern, service in map(parse_name, self.names):
             if service.protocol:
-                self.resolved.append(entry)
+                self.resolved.append((pattern, service))
             else:
                 key = f"*.{fixed_suffix(pattern)}" if "*" in pattern else pattern
-                self._index[key] = (*self._index.get(key, ()), entry)
+                entries = (*self._index.get(key, ()), ("" if pattern == key else pattern, service))
+                self._index[key] = shared.setdefault(entries, entries) if len(entries) == 1 else entries
 
     def matching(self, name: str, port: int) -> Iterator[tuple[str, Service]]:
         """Yield the entries for a name that a client sends. The cost is independent of the list's size."""
         key = rest = name
         while rest:
             for pattern, service in self._index.get(key, ()):
-                if service.has(port) and (pattern == key or _matches(pattern, name)):
-                    yield pattern, service
+                if service.has(port) and (not pattern or _matches(pattern, name)):
+                    yield pattern or key, service
             rest = rest.partition(".")[2]
             key = f"*.{rest}"
 
