@@ -64,15 +64,22 @@ def as_packets_see(
 ) -> Snapshot:
     """Pure: the account as it is told, but with these associations of Elastic IPs, and these tables' routes."""
     places = {place: public for public, place in associations.items()}
+    # A private address that moves together with its Elastic IP takes just as long.
+    moves = [(place, told.associations.get(public, place)) for place, public in places.items()]
+    moving = {new: old for old, new in moves if old != new and old[1] == new[1]}
     interfaces = {}
     for record in told.interfaces.values():
         public = {
             private: address for private, address in record.public_ips.items() if address not in told.associations
         }
-        for private in record.private_ips:
+        private_ips = (
+            *(private for private in record.private_ips if (record.id, private) not in moving),
+            *(private for owner, private in moving.values() if owner == record.id),
+        )
+        for private in private_ips:
             if (record.id, private) in places:
                 public[private] = places[record.id, private]
-        interfaces[record.id] = replace(record, public_ips=public)
+        interfaces[record.id] = replace(record, private_ips=private_ips, public_ips=public)
     tables = {
         table.id: replace(table, routes=_routes(table, route_tables.get(table.id, table)))
         for table in told.route_tables.values()

@@ -31,6 +31,7 @@ class Watcher(Hooks):
         addressed = {("address", each.id) for each in snapshot.interfaces.values() if each.public_ips}
         routes = [route for table in snapshot.route_tables.values() for route in table.routes]
         routed = {("route", route.target_id) for route in routes if route.cidr == "0.0.0.0/0"}
+        addressed |= {(address, each.id) for each in snapshot.interfaces.values() for address in each.private_ips}
         with self._changed:
             self.seen = {fact: self.seen.get(fact, time.monotonic()) for fact in addressed | routed}
             self._changed.notify_all()
@@ -89,6 +90,25 @@ def test_both_take_effect_in_their_own_time(sooner: str, later: str, delay: floa
         service.end_delay(later)
         watcher.wait(later, service.new)
         assert not {("address", service.old), ("route", service.old)} & set(watcher.seen)
+
+
+def test_a_private_address_moves_as_slowly_as_its_elastic_ip() -> None:
+    watcher = Watcher()
+    with account(watcher, association_delay=0.0) as aws:
+        service, assign = Service(aws, watcher), aws.ec2.assign_private_ip_addresses
+        assigned = assign(NetworkInterfaceId=service.new, SecondaryPrivateIpAddressCount=1)
+        private = assigned["AssignedPrivateIpAddresses"][0]["PrivateIpAddress"]
+        service.associate(service.new, PrivateIpAddress=private, AllowReassociation=True)
+        watcher.wait("address", service.new)
+        aws.aws.settings.association_delay = NEVER
+        assign(NetworkInterfaceId=service.old, PrivateIpAddresses=[private], AllowReassignment=True)
+        aws.ec2.replace_route(RouteTableId=service.table, NetworkInterfaceId=service.new, **ROUTE)
+        watcher.wait("route", service.new)
+        assert {(private, service.new), ("address", service.new)} <= set(watcher.seen)
+        assert (private, service.old) not in watcher.seen
+        service.end_delay("address")
+        watcher.wait(private, service.old)
+        assert ("address", service.old) in watcher.seen
 
 
 def test_the_winner_is_known_before_the_effect() -> None:
