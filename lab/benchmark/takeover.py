@@ -26,6 +26,7 @@ from lab.benchmark.contenders.elastic_ip import ElasticIp
 from lab.benchmark.contenders.fcknat import FckNat
 from lab.benchmark.contenders.floor import Floor
 from lab.benchmark.contenders.keepalived import Keepalived, KeepalivedRoute
+from lab.benchmark.contenders.keepalived_conntrackd import KeepalivedConntrackd
 from lab.benchmark.contenders.ours import Ours
 from lab.benchmark.contenders.released import FirstRelease, LastRelease
 from lab.benchmark.contenders.zones import Zones
@@ -47,9 +48,10 @@ CONTENDERS: dict[str, type[Contender]] = {
     "last-release": LastRelease,
     "zones": Zones,
     "keepalived-route": KeepalivedRoute,
+    "keepalived-sync": KeepalivedConntrackd,
     ELASTIC_IP: ElasticIp,
 }
-ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", ELASTIC_IP)
+ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", "keepalived-sync", ELASTIC_IP)
 USUAL = tuple(name for name in CONTENDERS if name not in ON_DEMAND)
 PEERS = [name for name in USUAL if name not in (OURS, FLOOR)]
 QUICK_CONTENDERS = (OURS, KEEPALIVED)

@@ -56,7 +56,7 @@ vrrp_instance nat {{
     interface ens5
     virtual_router_id 51
     priority 150
-    advert_int 1
+    {options}
     unicast_src_ip {own}
     unicast_peer {{
         {peer}
@@ -102,6 +102,7 @@ iptables -t nat -A POSTROUTING -o {link} ! -s {own} -j SNAT --to-source {address
 
 class Keepalived(Contender):
     title = "keepalived + AWS CLI"
+    vrrp_options: tuple[str, ...] = ("advert_int 1",)
 
     def build(self) -> None:
         self._make_hosts()
@@ -133,7 +134,9 @@ class Keepalived(Contender):
         own, peer = (address_of(self.lab, key) for key in (host.key, self.lab.peer(host.key)))
         run(host, "systemctl stop keepalived")
         write(host, NOTIFY, self._script(host), "755")
-        configuration = CONFIGURATION.format(own=own, peer=peer, notify=NOTIFY)
+        configuration = CONFIGURATION.format(
+            own=own, peer=peer, notify=NOTIFY, options="\n    ".join(self.vrrp_options)
+        )
         write(host, "/etc/keepalived/keepalived.conf", configuration)
 
     def _start(self, first: Host) -> None:
