@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import subprocess
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from ipaddress import IPv6Network
 from pathlib import Path
 from typing import Any
 
@@ -22,11 +23,23 @@ OFFICE_ADDRESS = "10.0.2.20"  # of an operator in the VPC
 ENDPOINT_ADDRESS = "10.0.1.200"  # of EC2 in the VPC
 FLOATING_ADDRESS = "10.0.1.100"
 KEY_NAME = "lab"
+# Indexes of /64 blocks in the VPC's IPv6 block, and of the client's address in its subnet.
+PUBLIC_BLOCK, IPV6_ONLY_BLOCK, BLOCKS_PER_ZONE, IPV6_CLIENT = 1, 3, 0x10, 0x10
 # What a pair whose hosts have clients of their own does without.
 OF_ONE_INTERFACE = (
     "provision_vpc_id", "provision_subnet_id", "provision_route_table_ids", "provision_eni_ip",
     "provision_client_cidrs",
 )  # fmt: skip
+
+
+@dataclass(frozen=True)
+class Ipv6Subnet:
+    """An IPv6-only subnet with DNS64 and a client. It uses the private route table of its Availability Zone."""
+
+    subnet_id: str
+    cidr: str
+    client_address: str
+    client: str  # the name in the fabric
 
 
 @dataclass(frozen=True)
@@ -40,6 +53,11 @@ class Zone:
     private_cidr: str
     client_address: str
     client: str  # its name in the fabric
+    ipv6: Ipv6Subnet | None = None
+
+    @property
+    def clients(self) -> tuple[str, ...]:
+        return (self.client, self.ipv6.client) if self.ipv6 else (self.client,)
 
 
 @dataclass(frozen=True)
@@ -75,7 +93,9 @@ def make_subnet(ec2: Any, vpc: str, cidr: str, zone: str) -> tuple[str, str]:
     return subnet_id, table_id
 
 
-def make_account(ec2: Any, zone: str, public_key: str, further_zones: Sequence[str] = ()) -> Account:
+def make_account(
+    ec2: Any, zone: str, public_key: str, further_zones: Sequence[str] = (), ipv6: bool = False
+) -> Account:
     """Fill an empty account through `ec2`, a boto3 client."""
     vpc = ec2.create_vpc(CidrBlock=VPC_CIDR)["Vpc"]["VpcId"]
     ec2.create_tags(Resources=[vpc], Tags=[{"Key": "Name", "Value": "lab"}])
@@ -100,6 +120,31 @@ def make_account(ec2: Any, zone: str, public_key: str, further_zones: Sequence[s
         zones.append(subnets(further, public, private, client, f"-{number + 1}"))
     ec2.import_key_pair(KeyName=KEY_NAME, PublicKeyMaterial=public_key.encode())
     first = zones[0]
-    return Account(
+    account = Account(
         vpc, first.public_subnet_id, first.private_subnet_id, first.private_route_table_id, KEY_NAME, tuple(zones)
     )
+    return add_ipv6(ec2, account) if ipv6 else account
+
+
+def add_ipv6(ec2: Any, account: Account) -> Account:
+    """Make the VPC and its public subnets dual-stack, and add an IPv6-only subnet to each Availability Zone."""
+    association = ec2.associate_vpc_cidr_block(VpcId=account.vpc_id, AmazonProvidedIpv6CidrBlock=True)
+    blocks = list(IPv6Network(association["Ipv6CidrBlockAssociation"]["Ipv6CidrBlock"]).subnets(new_prefix=64))
+    gateway = ec2.create_egress_only_internet_gateway(VpcId=account.vpc_id)["EgressOnlyInternetGateway"]
+    zones = []
+    for number, zone in enumerate(account.zones):
+        public, block = (blocks[number * BLOCKS_PER_ZONE + index] for index in (PUBLIC_BLOCK, IPV6_ONLY_BLOCK))
+        ec2.associate_subnet_cidr_block(SubnetId=zone.public_subnet_id, Ipv6CidrBlock=str(public))
+        subnet_id = ec2.create_subnet(
+            VpcId=account.vpc_id, AvailabilityZone=zone.name, Ipv6CidrBlock=str(block), Ipv6Native=True
+        )["Subnet"]["SubnetId"]
+        ec2.modify_subnet_attribute(SubnetId=subnet_id, EnableDns64={"Value": True})
+        ec2.associate_route_table(SubnetId=subnet_id, RouteTableId=zone.private_route_table_id)
+        ec2.create_route(
+            RouteTableId=zone.private_route_table_id,
+            DestinationIpv6CidrBlock="::/0",
+            EgressOnlyInternetGatewayId=gateway["EgressOnlyInternetGatewayId"],
+        )
+        client = zone.client.replace("client", "client6")
+        zones.append(replace(zone, ipv6=Ipv6Subnet(subnet_id, str(block), str(block[IPV6_CLIENT]), client)))
+    return replace(account, zones=tuple(zones))

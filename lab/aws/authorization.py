@@ -572,6 +572,8 @@ FINDERS: dict[str, Callable[[Parameters, Any], Iterable[Resource]]] = {
     "ResetNetworkInterfaceAttribute": _named(("NetworkInterfaceId", interface)),
     "AssignPrivateIpAddresses": _named(("NetworkInterfaceId", interface)),
     "UnassignPrivateIpAddresses": _named(("NetworkInterfaceId", interface)),
+    "AssignIpv6Addresses": _named(("NetworkInterfaceId", interface)),
+    "UnassignIpv6Addresses": _named(("NetworkInterfaceId", interface)),
     "CreateNetworkInterface": _making("network-interface", ("SubnetId", subnet), ("SecurityGroupId", security_group)),
     "AllocateAddress": _making("elastic-ip"),
     "CreateInternetGateway": _making("internet-gateway"),

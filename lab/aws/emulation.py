@@ -50,6 +50,8 @@ def prepare() -> None:
         images,
         instances,
         interfaces,
+        ipv6_addresses,
+        ipv6_blocks,
         launch_templates,
         lifecycle_api,
         nat_gateways,
@@ -64,7 +66,7 @@ def prepare() -> None:
     parts = (
         filters, zones, addresses, interfaces, instances, nat_gateways, balancers, routes, network, images, guards,
         launch_templates, autoscaling, lifecycle_api, s3, bucket_lifecycle, volumes, encryption, iam_limits,
-        placement, cpu_credits,
+        placement, cpu_credits, ipv6_blocks, ipv6_addresses,
     )  # fmt: skip
     for part in parts:
         part.apply()

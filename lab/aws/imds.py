@@ -151,6 +151,8 @@ class Metadata:
         }
         if instance.metadata_options.instance_metadata_tags == "enabled":
             data["tags"] = {"instance": {tag["key"]: tag["value"] for tag in instance.get_tags()}}
+        if primary.ipv6_addresses:
+            data["ipv6"] = primary.ipv6_addresses[0]
         if instance.public_ip:
             data["public-ipv4"] = instance.public_ip
             data["public-hostname"] = instance.public_dns_name
@@ -262,6 +264,12 @@ def _interface(eni: Any, index: int) -> dict[str, Any]:
             if each["cidr_block_state"]["state"] == "associated"
         ),
     }
+    ipv6 = {
+        "ipv6s": "\n".join(eni.ipv6_addresses),
+        "subnet-ipv6-cidr-blocks": snapshot.subnet_ipv6_cidr(eni.subnet),
+        "vpc-ipv6-cidr-blocks": "\n".join(snapshot.vpc_ipv6_cidrs(vpc)),
+    }
+    tree.update({key: value for key, value in ipv6.items() if value})
     if public:
         tree["public-ipv4s"] = "\n".join(public.values())
         tree["public-hostname"] = association(eni, next(iter(public.values())))["PublicDnsName"]

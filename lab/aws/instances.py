@@ -17,7 +17,7 @@ from moto.ec2.models.instances import Instance, InstanceBackend, StateReason
 from moto.ec2.responses.instances import InstanceResponse
 from moto.iam.exceptions import NotFoundException
 
-from lab.aws import cpu_credits, guards, images, interfaces, placement, snapshot, spot
+from lab.aws import cpu_credits, guards, images, interfaces, ipv6_addresses, placement, snapshot, spot
 from lab.aws.errors import refusal
 from lab.aws.patching import replace
 from lab.aws.world import world
@@ -101,10 +101,28 @@ def _check_launch(backend: Any, get: Any) -> None:
     guards.check_launch(backend, get)
     spot.check_launch(get)
     _check_secondary_addresses(backend, nics, instance_type, int(get("MaxCount")))
+    for nic in _ipv6_requests(get).values():
+        listed, count = ipv6_addresses.requested(nic)
+        if nic.get("NetworkInterfaceId") or (listed and int(get("MaxCount")) > 1):
+            raise refusal("InvalidParameterCombination", "IPv6 addresses are for one new network interface only")
+        ipv6_addresses.check(backend.get_subnet(nic["SubnetId"]), listed, count)
+        ipv6_addresses.check_limit(len(listed) + count, instance_type)
     if get("PrivateIpAddress"):
         if int(get("MaxCount")) > 1:
             raise refusal("InvalidParameterCombination", "A private address is for one instance only")
         interfaces.check_address(backend.get_subnet(get("SubnetId")), get("PrivateIpAddress"))
+
+
+def _ipv6_requests(get: Any) -> dict[int, dict[str, Any]]:
+    """Return the interface specifications of a launch that request IPv6 addresses, by device index."""
+    implicit = {name: get(name) for name in ("SubnetId", "Ipv6Addresses", "Ipv6AddressCount")}
+    if get("NetworkInterfaces") and any(ipv6_addresses.requested(implicit)):
+        raise refusal(
+            "InvalidParameterCombination",
+            "Network interfaces and instance-level IPv6 addresses may not be specified on the same request",
+        )
+    nics = get("NetworkInterfaces") or [implicit]
+    return {int(nic.get("DeviceIndex", 0)): nic for nic in nics if any(ipv6_addresses.requested(nic))}
 
 
 def _check_capacity(instance_type: str | None) -> None:
@@ -216,6 +234,9 @@ def _launch(response: Any, count: int, profile: Any) -> Any:
             if eni.id not in kept:
                 eni.add_tags(tags)
                 interfaces.assign(backend, eni, *_secondary_addresses(asked.get(index, {})), may_move=False)
+        for index, nic in _ipv6_requests(get).items():
+            eni = instance.nics[index]
+            eni.ipv6_addresses = ipv6_addresses.allocate(eni.subnet, *ipv6_addresses.requested(nic))
         if profile is not None:
             backend.associate_iam_instance_profile(instance.id, iam_instance_profile_name=profile.name)
         power_on(instance)

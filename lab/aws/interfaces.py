@@ -20,7 +20,7 @@ from moto.ec2.models.instances import Instance
 from moto.ec2.responses.elastic_network_interfaces import ElasticNetworkInterfaces
 from moto.ec2.utils import random_eni_attach_id, random_id
 
-from lab.aws import addresses, snapshot
+from lab.aws import addresses, ipv6_addresses, snapshot
 from lab.aws.errors import refusal
 from lab.aws.patching import add, replace
 from lab.aws.world import world
@@ -88,6 +88,7 @@ def interface_limit(instance_type: str) -> int:
 
 
 def check_address_count(eni: Any, instance_type: str) -> None:
+    ipv6_addresses.check_limit(len(eni.ipv6_addresses), instance_type)
     count = len(eni.private_ip_addresses)
     if count > address_limit(instance_type):
         raise refusal(
@@ -225,6 +226,15 @@ def create(
                 "InvalidParameter", f"Security group {group_id} and subnet {subnet.id} belong to different networks."
             )
     count = int(more.pop("secondary_ips_count", None) or 0)
+    listed = more.get("ipv6_addresses") or []
+    automatic = int(subnet.assign_ipv6_address_on_creation and not listed)
+    more["ipv6_addresses"] = ipv6_addresses.allocate(subnet, listed, more.pop("ipv6_address_count", 0) or automatic)
+    if subnet.ipv6_native:
+        if private_ip_address or private_ip_addresses or count:
+            raise refusal("InvalidParameterValue", f"The IPv6-only subnet {subnet.id} has no IPv4 addresses.")
+        eni = _create(backend, subnet, None, None, group_ids, description, tags, **more)
+        eni.private_ip_address, eni.private_ip_addresses, eni.private_dns_name = None, [], None  # moto invents them
+        return eni
     entries = _address_entries(subnet, private_ip_address, private_ip_addresses or [], count)
     primary = next(entry["PrivateIpAddress"] for entry in entries if entry["Primary"])
     return _create(backend, subnet, primary, entries, group_ids, description, tags, **more)
@@ -294,6 +304,8 @@ def is_reserved(subnet: Any, address: ipaddress.IPv4Address) -> bool:
 
 def free_address(subnet: Any, also_taken: set[str] = frozenset()) -> str:  # type: ignore[assignment]
     """The next address after the one handed out last that nobody has."""
+    if subnet.ipv6_native:
+        raise NotImplementedError("instances and IPv4 addresses in IPv6-only subnets")
     taken = addresses_in_use(subnet) | also_taken
     size = subnet.cidr.num_addresses
     last = getattr(subnet, "last_offset", 3)

@@ -14,7 +14,7 @@ from moto.ec2.models.security_groups import SecurityGroupBackend, SecurityGroupR
 from moto.ec2.models.subnets import Subnet, SubnetBackend
 from moto.ec2.models.vpcs import VPCBackend
 
-from lab.aws import interfaces, zones
+from lab.aws import interfaces, ipv6_blocks, zones
 from lab.aws.errors import refusal
 from lab.aws.patching import replace
 from lab.aws.snapshot import all_groups
@@ -51,6 +51,10 @@ def create_subnet(
         )
     if cidr_block and cidr_block.rpartition("/")[2] not in SUBNET_SIZES:
         raise refusal("InvalidSubnet.Range", f"The CIDR '{cidr_block}' is invalid.")
+    if not cidr_block and not more.get("ipv6_native"):
+        raise refusal("MissingParameter", "Either 'cidrBlock' or 'ipv4IpamPoolId' should be provided.")
+    if ipv6_cidr_block:
+        ipv6_cidr_block = ipv6_blocks.checked_subnet_block(backend, vpc_id, ipv6_cidr_block)
     subnet = _create_subnet(backend, vpc_id, cidr_block, ipv6_cidr_block, availability_zone, *arguments, **more)
     subnet.default_for_az = subnet.map_public_ip_on_launch = False
     return subnet

@@ -14,10 +14,13 @@ from moto.ec2.responses.route_tables import RouteTables
 from lab.aws.errors import refusal
 from lab.aws.nat_gateways import WORKING
 from lab.aws.patching import replace
+from lab.aws.snapshot import route_cidr
 from lab.aws.world import world
 
-# What moto's ReplaceRoute hands over by its place, after the destination's block.
-REPLACED = (
+NAT64_PREFIX = ipaddress.IPv6Network("64:ff9b::/96")
+CIDRS = ("destination_cidr_block", "destination_ipv6_cidr_block")
+# The arguments that moto passes by position after the IPv4 destination. CreateRoute passes the first two.
+POSITIONAL = (
     "destination_ipv6_cidr_block", "destination_prefix_list_id", "nat_gateway_id", "egress_only_igw_id",
     "transit_gateway_id",
 )  # fmt: skip
@@ -31,45 +34,43 @@ POWERED = ("pending", "running", "stopping", "shutting-down")  # the states in w
 def create_route(
     backend: Any, route_table_id: str, destination_cidr_block: str | None, *arguments: Any, **more: Any
 ) -> Any:
+    more = _keywords(destination_cidr_block, arguments, more)
     if more.get("local"):
-        return _create_route(backend, route_table_id, destination_cidr_block, *arguments, **more)
-    table = backend.get_route_table(route_table_id)
-    if destination_cidr_block is not None:
-        destination_cidr_block = checked_cidr(destination_cidr_block)
-        if any(route.destination_cidr_block == destination_cidr_block for route in table.routes):
-            raise refusal("RouteAlreadyExists", f"The route identified by {destination_cidr_block} already exists.")
+        return _create_route(backend, route_table_id, **more)
+    table, cidr = backend.get_route_table(route_table_id), _destination(more)
+    if cidr is not None and cidr in map(route_cidr, table.routes):
+        raise refusal("RouteAlreadyExists", f"The route identified by {cidr} already exists.")
     _check_target(backend, table, more)
     world().end_dry_run()
-    return _create_route(backend, route_table_id, destination_cidr_block, *arguments, **more)
+    return _create_route(backend, route_table_id, **more)
 
 
 def replace_route(backend: Any, route_table_id: str, destination_cidr_block: str, *arguments: Any, **more: Any) -> None:
-    table = backend.get_route_table(route_table_id)
-    more.update(zip(REPLACED, arguments))
+    more = _keywords(destination_cidr_block, arguments, more)
+    table, cidr = backend.get_route_table(route_table_id), _destination(more)
     _check_target(backend, table, more)
-    known = [route.destination_cidr_block for route in table.routes]
-    if destination_cidr_block is not None and destination_cidr_block not in known:
+    if cidr is not None and cidr not in map(route_cidr, table.routes):
         raise refusal(
             "InvalidParameterValue",
-            f"There is no route defined for '{destination_cidr_block}' in the route table. Use CreateRoute instead.",
+            f"There is no route defined for '{cidr}' in the route table. Use CreateRoute instead.",
         )
     world().end_dry_run()
-    change = partial(_replace_route, backend, route_table_id, destination_cidr_block, **more)
+    change = partial(_replace_route, backend, route_table_id, **more)
     settings = world().settings
     world().take_effect(settings.reassign_delay if settings.route_delay is None else 0.0, change)
 
 
-def checked_cidr(text: str) -> str:
-    """An IPv4 block as EC2 keeps it: bits beyond the prefix cleared."""
-    try:
-        if "/" not in text:
-            raise ValueError("no prefix length")
-        return str(ipaddress.IPv4Network(text, strict=False))
-    except ValueError:
-        raise refusal(
-            "InvalidParameterValue",
-            f"Value ({text}) for parameter destinationCidrBlock is invalid. This is not a valid CIDR block.",
-        ) from None
+def _keywords(cidr: str | None, arguments: tuple[Any, ...], more: dict[str, Any]) -> dict[str, Any]:
+    """Return all arguments of a call by name, with CIDR blocks in EC2's canonical form: host bits cleared."""
+    named = {"destination_cidr_block": cidr, **dict(zip(POSITIONAL, arguments)), **more}
+    return named | {name: str(ipaddress.ip_network(named[name], strict=False)) for name in CIDRS if named.get(name)}
+
+
+def _destination(more: dict[str, Any]) -> str | None:
+    """Return the destination CIDR block, or None for a prefix list."""
+    if sum(more.get(name) is not None for name in (*CIDRS, "destination_prefix_list_id")) != 1:
+        raise refusal("InvalidParameterCombination", "Exactly one destination of the route must be specified.")
+    return next((more[name] for name in CIDRS if more.get(name)), None)
 
 
 def _check_target(backend: Any, table: Any, more: dict[str, Any]) -> None:
@@ -85,6 +86,13 @@ def _check_target(backend: Any, table: Any, more: dict[str, Any]) -> None:
             )
     if more.get("nat_gateway_id"):
         _check_nat_gateway(backend, table, more["nat_gateway_id"])
+        ipv6 = more.get("destination_ipv6_cidr_block")
+        if ipv6 and not ipaddress.IPv6Network(ipv6).subnet_of(NAT64_PREFIX):
+            raise refusal(
+                "InvalidParameterValue",
+                "An interface that is part of a NAT gateway cannot be the next hop for an IPv6 destination CIDR block "
+                f"outside the CIDR range {NAT64_PREFIX} or IPv6 prefix list.",
+            )
     gateway_id = more.get("gateway_id")
     if gateway_id and gateway_id.startswith("igw-"):
         gateway = backend.get_internet_gateway(gateway_id)

@@ -16,6 +16,7 @@ Associations = Mapping[str, tuple[str, str]]  # Elastic IP: the interface and pr
 class VpcRecord:
     id: str
     cidr: str
+    ipv6_cidrs: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -32,11 +33,13 @@ class AclEntryRecord:
 class SubnetRecord:
     id: str
     vpc_id: str
-    cidr: str
+    cidr: str  # empty in an IPv6-only subnet
     zone: str
     route_table_id: str  # its own, or the VPC's main one
     map_public: bool
     acl: tuple[AclEntryRecord, ...] = ()  # of its network ACL, in their order
+    ipv6_cidr: str = ""
+    dns64: bool = False
 
 
 @dataclass(frozen=True)
@@ -77,6 +80,7 @@ class InterfaceRecord:
     security_group_ids: tuple[str, ...]
     attachment: AttachmentRecord | None
     tags: dict[str, str] = field(default_factory=dict)
+    ipv6_addresses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -93,6 +97,7 @@ class SecurityGroupRecord:
     id: str
     vpc_id: str
     ingress: tuple[IngressRecord, ...]
+    egress: tuple[IngressRecord, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -166,7 +171,7 @@ class Snapshot:
 def take(backend: Any) -> Snapshot:
     """The picture of one region's EC2 backend of moto. The caller holds the lock."""
     return Snapshot(
-        vpcs={vpc.id: VpcRecord(vpc.id, vpc.cidr_block) for vpc in backend.vpcs.values()},
+        vpcs={vpc.id: VpcRecord(vpc.id, vpc.cidr_block, vpc_ipv6_cidrs(vpc)) for vpc in backend.vpcs.values()},
         subnets={subnet.id: _subnet(backend, subnet) for subnet in backend.describe_subnets()},
         route_tables={table.id: _route_table(table) for table in backend.route_tables.values()},
         interfaces={eni.id: interface_record(eni) for eni in backend.enis.values()},
@@ -194,6 +199,22 @@ def all_instances(backend: Any) -> Iterable[Any]:
     return [instance for reservation in backend.reservations.values() for instance in reservation.instances]
 
 
+def vpc_ipv6_cidrs(vpc: Any) -> tuple[str, ...]:
+    associations = vpc.get_cidr_block_association_set(ipv6=True)
+    return tuple(each["cidr_block"] for each in associations if each["cidr_block_state"]["state"] == "associated")
+
+
+def subnet_ipv6_cidr(subnet: Any) -> str:
+    """Return the subnet's IPv6 block, or an empty string."""
+    blocks = subnet.ipv6_cidr_block_associations.values()
+    return next((each["ipv6CidrBlock"] for each in blocks if each["ipv6CidrBlockState"]["State"] == "associated"), "")
+
+
+def route_cidr(route: Any) -> str:
+    """Return a route's IPv4 or IPv6 destination, or an empty string for a prefix list."""
+    return route.destination_cidr_block or route.destination_ipv6_cidr_block or ""
+
+
 def interface_record(eni: Any) -> InterfaceRecord:
     attachment = None
     if eni.attachment_id:
@@ -216,6 +237,7 @@ def interface_record(eni: Any) -> InterfaceRecord:
         security_group_ids=tuple(group.id for group in eni.group_set),
         attachment=attachment,
         tags=dict(eni.ec2_backend.tags.get(eni.id, {})),
+        ipv6_addresses=tuple(eni.ipv6_addresses),
     )
 
 
@@ -255,21 +277,21 @@ def _subnet(backend: Any, subnet: Any) -> SubnetRecord:
         if table.vpc_id == subnet.vpc_id and table.main_association_id:
             main = table.id
     return SubnetRecord(
-        subnet.id, subnet.vpc_id, subnet.cidr_block, subnet.availability_zone, own or main,
-        bool(subnet.map_public_ip_on_launch), _acl(backend, subnet.id),
+        subnet.id, subnet.vpc_id, subnet.cidr_block or "", subnet.availability_zone, own or main,
+        bool(subnet.map_public_ip_on_launch), _acl(backend, subnet.id), subnet_ipv6_cidr(subnet), subnet.enable_dns64,
     )  # fmt: skip
 
 
 def _acl(backend: Any, subnet_id: str) -> tuple[AclEntryRecord, ...]:
     return tuple(
         AclEntryRecord(
-            bool(entry.egress), entry.rule_action, str(entry.protocol or "-1"), entry.cidr_block,
-            _port(entry.port_range_from), _port(entry.port_range_to),
+            bool(entry.egress), entry.rule_action, str(entry.protocol or "-1"),
+            entry.cidr_block or entry.ipv6_cidr_block, _port(entry.port_range_from), _port(entry.port_range_to),
         )
         for acl in backend.network_acls.values()
         if any(association.subnet_id == subnet_id for association in acl.associations)
         for entry in sorted(acl.network_acl_entries, key=lambda entry: int(entry.rule_number))
-        if entry.cidr_block
+        if entry.cidr_block or entry.ipv6_cidr_block
     )  # fmt: skip
 
 
@@ -280,7 +302,7 @@ def _port(value: Any) -> int | None:
 def _route_table(table: Any) -> RouteTableRecord:
     return RouteTableRecord(
         table.id, table.vpc_id, table.main_association_id is not None,
-        tuple(_route(route) for route in table.routes if route.destination_cidr_block),
+        tuple(_route(route) for route in table.routes if route_cidr(route)),
     )  # fmt: skip
 
 
@@ -295,21 +317,22 @@ def _route(route: Any) -> RouteRecord:
         kind, target = "nat-gateway", route.nat_gateway.id
     else:
         kind, target = "none", ""
-    return RouteRecord(route.destination_cidr_block, kind, target, route.state)
+    return RouteRecord(route_cidr(route), kind, target, route.state)
 
 
 def _security_group(group: Any) -> SecurityGroupRecord:
+    return SecurityGroupRecord(group.id, group.vpc_id or "", _rules(group.ingress_rules), _rules(group.egress_rules))
+
+
+def _rules(listed: Iterable[Any]) -> tuple[IngressRecord, ...]:
     rules: dict[tuple[str, int | None, int | None], tuple[list[str], list[str]]] = {}
-    for rule in group.ingress_rules:
+    for rule in listed:
         cidrs, groups = rules.setdefault((rule.ip_protocol, rule.from_port, rule.to_port), ([], []))
-        if rule.cidr_ipv4:
-            cidrs.append(rule.cidr_ipv4)
+        if cidr := rule.cidr_ipv4 or rule.cidr_ipv6:
+            cidrs.append(cidr)
         if rule.source_group:
             groups.append(rule.source_group["GroupId"])
-    return SecurityGroupRecord(
-        group.id, group.vpc_id or "",
-        tuple(
-            IngressRecord(protocol, first, last, tuple(sorted(cidrs)), tuple(sorted(groups)))
-            for (protocol, first, last), (cidrs, groups) in rules.items()
-        ),
-    )  # fmt: skip
+    return tuple(
+        IngressRecord(protocol, first, last, tuple(sorted(cidrs)), tuple(sorted(groups)))
+        for (protocol, first, last), (cidrs, groups) in rules.items()
+    )

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import functools
+import ipaddress
 import math
 import re
 import time
@@ -39,6 +40,10 @@ DEEP_FILTERS = {
 GROUP_TEXT = re.compile(r"[a-zA-Z0-9 ._\-:/()#,@\[\]+=&;{}!$*]{0,255}")  # of a group's name and descriptions
 TAG_KEY_MAX, TAG_VALUE_MAX = 128, 256
 USER_DATA_MAX = 16384  # bytes, before base64 encoding
+CIDR_VERSIONS = {
+    **dict.fromkeys(("CidrBlock", "CidrIp", "CidrIpv4", "DestinationCidrBlock"), 4),
+    **dict.fromkeys(("Ipv6CidrBlock", "CidrIpv6", "DestinationIpv6CidrBlock"), 6),
+}
 
 
 @functools.cache
@@ -88,6 +93,7 @@ def check(action: str, parameters: Mapping[str, str], large_account: bool = Fals
     if action != "DeleteTags":
         _check_tags(request_tags(parameters))
     _check_group_texts(parameters)
+    _check_cidr_families(parameters)
     _check_user_data(parameters)
     _check_pages(action, parameters)
     if action in CHECKED_FILTERS:
@@ -106,6 +112,25 @@ def _check_tags(tags: Mapping[str, str]) -> None:
             raise refusal(
                 "InvalidParameterValue", f"Tag value exceeds the maximum length of {TAG_VALUE_MAX} characters"
             )
+
+
+def _check_cidr_families(parameters: Mapping[str, str]) -> None:
+    """Refuse a malformed CIDR block, or one in the parameter of the other IP version."""
+    for key, text in parameters.items():
+        name = key.rpartition(".")[2]
+        if text and name in CIDR_VERSIONS and _cidr_version(text) != CIDR_VERSIONS[name]:
+            shown = name[0].lower() + name[1:]
+            raise refusal(
+                "InvalidParameterValue",
+                f"Value ({text}) for parameter {shown} is invalid. This is not a valid CIDR block.",
+            )
+
+
+def _cidr_version(text: str) -> int | None:
+    try:
+        return ipaddress.ip_network(text, strict=False).version if "/" in text else None
+    except ValueError:
+        return None
 
 
 def _check_user_data(parameters: Mapping[str, str]) -> None:

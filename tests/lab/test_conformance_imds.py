@@ -87,6 +87,21 @@ def test_tokens(node: Node) -> None:
     assert node.ask(path, "POST", **{HAVE: node.token()})[0] == 405
 
 
+def test_ipv6_keys_exist_only_with_ipv6(node: Node) -> None:
+    """cloud-init enables DHCPv6 on an ENI that has the key ipv6s."""
+    aws, eni = node.aws, node.aws.primary(node.id)
+    folder = f"meta-data/network/interfaces/macs/{node.get('meta-data/mac')}"
+    assert "ipv6" not in node.get(folder)
+    aws.ec2.associate_vpc_cidr_block(VpcId=aws.vpc, AmazonProvidedIpv6CidrBlock=True)
+    aws.ec2.associate_subnet_cidr_block(SubnetId=aws.subnet, Ipv6CidrBlock="2001:db8:1:7::/64")
+    assert node.get(f"{folder}/vpc-ipv6-cidr-blocks") == "2001:db8:1::/56"
+    assert node.get(f"{folder}/subnet-ipv6-cidr-blocks") == "2001:db8:1:7::/64"
+    assert "ipv6s" not in node.get(folder)
+    aws.ec2.assign_ipv6_addresses(NetworkInterfaceId=eni, Ipv6Addresses=["2001:db8:1:7::8", "2001:db8:1:7::9"])
+    assert node.get(f"{folder}/ipv6s").split() == ["2001:db8:1:7::8", "2001:db8:1:7::9"]
+    assert node.get("meta-data/ipv6") == "2001:db8:1:7::8"
+
+
 def test_a_token_is_of_one_instance(node: Node) -> None:
     """Another instance's token: 401."""
     (other,) = node.aws.launch(MetadataOptions={"HttpTokens": "required"})
