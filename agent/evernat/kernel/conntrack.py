@@ -13,6 +13,7 @@ import errno
 import socket
 import struct
 import time
+from typing import NamedTuple
 
 from evernat.kernel import netlink
 
@@ -28,25 +29,40 @@ if TYPE_CHECKING:
 CONNTRACK_SUBSYSTEM = 1 << 8  # the nfnetlink subsystem
 NEW, GET, DELETE = CONNTRACK_SUBSYSTEM | 0, CONNTRACK_SUBSYSTEM | 1, CONNTRACK_SUBSYSTEM | 2  # message types
 UPDATE_EVENT_GROUP, DESTROY_EVENT_GROUP = 1 << 1, 1 << 2  # multicast groups
-TUPLE, COUNTERS, REPLY_COUNTERS, ID = 1, 9, 10, 12  # attribute types (CTA_*)
+TUPLE, REPLY_TUPLE, COUNTERS, REPLY_COUNTERS, ID = 1, 2, 9, 10, 12  # attribute types (CTA_*)
+NESTED = 0x8000
+TUPLE_ADDRESSES, TUPLE_PROTOCOL = 1, 2
+IPV4_SOURCE, IPV6_SOURCE = 1, 3  # the destination has the next type
+PROTOCOL_NUMBER, SOURCE_PORT, DESTINATION_PORT = 1, 2, 3
+# By protocol: the attribute type of the ICMP ID, which those of the type and code follow; echo request; echo reply.
+ECHO = {socket.IPPROTO_ICMP: (4, 8, 0), socket.IPPROTO_ICMPV6: (7, 128, 129)}
 COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own header
-MIN_IPV4_TUPLE_BYTES = 24
 SO_RCVBUFFORCE = 33
 EVENT_BUFFER_BYTES = 64 << 20  # holds events until they are read
 DUMP_SECONDS = 20.0  # timeout for reading the whole table
 RECV_BYTES = 1 << 17
 
-IPV4_HEADER = struct.pack("=BBH", socket.AF_INET, 0, 0)
+IPV4_HEADER, IPV6_HEADER = (struct.pack("=BBH", family, 0, 0) for family in (socket.AF_INET, socket.AF_INET6))
 MESSAGE_HEADER = struct.Struct("=IHH")  # length, type, flags
 ATTRIBUTE_HEADER = struct.Struct("=HH")  # length, type
 COUNTER_VALUES = struct.Struct(">4xQ4xQ")  # packets, bytes
 
 
-def dump() -> list[bytes]:
-    """Return the whole IPv4 table as raw datagrams for `read`. Raises OSError."""
+class Flow(NamedTuple):
+    """One direction of a connection, with packed addresses. ICMP has its ID in both ports."""
+
+    protocol: int
+    source: bytes
+    destination: bytes
+    source_port: int
+    destination_port: int
+
+
+def dump(family: int = socket.AF_INET) -> list[bytes]:
+    """Return the whole table of an address family as raw datagrams for `read`. Raises OSError."""
     datagrams = []
     with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
-        kernel._send(GET, IPV4_HEADER, netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
+        kernel._send(GET, struct.pack("=BBH", family, 0, 0), netlink.NLM_F_REQUEST | netlink.NLM_F_DUMP)
         deadline = time.monotonic() + DUMP_SECONDS
         while time.monotonic() < deadline:
             datagram = kernel._socket.recv(RECV_BYTES)
@@ -75,7 +91,35 @@ def announce(keys: Iterable[bytes]) -> None:
     with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel:
         for key in keys:
             with contextlib.suppress(FileNotFoundError):
-                kernel._request(NEW, IPV4_HEADER + key)  # an update that changes nothing
+                is_ipv6 = ATTRIBUTE_HEADER.unpack_from(key, 8)[1] == IPV6_SOURCE
+                kernel._request(NEW, (IPV6_HEADER if is_ipv6 else IPV4_HEADER) + key)  # an update that changes nothing
+
+
+def lookup(wanted: Flow, is_reply: bool = False) -> tuple[Flow, Flow] | None:
+    """Return the original and reply flows of the entry that has `wanted` as either, or None. Raises OSError.
+
+    is_reply: for ICMP, `wanted` is the echo reply instead of the request.
+    """
+    header, source = (IPV4_HEADER, IPV4_SOURCE) if len(wanted.source) == 4 else (IPV6_HEADER, IPV6_SOURCE)
+    ports = {SOURCE_PORT: struct.pack(">H", wanted.source_port)}
+    if wanted.protocol in ECHO:
+        first, request, reply = ECHO[wanted.protocol]
+        ports = {first: ports[SOURCE_PORT], first + 1: bytes([reply if is_reply else request]), first + 2: b"\0"}
+    else:
+        ports[DESTINATION_PORT] = struct.pack(">H", wanted.destination_port)
+    parts = _nest(TUPLE_ADDRESSES, {source: wanted.source, source + 1: wanted.destination})
+    parts += _nest(TUPLE_PROTOCOL, {PROTOCOL_NUMBER: bytes([wanted.protocol]), **ports})
+    with netlink.Netlink(netlink.NETLINK_NETFILTER) as kernel, contextlib.suppress(FileNotFoundError):
+        sequence = kernel._send(GET, header + netlink.attribute(NESTED | TUPLE, parts), netlink.NLM_F_REQUEST)
+        kind, _flags, body = next(kernel._answers(sequence))
+        if kind == netlink.NLMSG_ERROR:
+            netlink.raise_if_error(body)
+        return _both_flows(body)
+    return None
+
+
+def _nest(kind: int, values: dict[int, bytes]) -> bytes:
+    return netlink.attribute(NESTED | kind, b"".join(netlink.attribute(*each) for each in values.items()))
 
 
 class Events:
@@ -115,15 +159,15 @@ class Events:
                 self.lost = True
 
 
-def read(piece: bytes) -> Iterator[Connection]:
-    """Yield the connections in one datagram."""
+def read(piece: bytes, family: int = socket.AF_INET) -> Iterator[Connection]:
+    """Yield the connections of an address family in one datagram. AF_UNSPEC selects both."""
     offset, end = 0, len(piece)
     unpack, numbers = ATTRIBUTE_HEADER.unpack_from, COUNTER_VALUES.unpack_from
     while offset + 20 <= end:
         length, kind, _unused = MESSAGE_HEADER.unpack_from(piece, offset)
-        at, stop = offset + 20, min(offset + length, end)
+        at, stop, is_ipv6 = offset + 20, min(offset + length, end), piece[offset + 16] == socket.AF_INET6
         offset += max(16, (length + 3) & ~3)
-        if kind not in (NEW, DELETE):
+        if kind not in (NEW, DELETE) or (family and is_ipv6 != (family == socket.AF_INET6)):
             continue
         key = number = b""
         sent = received = None
@@ -141,6 +185,37 @@ def read(piece: bytes) -> Iterator[Connection]:
             elif name == ID:
                 number = piece[at + 4 : at + 8]
             at += (size + 3) & ~3 or 4
-        if len(key) >= MIN_IPV4_TUPLE_BYTES:
+        width = 16 if is_ipv6 else 4
+        if len(key) >= 16 + 2 * width:
             # The offsets skip the 4-byte headers of the tuple, of the nested address pair and of each address.
-            yield key, number, key[12:16], key[20:24], sent + received if sent and received else None
+            client, server = key[12 : 12 + width], key[16 + width : 16 + 2 * width]
+            yield key, number, client, server, sent + received if sent and received else None
+
+
+def flows(piece: bytes, family: int = socket.AF_INET) -> Iterator[tuple[Flow, Flow]]:
+    """Yield the original and reply flows of each connection in one datagram. This is slower than `read`."""
+    offset = 0
+    while offset + 20 <= len(piece):
+        length, kind, _unused = MESSAGE_HEADER.unpack_from(piece, offset)
+        if kind in (NEW, DELETE) and family in (socket.AF_UNSPEC, piece[offset + 16]):
+            yield _both_flows(piece[offset + 16 : offset + length])
+        offset += max(16, (length + 3) & ~3)
+
+
+def flow(key: bytes) -> Flow:
+    """Decode a tuple from `read`."""
+    return _decode(key[4:])
+
+
+def _both_flows(body: bytes) -> tuple[Flow, Flow]:
+    values = netlink.attributes(body, 4)
+    return _decode(values[TUPLE]), _decode(values[REPLY_TUPLE])
+
+
+def _decode(encoded: bytes) -> Flow:
+    parts = netlink.attributes(encoded, 0)
+    source, destination = netlink.attributes(parts[TUPLE_ADDRESSES], 0).values()
+    values = netlink.attributes(parts[TUPLE_PROTOCOL], 0)
+    protocol = values[PROTOCOL_NUMBER][0]
+    names = 2 * ECHO[protocol][:1] if protocol in ECHO else (SOURCE_PORT, DESTINATION_PORT)
+    return Flow(protocol, source, destination, *(int.from_bytes(values.get(name, b""), "big") for name in names))

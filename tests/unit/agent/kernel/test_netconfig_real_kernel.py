@@ -83,3 +83,12 @@ def test_a_clients_connection_and_who_is_in_its_way() -> None:
     assert (told["links"], told["rules"]) == (["ens6", ""], ["7: from 10.0.2.0/24 blackhole"])
     assert (told["snat"], told["counted"]) == ([True, False], {"left": 2})
     assert ("10.0.1.100 192.0.2.20" in told["ends"], told["clients"]) == (True, ["10.0.1.100"])
+
+
+def test_conntrack_entries_of_both_families_are_read_separately() -> None:
+    need("IPv6 rules", "nft", "add table inet t; add chain inet t c { type nat hook postrouting priority 100; }")
+    result = told_by("conntrack_steps.py")
+    flows = [[17, "::1", "::1", 4000, 9], [17, "::1", "fd00::1", 9, 5000]]
+    assert result["events"] == [[["127.0.0.1"] * 2], [["::1"] * 2]]
+    assert (result["flows"], result["decoded"], result["lookups"]) == (flows, flows[:1], [flows, flows, None])
+    assert result["echo"] == [[58, "::1", "::1", 77, 77]] * 2
