@@ -4,7 +4,7 @@
 """Derive the Pacemaker resources from the settings of the `cluster` role. No I/O. PRIVATE to the collection.
 
 This implements the filters cluster_plan and cluster_order. The `settings.py` files in agent/evernat document the
-resource parameters. A service is an egress IP and its routes in a multi-AZ cluster.
+resource parameters. With Elastic IP failover, a service is an egress IP and its routes.
 """
 
 from __future__ import annotations
@@ -38,6 +38,7 @@ def plan(settings: Settings, host: str) -> dict[str, Any]:
         `strangers`  the nodes that cannot run the resource
         `by_host`    the node-specific parameters
     `rehearsals`: the dry runs of the resource agents that test whether `host` could take over.
+    `interface_ids`: the cluster's ENIs for client traffic.
     `node_ids`: the Corosync ID of each node.
     `second_addresses`: the node addresses for Corosync's second link. With three or more nodes, the default is a link
         that routes the traffic between two nodes through a third.
@@ -46,6 +47,7 @@ def plan(settings: Settings, host: str) -> dict[str, Any]:
     return {
         "kept": resources,
         "rehearsals": _dry_runs(resources, host),
+        "interface_ids": _interface_ids(settings),
         "node_ids": _node_ids(settings["nodes"]),
         "second_addresses": _second_addresses(settings["nodes"]),
     }
@@ -64,6 +66,11 @@ def order(hosts: Sequence[str]) -> dict[str, dict[str, Any]]:
         batch = "remaining" if is_last else "holders" if is_late else "standbys"
         by_node[host] = {"next": [*hosts[index + 1 :], *hosts[:index]], "turn": batch}
     return by_node
+
+
+def _interface_ids(settings: Settings) -> list[str]:
+    own = {eni["interface_id"] for service in settings.get("services", []) for eni in service["hosts"].values()}
+    return sorted(own) or [settings["eni_id"]]
 
 
 def _node_ids(nodes: Sequence[Settings]) -> list[int]:
@@ -174,7 +181,7 @@ def _addresses(settings: Settings) -> dict[str, str]:
 
 
 def _watcher_parameters(settings: Settings, hosts: list[str]) -> dict[str, str]:
-    """Return the watcher parameters for both topologies. `hosts` are the addresses of the eligible nodes."""
+    """Return the watcher parameters for both failover methods. `hosts` are the addresses of the eligible nodes."""
     targets = settings["path_targets"]
     lost_after = settings["token"] + (settings["consensus"] or int(settings["token"] * 1.2))
     return {

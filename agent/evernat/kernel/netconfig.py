@@ -100,7 +100,7 @@ class LinkConfig:
 
 
 class PermanentLinkConfig(LinkConfig):
-    """The configuration of a permanently attached ENI (multi-AZ), where only the address and client rule come and go.
+    """The configuration of a node's own ENI (Elastic IP failover), where only the address and client rule come and go.
 
     The link's group is set to the mark of one active service, so that nftables skips the route lookup for its packets.
     """

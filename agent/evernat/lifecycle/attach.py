@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`evernat attach`: attach this node's client-facing ENI at boot if it is missing. systemd runs it before Corosync.
 
-In a multi-AZ cluster each node has a second ENI of its own for client traffic, but an Auto Scaling group launches a
+With Elastic IP failover, each node has a second ENI of its own for client traffic, but an Auto Scaling group launches a
 replacement instance with only one. If the ENI is attached elsewhere, it is on the instance being replaced, which is
 terminating. This module therefore waits for the ENI and never detaches it.
 """

@@ -12,6 +12,7 @@ BARRED = "barred"  # 1: a location constraint keeps the service off this node
 REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
 PATH = "path"  # 1: the node can reach the internet
 WANTED = "wanted"  # 1: a switchover to this node has been requested
+NAT64_DOWN = "nat64-down"  # 1: the node cannot translate IPv6; no constraint uses it
 REFUSAL = "refusal"  # why the last switchover to this node failed; private, so it is not in the CIB
 TAKEN_BACK = "taken-back"  # when AWS will reclaim this Spot Instance (seconds since the epoch)
 REVISION = "revision"  # of the node's NAT settings (watcher/revisions.py); private, so it is not in the CIB
@@ -21,7 +22,7 @@ HOLDER = "holder"  # the node that most recently became active
 
 
 class Service:
-    """The unit of failover: one shared ("floating") ENI in single-AZ, or an Elastic IP with its routes in multi-AZ.
+    """The unit of failover: one shared ("floating") ENI, or an Elastic IP with its routes.
 
     A service is active on one node at a time.
 
@@ -47,4 +48,4 @@ class Service:
         self.watcher = f"watch{self.suffix}"
 
 
-FLOATING_ENI = Service()  # the only service of a single-AZ cluster
+FLOATING_ENI = Service()  # the only service of a cluster with a floating ENI

@@ -3,5 +3,5 @@
 """The OCF resource agents with which Pacemaker starts, stops and monitors NAT on a node.
 
 The unit of failover is called a service: an egress IP and its routes. `eni/` moves it as a floating ENI within one
-Availability Zone, and `eip/` as an Elastic IP across zones. The modules at this level are shared by both agents.
+Availability Zone, and `eip/` as an Elastic IP, also across zones. Both agents share the modules at this level.
 """

@@ -22,6 +22,7 @@ AwsObject = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network
 
 DEFAULT_ROUTE_CIDR = "0.0.0.0/0"
+NAT64_PREFIX = "64:ff9b::/96"
 PROPAGATED_ORIGIN = "EnableVgwRoutePropagation"  # the Origin of routes propagated by a VPN gateway
 # ID prefixes of NAT devices. A subnet whose default route points to one is private.
 NAT_ID_PREFIXES = ("nat-", "eni-", "i-")

@@ -32,10 +32,11 @@ cluster_replication: "{{ router_replication | default(true) }}"  # copy the conn
 cluster_migration_threshold: 3
 cluster_failure_timeout: 60
 cluster_timeout: 240  # how long the role waits for the cluster to form, and then for an active node
-cluster_services: []  # multi-AZ: the egress IPs and their routes
+cluster_services: []  # Elastic IP failover: the egress IPs and their routes
+cluster_nat64: false  # also fail over the route for 64:ff9b::/96, and monitor the translator
 cluster_hosts_replaced: false  # whether Auto Scaling replaces failed instances
 cluster_managed_by: site  # the playbook or tool that built the cluster
-cluster_home_after: 300  # multi-AZ: how long a recovered node must be healthy before its traffic moves back
+cluster_home_after: 300  # Elastic IP failover: how long a recovered node must be healthy before its traffic moves back
 cluster_switchover_from: ""  # a node to move all traffic away from
 cluster_switchover_service: ""  # a single egress IP to move, named after the node on which it normally runs
 cluster_fencing: none

@@ -36,7 +36,7 @@ def main(arguments: list[str]) -> int:
     run("crm_resource", "--wait", "--timeout", "30s")
     moves, refused = plan(status(), options["from"], options["service"])
     text = [refused] if refused else []
-    # In each move, `service` names the egress IP (empty in single-AZ), and `holder` is the active node afterwards.
+    # `service` names the egress IP (empty for a floating ENI), and `holder` is the active node afterwards.
     for each in [] if refused else moves:
         subject = f"The clients of {each['service']}" if each["service"] else "The interface"
         if options["check"]:
@@ -68,7 +68,7 @@ def plan(report: dict[str, Any], old: str, service: str) -> tuple[list[dict[str,
 
 
 def services(report: dict[str, Any]) -> list[dict[str, Any]]:
-    """Return the status of each egress IP. A single-AZ cluster has one, with an empty name."""
+    """Return the status of each egress IP. A floating ENI has one, with an empty name."""
     return report.get("services") or [{**report, "name": ""}]
 
 

@@ -6,7 +6,7 @@ argument_specs:
   main:
     short_description: Join NAT instances into a highly available cluster
     description:
-      - Installs Corosync, Pacemaker and the agents C(ocf:evernat:eni) and C(ocf:evernat:watch), and joins two to eight instances into a cluster. Then
+      - Installs Corosync, Pacemaker and the C(ocf:evernat) resource agents, and joins two to eight instances into a cluster. Then
         it writes Pacemaker's configuration, and waits until an instance is active.
       - Run it on all instances in one play. A second run changes nothing. A change of settings does not move the NAT ENI.
     author:
@@ -52,7 +52,7 @@ argument_specs:
           interface_id:
             type: str
             description:
-              - ID of the instance's interface for the clients. This option and the next ones are for the playbook C(configure) in multi-AZ.
+              - ID of the instance's interface for the clients. This option and the next ones are for the playbook C(configure) with Elastic IP failover.
               - The playbook derives O(cluster_services) and the other variables of the instance from them.
           mac_address:
             type: str
@@ -79,6 +79,10 @@ argument_specs:
             type: list
             elements: str
             description: CIDRs of these clients. Empty or omitted if the Elastic IP has no clients yet.
+          client_ipv6_cidrs:
+            type: list
+            elements: str
+            description: IPv6 CIDRs of these clients, with O(cluster_nat64).
       cluster_region:
         type: str
         required: true
@@ -104,12 +108,12 @@ argument_specs:
         elements: dict
         default: []
         description:
-          - The egress IPs of a multi-AZ cluster, each with its routes. The role provision sets them.
+          - With Elastic IP failover, the egress IPs, each with its routes. The role provision sets them.
         options:
           name:
             type: str
             required: true
-            description: Name of the instance in the clients' Availability Zone.
+            description: Name of the egress IP, which is that of its preferred instance.
           home:
             type: str
             description: The preferred instance. By default, the one in C(name).
@@ -134,11 +138,23 @@ argument_specs:
             type: list
             elements: str
             description: CIDRs of its clients, for the role router.
+          client_ipv6_cidrs:
+            type: list
+            elements: str
+            description: IPv6 CIDRs of its NAT64 clients, for the role router.
           hosts:
             type: dict
             required: true
             description: >-
               For each instance C(interface_id), C(mac_address), C(private_ip), C(peer_ip) and C(subnet) of its interface for the clients.
+      cluster_nat64:
+        type: bool
+        default: false
+        description:
+          - Whether NAT64 fails over with the IPv4 NAT. The instances then also monitor the translator, which the role router installs. The role
+            provision sets it. A change restarts no resource.
+          - Each client route table needs a route for 64:ff9b::/96 with the same target as its default route. The instances never create that route, and
+            move it only if it points to the cluster. For that, their IAM role needs C(ec2:DescribeRouteTables).
       cluster_hosts_replaced:
         type: bool
         default: false
@@ -159,7 +175,7 @@ argument_specs:
         description:
           - Seconds that a recovered instance must be healthy before its traffic fails back. V(0) means that only the playbook C(evernat.aws.switchover)
             brings it back.
-          - Only for multi-AZ.
+          - Only for Elastic IP failover, in one Availability Zone or several.
       cluster_authkey:
         type: str
         no_log: true
@@ -201,7 +217,7 @@ argument_specs:
         description:
           - Whether an instance that boots alone waits for the other one, if EC2 reports that the other is running and has the NAT ENI.
           - If the ENI is detached or on a stopped instance, the lone instance becomes active within seconds. With fencing, it always waits.
-          - In multi-AZ, no instance waits.
+          - With Elastic IP failover, no instance waits.
       cluster_device_index:
         type: int
         default: 1

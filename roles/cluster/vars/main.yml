@@ -94,18 +94,18 @@ __cluster_packed: >-
           | zip(query('ansible.builtin.file', *(__cluster_programs | map(attribute='src') | map('regex_replace', '^', role_path ~ '/files/')), rstrip=false)))
      | evernat.aws.agent_files | to_json }}
 __cluster_library: "{{ __cluster_ocf }}/lib/evernat-{{ __cluster_packed | hash('sha256') | truncate(12, true, '') }}"
-# Multi-AZ needs no quorum: EC2 decides which node has an Elastic IP, and a node checks for claims there before it takes one.
+# Elastic IP failover needs no quorum: EC2 decides which node has an Elastic IP, and a node checks for claims there before it takes one.
 # Fencing does need quorum, so that the isolated node does not fence the other.
 __cluster_needs_no_quorum: "{{ __cluster_is_ring or (__cluster_wanted.services | default([]) | length > 0 and __cluster_wanted.fencing != 'aws') }}"
 # Whether a node that boots alone queries EC2 to decide if it may become active (agent/evernat/lifecycle/lone_start.py).
 # Not with fencing, where the node would first stop its peer.
 __cluster_may_serve_alone: "{{ not __cluster_needs_no_quorum and __cluster_wanted.fencing != 'aws' and __cluster_wanted.wait_for_all | bool }}"
-# Whether the node may have to attach its NAT ENI at boot (agent/evernat/lifecycle/attach.py). In single-AZ, the resource agent attaches the floating ENI.
+# Whether the node may have to attach its NAT ENI at boot (agent/evernat/lifecycle/attach.py). The resource agent attaches a floating ENI.
 __cluster_attaches: "{{ __cluster_wanted.hosts_replaced | bool and __cluster_wanted.services | default([]) | length > 0 }}"
 __cluster_attach_unit: /etc/systemd/system/evernat-attach.service
 __cluster_group_unit: /etc/systemd/system/evernat-group.service
 # Whether a node can switch over without downtime at shutdown (agent/evernat/lifecycle/handover.py).
-# Not in single-AZ, because the floating ENI is attached to one node at a time.
+# Not with a floating ENI, which is attached to one node at a time.
 __cluster_hands_over: "{{ __cluster_wanted.services | default([]) | length > 0 }}"
 __cluster_handover_unit: /etc/systemd/system/evernat-handover.service
 # Pacemaker's cluster properties.
@@ -215,7 +215,7 @@ __cluster_fencing_probe:
     hosts={{ __cluster_instance_ids | join(',') }}
 # The active node.
 __cluster_active_node: "{{ __cluster_report.holder | default(__cluster_sole_holder, true) }}"
-# In multi-AZ, the node that has all egress IPs, if any, for example while its peer is upgraded.
+# With Elastic IP failover, the node that has all egress IPs, if any, for example while its peer is upgraded.
 __cluster_sole_holder: >-
   {{ __cluster_report.services[0].holder if __cluster_report.services | default([], true) | map(attribute='holder') | unique | length == 1 else '' }}
 # Each node's upgrade batch and switchover targets (plugins/plugin_utils/_cluster_plan.py).

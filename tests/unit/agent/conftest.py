@@ -84,6 +84,8 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     monkeypatch.setattr(failures, "RECORD_FILE", f"{tmp_path}/{{target}}.{{kind}}")
     monkeypatch.setattr(diagnosis, "PATH_UNIT_FILE", f"{tmp_path}/evernat-events.path")
     monkeypatch.setattr("evernat.state.cutover.PENDING_FILE", str(tmp_path / "cutover"))
+    for name in ("INTERFACES_FILE", "HEALTH_FILE"):
+        monkeypatch.setattr(f"evernat.state.nat64.{name}", f"{tmp_path}/nat64-{name}")
     monkeypatch.setattr(change_marker, "MARKER_FILE", str(tmp_path / "changing"))
     monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
     for name in ("START_TIME_FILE", "REPLICA_COMPLETE_FILE", "LOADER_LOCK", "COMMIT_LOCK"):

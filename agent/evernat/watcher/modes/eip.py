@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Multi-AZ functions of the watcher, the daemon on each node that probes the peer and checks the AWS resources.
+"""The Elastic IP failover functions of the watcher, the monitoring daemon on each NAT node.
 
-In a multi-AZ cluster each node keeps its own ENI, and a failover moves an Elastic IP and its client routes (together a
-"service"). eni.py is the single-AZ counterpart, and select.py chooses between the two.
+Each node keeps its own ENI, and a failover moves an Elastic IP and its client routes (together a "service").
+eni.py is the counterpart for a floating ENI, and select.py chooses between the two.
 """
 
 from __future__ import annotations

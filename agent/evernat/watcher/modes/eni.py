@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The single-AZ functions of the watcher, the monitoring daemon on each NAT node.
+"""The floating ENI functions of the watcher, the monitoring daemon on each NAT node.
 
-In a single-AZ cluster, a failover moves one "floating" ENI between the nodes. eip.py has the same functions for
-multi-AZ, and select.py picks one of the two modules.
+A failover moves one "floating" ENI between the nodes. eip.py has the same functions for Elastic IP failover, and
+select.py picks one of the two modules.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Select the topology-specific code for the watcher, the daemon on each node that probes the peer.
+"""Select the failover method's code for the watcher, the daemon on each node that probes the peer.
 
-In a single-AZ cluster, a failover moves an ENI (eni.py). In a multi-AZ cluster, it moves an Elastic IP (eip.py).
+A failover moves either a floating ENI (eni.py) or an Elastic IP (eip.py).
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ def mode_of(settings: Settings) -> ModuleType:
 
     is_here: return whether this node is active.
     dry_run_takeover: check that EC2 would allow a failover to this node.
-    build_components: create the parts of the daemon that depend on the topology.
+    build_components: create the parts of the daemon that depend on the failover method.
     """
-    if settings.peer_ip:  # set only in a multi-AZ cluster
+    if settings.peer_ip:  # set only with Elastic IP failover
         from evernat.watcher.modes import eip
 
         return eip

@@ -27,7 +27,7 @@
       - path: "{{ __cluster_group_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'group.service.j2') }}"
         state: "{{ 'file' if __cluster_wanted.hosts_replaced | bool else 'absent' }}"
-      # Multi-AZ: switches client traffic over to the standby at shutdown.
+      # Elastic IP failover: switches client traffic over to the standby at shutdown.
       - path: "{{ __cluster_handover_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'handover.service.j2') }}"
         state: "{{ 'file' if __cluster_hands_over else 'absent' }}"
@@ -60,6 +60,10 @@
       - path: /etc/evernat/auto_client_tables
         content: "{{ __cluster_wanted.auto_client_tables | sort | join(' ') }}\n"
         state: "{{ 'file' if __cluster_wanted.auto_client_tables else 'absent' }}"
+      # Read by agent/evernat/state/nat64.py.
+      - path: /etc/evernat/nat64-interfaces
+        content: "{{ __cluster_plan.interface_ids | join(' ') }}\n"
+        state: "{{ 'file' if __cluster_wanted.nat64 else 'absent' }}"
       # With Pacemaker's defaults, the first election would wait 20 s. The CIB of a running cluster replaces this one.
       - path: /var/lib/pacemaker/cib/cib.xml
         content: "{{ lookup('ansible.builtin.template', 'first_cib.xml.j2') }}"
