@@ -201,7 +201,7 @@ pairs:
       type: list
       elements: dict
       sample:
-        - {kind: cut-off, text: "the source/dest check is on: EC2 drops packets that are forwarded"}
+        - {kind: cut-off, text: "the source/dest check is on: EC2 drops forwarded packets"}
     policies:
       description: The policy documents of the instances' IAM role, by name.
       returned: when O(policies=true)

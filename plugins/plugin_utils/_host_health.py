@@ -155,10 +155,12 @@ def summary(pair: Mapping[str, Any], hosts: Sequence[Mapping[str, Any]]) -> str:
     """Summarize a healthy cluster and how to log in. `hosts` contains each node's variables."""
     first = hosts[0]
     shared = {"elastic_ip": first.get("cluster_egress_ip", ""), "holder": pair.get("holder", "")}
-    served = ", ".join(f"{each['elastic_ip']} is served by {each['holder']}" for each in pair.get("services", [shared]))
+    served = ", ".join(
+        f"{each['holder']} is active for {each['elastic_ip']}" for each in pair.get("services", [shared])
+    )
     logins = " or ".join(map(_login, hosts))
     return (
-        f"{first['cluster_name']} is healthy: {served}, and {'the other' if len(hosts) == 2 else 'another'} host could"
+        f"{first['cluster_name']} is healthy: {served}, and {'the other' if len(hosts) == 2 else 'another'} node could"
         f" take over. To log in: {'. '.join(filter(None, [logins, first.get('evernat_owners_part')]))}"
     )
 

@@ -129,7 +129,7 @@ NAT_A_GONE = ('uname="nat-a" in_ccm="1797547314" crmd="1797547314"', 'uname="nat
 OUTAGES = {
     "in maintenance": "Pacemaker is in maintenance mode",
     "in standby": "nat-b is in Pacemaker's standby mode",
-    "banned for five minutes": "nat-b is banned from the interface, by crm_resource",
+    "banned for five minutes": "nat-b is banned from the floating ENI, by crm_resource",
     "disabled": "the resource eni is disabled",
 }
 

@@ -109,7 +109,7 @@ def test_the_end_of_site_is_as_the_manual_shows_it() -> None:
     plays = yaml.safe_load((ROOT / "playbooks" / "verify.yml").read_text())
     tasks = {task["name"]: task for play in plays for task in play.get("tasks", [])}
     message = tasks["Show the cluster status"]["ansible.builtin.debug"]["msg"]
-    (shown,) = re.findall(r'"msg": "(.* is served by .*)"', (manual.DOCS / "ansible.md").read_text())
+    (shown,) = re.findall(r'"msg": "(.* is active for .*)"', (manual.DOCS / "ansible.md").read_text())
     fixed = [re.escape(part.strip()) for part in re.split(r"\{\{.*?\}\}", message)]
     assert re.fullmatch(".+".join(fixed), shown)
 

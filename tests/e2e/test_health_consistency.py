@@ -44,12 +44,12 @@ full_table = on_standby(
 
 # How it is planted, its kind, and words that must be the same wherever it is told.
 ON_HOSTS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[Any]], str, str]] = {
-    "a full table": (full_table, "crowded", "the table of connections is nearly full"),
-    "a wrong clock": (wrong_clock, "clock", "this host's clock is 10 min behind EC2's"),
+    "a full table": (full_table, "crowded", "the conntrack table is nearly full"),
+    "a wrong clock": (wrong_clock, "clock", "this node's clock is 10 min behind EC2's"),
     "barred=0 on a standby": (
         on_standby(f"iptables --append {DEAF}", f"iptables --delete {DEAF}"),
         "unguarded",
-        "is 0: in a network partition, it would take the interface from",
+        "is 0: in a network partition, it would take the floating ENI from",
     ),
     "a fail-count": (
         on_standby(
@@ -64,10 +64,10 @@ ON_HOSTS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[Any]]
             'crm_resource --resource eni --ban --node "$(crm_node --name)"', "crm_resource --resource eni --clear"
         ),
         "by-hand",
-        "is banned from the interface, by crm_resource",
+        "is banned from the floating ENI, by crm_resource",
     ),
 }
-IN_AWS = {"a missing route": (missing_route, "cut-off", "is missing, and should lead to the interface")}
+IN_AWS = {"a missing route": (missing_route, "cut-off", "is missing, and should point to the NAT ENI")}
 Told = dict[str, str]
 
 

@@ -98,7 +98,7 @@ def test_clients_that_are_cut_off_are_noticed(pair: PairUnderTest, way: str) -> 
             run = pair.playbook("verify", check=False)
             assert run.rc != 0
             # What AWS shows ends `verify` before it asks the hosts.
-            seen = "lets no TCP and UDP answers in" if cut is network_acl else words
+            seen = "blocks TCP and UDP replies" if cut is network_acl else words
             assert any(seen in line for line in failures(run.output)), run.tail(60)
         wait_for("it is over", lambda: not named(pair, holder), SECONDS, lambda: str(named(pair, holder)))
     assert moves == [], "a move would not help"

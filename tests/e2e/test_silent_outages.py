@@ -99,10 +99,10 @@ def no_way_out(pair: PairUnderTest) -> Iterator[None]:
 # How the clients are cut off, and what must be told.
 CUTS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[None]], str]] = {
     "an ACL for Linux's own ports": (
-        network_acl(True, ("6", 32768, 65535), ("17", 32768, 65535)), "UDP answers in to the ports 1024-32767",
+        network_acl(True, ("6", 32768, 65535), ("17", 32768, 65535)), "UDP replies to the ports 1024-32767",
     ),
-    "a security tool": (closed_group, "lets nothing of the clients"),
-    "the clients' own ACL": (network_acl(False), "lets no TCP and UDP answers in from the internet"),
+    "a security tool": (closed_group, "blocks inbound traffic from the clients"),
+    "the clients' own ACL": (network_acl(False), "blocks TCP and UDP replies from the internet"),
     # EC2 can't be asked then, either: that no answer comes back is what the host sees.
     "no route to the internet gateway": (no_way_out, "its route to the internet gateway"),
 }  # fmt: skip

@@ -160,5 +160,5 @@ def test_who_looks_during_a_takeover_is_told_to_wait(pair: PairUnderTest) -> Non
 
     wait_for("it is taken over", is_taken, PATIENCE, lambda: str(told[-1]))
     texts = {each["text"] for seen in told for each in seen["troubles"] if each["kind"] == "unserved"}
-    assert f"no node serves the interface yet: {pair.name(standby)} is taking it" in texts
+    assert f"no node is active for the floating ENI yet: {pair.name(standby)} is taking over" in texts
     assert not any("no node may" in text for text in texts), texts

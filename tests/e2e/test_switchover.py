@@ -22,7 +22,7 @@ def test_check_mode_says_what_would_move_and_moves_nothing(pair: PairUnderTest) 
     there, back = pair.name(pair.holder), pair.name(pair.standby)
     with pair.moves() as moves:
         run = pair.playbook("switchover", "--check", "--diff")
-    assert f"The interface would move from {there} to {back}" in run.output
+    assert f"The floating ENI would move from {there} to {back}" in run.output
     assert moves == []
     assert pair.lab.aws.calls.mutating(mark) == []
     assert constraints(pair) == before
@@ -37,7 +37,7 @@ def test_it_moves_once_and_costs_no_connection(pair: PairUnderTest) -> None:
         flowing = wait_until_recovered(traffic, began)
         record = traffic.stop()
     assert moves == [to]
-    assert f"The interface went from {pair.name(pair.standby)} to {pair.name(to)}" in run.output
+    assert f"The floating ENI moved from {pair.name(pair.standby)} to {pair.name(to)}" in run.output
     assert re.search(r"Downtime was \d+\.\d s \(.*link \d", " ".join(run.output.split()))
     assert record.survived(since=flowing) == ALL, record.died()
     assert constraints(pair) == before
@@ -75,7 +75,7 @@ def test_it_refuses_while_the_other_host_is_banned_by_hand(pair: PairUnderTest, 
             run = pair.playbook(playbook, check=False)
             record = traffic.stop()
         assert run.rc != 0
-        assert f"{pair.name(standby)} is banned from the interface, by crm_resource" in run.output
+        assert f"{pair.name(standby)} is banned from the floating ENI, by crm_resource" in run.output
         assert "crm_resource --resource eni --clear" in run.output
         assert (moves, record.lost) == ([], 0)
         assert constraints(pair) == before

@@ -127,14 +127,14 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
         on_holder(target_role("--parameter-value Stopped --set-parameter"), target_role("--delete-parameter")),
         "is not attached",
     ),
-    "the clients' route is gone": (missing_route, "is missing, and should lead to the interface"),
+    "the clients' route is gone": (missing_route, "is missing, and should point to the NAT ENI"),
     "the interface's source/dest check is on": (
         source_dest_check(lambda pair: pair.lab.interface().id),
-        "the source/dest check is on: EC2 drops packets that are forwarded",
+        "the source/dest check is on: EC2 drops forwarded packets",
     ),
     "a host's own source/dest check is on": (
         source_dest_check(primary_interface),
-        "the source/dest check is on: EC2 drops packets that are forwarded by eni-",
+        "the source/dest check is on: EC2 drops forwarded packets on eni-",
     ),
     "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on 10.0.1.100"),
     "AWS tracks the flows": (tracked_flows, "AWS leaves UDP untracked, and should leave TCP and UDP"),

@@ -28,12 +28,13 @@ from evernat.replication.conntrackd import Statistics
 from evernat.resources.eip.agent import AGENT as EIP
 from evernat.resources.eni.agent import AGENT as ENI
 from evernat.watcher.agent import AGENT as WATCH
+from evernat.watcher.decision import REASONS, RELEASED
 
 NOW = 1797730000.0
 PHASES = {"describe": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5, "configure": 0.04}
 MOVES = [
     {"number": number, "at": NOW - ago, "seconds": 5.14, "why": why, "phases": PHASES}
-    for number, ago, why in ((1, 90000, "the other host was lost"), (2, 3600, "a planned move"))
+    for number, ago, why in ((1, 90000, "the peer was lost"), (2, 3600, "a planned move"))
 ]
 
 
@@ -92,7 +93,7 @@ def _in_trouble(found: Snapshot) -> Snapshot:
     found.drift = ["cut-off: the source/dest check is on", "the security groups are sg-1, and should be sg-2"]
     found.not_forwarding = ["a chain drops them: remove it"]
     found.ec2, found.clock, found.rights = ["no answer"], ["the clock is 400 s late"], ["ec2:DescribeSubnets"]
-    found.fast_path, found.crowding = "packets did not leave", ["the table of connections is full"]
+    found.fast_path, found.crowding = "packets did not leave", ["the conntrack table is full"]
     found.limits, found.instance_type = ["bw_in"], "t3.small"
     found.no_replication, found.blocked_by = "conntrackd does not answer", ["ip filter INPUT"]
     found.outdated, found.restarts, found.updates = ["its kernel is old"], ["corosync.service"], ["pacemaker"]
@@ -103,7 +104,8 @@ def _taking_over(surveys: list[Snapshot]) -> list[Snapshot]:
     for each in surveys:
         each.at = NOW
     other = surveys[1]
-    other.cluster.holder, other.cluster.step, other.barred_why = "", Step("start", "nat-a", NOW - 2), "it is silent"
+    other.cluster.holder, other.cluster.step = "", Step("start", "nat-a", NOW - 2)
+    other.barred_code, other.barred_why = RELEASED, REASONS[RELEASED]
     other.cluster.takers = {"nat-a": True}
     return surveys
 

@@ -517,7 +517,7 @@ N5-path-lost:
   steps:
     - path_health: {holddown: 5, until: path_known, and_next: true}
     - isolate: {at: holder, partners: [internet], links: secondary, for: 40, until: flowing}
-  expect: {moves: 1, holder: peer, outage: 14 + move, log: [only the other host reaches the internet]}
+  expect: {moves: 1, holder: peer, outage: 14 + move, log: [only the peer reaches the internet]}
 
 N5-path-lost-again:
   title: The active node loses internet access, and so does its successor during the hold-down
@@ -779,7 +779,7 @@ A9-clock-off:
   steps:
     - setting: {name: clock_skew, for: 15, and_next: true}
     - power_cut: {at: holder, for: 1, until: flowing}
-  expect: {moves: 1, holder: peer, outage: detection + move, log: ["this host's clock is (10|1440) min (behind|ahead of) EC2's"]}
+  expect: {moves: 1, holder: peer, outage: detection + move, log: ["this node's clock is (10|1440) min (behind|ahead of) EC2's"]}
 
 # A wrong region, endpoint or clock can cause this.
 A9-refused:
@@ -994,7 +994,7 @@ K3-table-full:
   title: A client fills the active node's conntrack table
   steps:
     - table_full: {at: holder, for: 8}
-  expect: {moves: 0, log: [the table of connections is nearly full]}
+  expect: {moves: 0, log: [the conntrack table is nearly full]}
 
 K4-ports-exhausted:
   title: A client has more flows to one server than there are source ports

@@ -136,7 +136,7 @@ FAULTS: dict[str, tuple[Injection, set[tuple[str, str]]]] = {
         ),
         {("EvernatWarning", "by-hand")},
     ),
-    "the table of connections is full": (full_table, {("EvernatWarning", "crowded")}),
+    "the conntrack table is full": (full_table, {("EvernatWarning", "crowded")}),
     "the API fails": (api_fails, {("EvernatWarning", "ec2")}),
     "replication is stopped": (
         lambda watched: without_unit(watched, "conntrackd"),

@@ -70,8 +70,8 @@
 
 - mutant: the watcher allows its node to take the ENI from a holder that responds to probes
   file: agent/evernat/watcher/decision.py
-  old: return Verdict(BARRED, ELSEWHERE)
-  new: return Verdict(FREE, ELSEWHERE)
+  old: return _barred(ELSEWHERE)
+  new: return _free(ELSEWHERE)
   test: tests/unit/agent/watcher/test_agent.py::test_the_judgement
 
 - mutant: a node claims an Elastic IP after detecting that the peer has taken it

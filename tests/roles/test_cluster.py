@@ -294,7 +294,7 @@ def test_a_pair_of_an_earlier_release_still_moves(play: Play, tmp_path: Path) ->
     }
     run = play("switchover", commands, "nat-a,nat-b")
     assert run.rc == 0, run.output
-    assert "The interface went from nat-a to nat-b." in run.output
+    assert "The floating ENI moved from nat-a to nat-b." in run.output
     calls = (tmp_path / "calls").read_text()
     assert 'attribute="#uname" operation="eq" value="nat-a"' in calls
     assert calls.rstrip().endswith("cibadmin --delete-all --force --xpath //rsc_location[@id='eni-planned-move']")

@@ -131,7 +131,7 @@ def test_the_policy_is_enough_to_put_all_right(site: Site, pair: dict[str, Any],
         verified = site.play(
             "evernat.aws.verify", "--limit", "localhost", check=False, **pair, provision_elastic_ips=[brought]
         )
-    assert "Action failed: no node serves the interface" in verified.output  # there are no hosts
+    assert "Action failed: no node is active for the floating ENI" in verified.output  # there are no hosts
 
 
 def replace_hosts(site: Site, revision: str, **more: Any) -> None:

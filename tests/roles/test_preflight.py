@@ -97,9 +97,9 @@ def encryption(site: Site) -> dict[str, Any]:
 REFUSED: dict[str, tuple[Any, ...]] = {
     "a network without the internet": (
         bad_network,
-        "has no route back to them: they would get no answers.",
-        "VPC Block Public Access (block-ingress) keeps subnet-",
-        " lets no TCP out to the internet. The network ACL ",
+        "has no route back to them: they would get no replies.",
+        "VPC Block Public Access (block-ingress) blocks internet access for NAT instances in subnet-",
+        " blocks outbound TCP to the internet. The network ACL ",
         "(10.0.3.0/24) gets its default route from rtb-",
     ),
     "more clients than a group takes": (

@@ -70,7 +70,8 @@ def test_a_sound_pair_takes_few_lines(pair: Site, tmp_path: Path, arguments: tup
     lines = run.output.splitlines()
     assert len(lines[lines.index("") :]) <= LINES, run.output  # without what Python may say of Ansible
     (last,) = (line for line in lines if "is healthy" in line)
-    assert "is served by nat-a, and the other host could take over. To log in: ssh admin@198.51.100." in last
+    assert "is healthy: nat-a is active for " in last
+    assert ", and the other node could take over. To log in: ssh admin@198.51.100." in last
 
 
 def test_every_trouble_of_a_host_has_its_line(pair: Site, tmp_path: Path) -> None:

@@ -11,6 +11,7 @@ from __future__ import annotations
 import time
 
 from _evernat_core import drift, firewalls, routes
+from _evernat_core.drift import Finding
 from evernat.aws import vpc
 from evernat.kernel.data_path import DataPath
 
@@ -23,6 +24,14 @@ if TYPE_CHECKING:
 
 
 def why_unfit(
+    ec2: Caller, interface_id: str, private_ip: str, mac: str, timeout: float, *, peer_ip: str, data_path: str | None
+) -> str:
+    """Return the result of `find_problems` as a message, or "". Raises ApiError."""
+    found = find_problems(ec2, interface_id, private_ip, mac, timeout, peer_ip=peer_ip, data_path=data_path)
+    return "; ".join(each.text for each in found)
+
+
+def find_problems(
     ec2: Caller,
     interface_id: str,
     private_ip: str,
@@ -32,8 +41,8 @@ def why_unfit(
     peer_ip: str,
     data_path: str | None,
     known: Sequence[AwsObject] = (),
-) -> str:
-    """Return why clients would lose NAT on this ENI, or "". Raises ApiError.
+) -> list[Finding]:
+    """Return why clients would lose NAT on this ENI. Raises ApiError.
 
     `peer_ip` and `data_path` are the agent's parameters. A read that IAM denies is skipped, because a cluster without
     the drift check lacks the permissions. With the same security groups, this takes two calls, or five across subnets.
@@ -46,47 +55,47 @@ def why_unfit(
         found = [each for each in known if each["NetworkInterfaceId"] == interface_id]
         found = found or reader.read("DescribeNetworkInterfaces", wanted)
         if not found:
-            return "" if reader.denied else f"EC2 shows no {interface_id}"
+            return [] if reader.denied else [Finding(drift.ATTACHMENT, f"EC2 shows no {interface_id}")]
         own = found[0]
-        if problems := [f"{interface_id} {problem}" for problem in _interface_problems(own, private_ip)]:
-            return "; ".join(problems)
+        if problems := [Finding(kind, f"{interface_id} {text}") for kind, text in _interface_problems(own, private_ip)]:
+            return problems
         wanted = {"vpc-id": [own["VpcId"]], "addresses.private-ip-address": [peer_ip]}
         peers = [each for each in known if _has_address(each, peer_ip)]
         peers = peers or reader.read("DescribeNetworkInterfaces", wanted)
-        return "; ".join(_path_problems(reader, own, peers[0] if peers else {}, DataPath(data_path, None)))
+        return list(_path_problems(reader, own, peers[0] if peers else {}, DataPath(data_path, None)))
 
 
 def _has_address(interface: AwsObject, private_ip: str) -> bool:
     return any(each["PrivateIpAddress"] == private_ip for each in interface["PrivateIpAddressesSet"])
 
 
-def _interface_problems(own: AwsObject, private_ip: str) -> Iterator[str]:
+def _interface_problems(own: AwsObject, private_ip: str) -> Iterator[tuple[str, str]]:
     if (own.get("Attachment") or {}).get("Status") not in ("attaching", "attached"):
-        yield "is not attached"
-    if own["SourceDestCheck"] == "true":  # not in drift.py's words, which the peer would report as an outage
-        yield "has its source/destination check on"
+        yield drift.ATTACHMENT, "is not attached"
+    if own["SourceDestCheck"] == "true":  # not in drift.py's words, which earlier releases report as an outage
+        yield drift.SOURCE_DEST_CHECK, "has its source/destination check on"
     if not _has_address(own, private_ip):
-        yield f"lacks the address {private_ip}"
+        yield drift.PRIVATE_IP, f"lacks the address {private_ip}"
 
 
-def _path_problems(reader: vpc.Reader, own: AwsObject, peer: AwsObject, path: DataPath) -> Iterator[str]:
+def _path_problems(reader: vpc.Reader, own: AwsObject, peer: AwsObject, path: DataPath) -> Iterator[Finding]:
     if _groups(own) != _groups(peer) and (groups := reader.read("DescribeSecurityGroups", {"group-id": _groups(own)})):
-        yield from (gap.text for gap in firewalls.groups_of_interface(groups, path.clients() or ()) if gap.cuts_off)
+        gaps = firewalls.groups_of_interface(groups, path.clients() or ())
+        yield from (Finding(drift.SECURITY_GROUPS, gap.text) for gap in gaps if gap.cuts_off)
     if own["SubnetId"] != peer.get("SubnetId"):
         yield from _subnet_problems(reader, own, peer.get("SubnetId", ""), path.clients() or ())
 
 
-def _subnet_problems(reader: vpc.Reader, own: AwsObject, peer_subnet: str, clients: Sequence[str]) -> Iterator[str]:
+def _subnet_problems(reader: vpc.Reader, own: AwsObject, peer_subnet: str, clients: Sequence[str]) -> Iterator[Finding]:
     subnet, in_vpc = own["SubnetId"], {"vpc-id": [own["VpcId"]]}
     acls, tables = reader.read("DescribeNetworkAcls", in_vpc), reader.read("DescribeRouteTables", in_vpc)
     if firewalls.acl_of(subnet, acls) != firewalls.acl_of(peer_subnet, acls):
-        yield from (gap.text for gap in firewalls.acl_of_pair(subnet, acls, clients))
+        yield from (Finding(drift.NETWORK_ACL, gap.text) for gap in firewalls.acl_of_pair(subnet, acls, clients))
     seen = drift.Observed(False, "", "", False, "", (), {}, own["VpcId"], subnet, tables)
-    found = [*vpc.public_access_findings(reader, seen)]
+    yield from vpc.public_access_findings(reader, seen)
     if routes.table_of(subnet, tables) != routes.table_of(peer_subnet, tables):
-        found += drift.egress_route_findings(subnet, tables, is_of_site=False)
-        found += vpc.return_route_findings(seen, clients)
-    yield from (finding.text for finding in found)
+        yield from drift.egress_route_findings(subnet, tables, is_of_site=False)
+        yield from vpc.return_route_findings(seen, clients)
 
 
 def _groups(interface: AwsObject) -> list[str]:

@@ -178,7 +178,7 @@ def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
             raise Refused(f"{name} is not one of the nodes {' and '.join(hosts)}.")
     if options.service not in ("", *(seen.service.name for seen in snapshots)):
         served = " and ".join(seen.service.whom for seen in snapshots)
-        raise Refused(f"there is no service {options.service}: the nodes serve {served}.")
+        raise Refused(f"there is no service {options.service}: this cluster handles {served}.")
     planned = []
     for seen in snapshots:
         holder, home = (seen.cluster.holder, seen.cluster.home) if seen.cluster else ("", "")
@@ -186,13 +186,13 @@ def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
         own = list(seen.cluster.hosts) if seen.cluster else []  # two per service, even in larger clusters
         if not holder:
             worst = next((f"{each.text}. Fix: {each.remedy}" for each in troubles.find(seen)), "")
-            raise Refused(f"{worst or f'no node serves {seen.service.whom}'}.")
+            raise Refused(f"{worst or f'no node is active for {seen.service.whom}'}.")
         other = next((name for name in own if name != holder), "")
         goes_home = home in own and not (options.old or options.service)
         to = options.to or (home if goes_home else other)
         if options.service and options.service == name and to not in own:
             raise Refused(
-                f"{to} is not the standby for {name}: only {' and '.join(own)} may serve {seen.service.whom}."
+                f"{to} is not the standby for {name}: only {' and '.join(own)} can be active for {seen.service.whom}."
             )
         if to in own and to != holder and options.old in ("", holder) and options.service in ("", name):
             planned.append(Move(seen, holder, to))
@@ -203,7 +203,7 @@ def find_blockers(move: Move, is_drain: bool = False) -> list[str]:
     """Return the problems that would block or revert a switchover, each with its fix. No I/O."""
     seen, new = move.seen, move.new
     is_ready = troubles.is_ready(seen, new)
-    # In multi-AZ the old node keeps forwarding during the attempt. A failed start of the floating ENI is downtime.
+    # With an Elastic IP, the old node keeps forwarding meanwhile. A failed start of the floating ENI is downtime.
     blocking_kinds = ["by-hand"] if seen.service.overlaps else ["by-hand", "failed"]
     if not is_drain:  # for a node that is about to stop, a peer with outdated settings is better than none
         blocking_kinds.append("outdated")
@@ -249,9 +249,9 @@ def _describe_result(move: Move) -> str:
     if not move.without_nat:
         gap = "" if move.without_nat is None else "There was no downtime."
     if move.holder == move.new:
-        return f"T{service.what[1:]} went from {move.old} to {move.new}. {gap}".rstrip()
+        return f"T{service.what[1:]} moved from {move.old} to {move.new}. {gap}".rstrip()
     whom = service.whom
-    now = f"{move.holder or 'No node'} serves {whom} now. {gap}"
+    now = f"{move.holder or 'No node'} is now active for {whom}. {gap}"
     if move.is_lost:
         return f"{move.new} was lost, and did not take over {whom}. {now} Run evernat status for the fix."
     return (

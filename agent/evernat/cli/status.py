@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 OK, WARNING, CRITICAL, UNKNOWN = 0, 1, 2, 3  # exit codes
 MAX_FAILOVERS_SHOWN = 5  # number of recent failovers to list
 INSTANCE_FIELDS = ("address", "zone", "instance_id")  # shown to identify each node
-ACTIVE_ROLE_TEMPLATE = "serves {}"  # role of the active node; {} is the service
+ACTIVE_ROLE_TEMPLATE = "active for {}"  # role of the active node; {} is the service
 RED, PLAIN = "\033[31m", "\033[0m"  # ANSI color codes
 
 
@@ -68,8 +68,8 @@ def exit_code(seen: Snapshot, found: Sequence[Trouble]) -> int:
 def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str, Any]:
     """Return the JSON output. Unknown values are null.
 
-    In multi-AZ, per-service fields are in the list `services`. In single-AZ they are at the top level, and consumers
-    recognize that topology by the absence of the list.
+    With Elastic IP failover, per-service fields are in the list `services`. With a floating ENI they are at the top
+    level, and consumers recognize that method by the absence of the list.
     """
     first, links = snapshots[0], snapshot.by_link(snapshots)
     names = ("kind", "level", "host", "text", "remedy", "passes")
@@ -196,18 +196,18 @@ def headline(seen: Snapshot, now: float) -> str:
         return f"{seen.pair}: {_between_holders(seen, pair, what, now)}."
     here = ", this node," if pair.holder == seen.name else ""
     since = "" if pair.since is None else f" since {_timestamp(pair.since)} ({_duration(now - pair.since)})"
-    return f"{seen.pair}: {pair.holder}{here} serves {what}{since}."
+    return f"{seen.pair}: {pair.holder}{here} is active for {what}{since}."
 
 
 def _between_holders(seen: Snapshot, pair: Cluster, what: str, now: float) -> str:
     """Describe a service that has no active node in Pacemaker, as is normal for a few seconds during a failover."""
     step = pair.step
     if step:
-        since = "" if step.since is None else f", since {max(0.0, now - step.since):.0f} s"
-        return f"{step.host} {'is taking' if step.task == 'start' else 'is releasing'} {what}{since}"
+        since = "" if step.since is None else f", for {max(0.0, now - step.since):.0f} s so far"
+        return f"{step.host} {'is taking over' if step.task == 'start' else 'is releasing'} {what}{since}"
     if seen.is_served_elsewhere:
-        return f"the other node, which Pacemaker cannot reach, serves {what}"
-    return f"no node serves {what}"
+        return f"the other node, which Pacemaker cannot reach, is active for {what}"
+    return f"no node is active for {what}"
 
 
 def _roles(snapshots: Sequence[Snapshot], name: str) -> str:
@@ -225,7 +225,7 @@ def role(seen: Snapshot, name: str) -> str:
     if pair and name == pair.holder:
         return ACTIVE_ROLE_TEMPLATE
     if pair and pair.step and name == pair.step.host:
-        return "is taking {}" if pair.step.task == "start" else "is releasing {}"
+        return "is taking over {}" if pair.step.task == "start" else "is releasing {}"
     if pair and pair.hosts[name].leaves:
         return "is shutting down"
     if troubles.is_ready(seen, name):

@@ -159,7 +159,7 @@ def main(arguments: Sequence[str]) -> int:
     try:
         networks = networks_of(snapshot.settings_here())
         if not networks and not options.as_json:
-            print("This node serves no clients. Run the command on the active node.")
+            print("This node is not active for any clients. Run the command on the active node.")
             return DONE
         wanted = options.seconds if networks else 0
         traffic, seconds, is_complete = sample_traffic(wanted, lambda address: service_of(address, networks))

@@ -12,12 +12,11 @@ import os
 import socket
 import sys
 
-from _evernat_core.drift import CUT_OFF, cuts_off
 from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
 from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
 from evernat.egress import condition
-from evernat.health import egress, fixes, snapshot, troubles
+from evernat.health import egress, fixes, reports, snapshot, troubles
 from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
@@ -84,7 +83,7 @@ def main(arguments: Sequence[str]) -> int:
     if as_json:
         print(json.dumps(results))
     elif not (results or reasons or unused):
-        print("This node serves no clients.")
+        print("This node is not active.")
     else:
         for each in results:
             whose = f"of {each['service']} " if each["service"] else ""
@@ -162,8 +161,9 @@ def _in_aws(text: str) -> Blocker:
 
 def _drift_blocker(settings: Settings) -> Blocker | None:
     """Return a blocker that the watcher's drift check found in AWS. A probe may have passed by chance."""
-    found = [troubles.strip_kind(CUT_OFF, text) for text in findings.read(settings.service_id) if cuts_off(text)]
-    return Blocker("; ".join(found), troubles.remedy_in_aws(found, managed.read_tool())) if found else None
+    found = [stored for stored in findings.read(settings.service_id) if reports.cuts_off(stored)]
+    text = "; ".join(map(reports.message, found))
+    return Blocker(text, troubles.remedy_in_aws(found, managed.read_tool())) if found else None
 
 
 def _egress_blocker() -> Blocker | None:

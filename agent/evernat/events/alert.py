@@ -32,7 +32,7 @@ AUTOSCALING_UNIT_FILE = "/etc/systemd/system/evernat-group.service"  # exists if
 LOST, JOINED = "host-lost", "host-joined"  # event types for a node
 FAILED, DEGRADED = "failed", "degraded"  # event types for a resource operation
 # `evernat deliver` replaces this text with the reason for a failure, which Pacemaker does not pass to alerts.
-# Keep the wording: it must also match events that an older version has queued.
+# It follows the first ": " of a FAILED or DEGRADED event.
 REASON_PLACEHOLDER = "`sudo evernat status` there shows why"
 
 
@@ -88,9 +88,9 @@ def _operation_event(alert: Mapping[str, str]) -> Event | None:
             return None
         return Event(FAILED, host, f"{task} of {resource} failed on {host}: {REASON_PLACEHOLDER}", True, service)
     if serves and task in ("start", "migrate_from"):
-        return Event("serves", host, f"{host} serves {whom}", service=service)
+        return Event("serves", host, f"{host} is active for {whom}", service=service)
     if serves and task == "stop":
-        return Event("gave-up", host, f"{host} has given {whom} up", service=service)
+        return Event("gave-up", host, f"{host} is no longer active for {whom}", service=service)
     return None
 
 

@@ -12,6 +12,7 @@ import os
 import re
 import time
 
+from _evernat_core.drift import without_kinds
 from evernat.events import alert, failures, spool
 from evernat.pacemaker import cluster, commands
 from evernat.util.deadline import Deadline
@@ -32,13 +33,13 @@ PERMANENT_SNS_ERRORS = ("InvalidParameter", "InvalidParameterValue", "ParameterV
 
 
 def explain(event: Mapping[str, Any], now: Callable[[], float] = time.time) -> Mapping[str, Any]:
-    """Return the event with Pacemaker's failure reason filled in, if its text has a placeholder for one."""
-    text = str(event.get("text", ""))
-    at = event.get("at")
-    if alert.REASON_PLACEHOLDER not in text or not isinstance(at, int) or now() - at > REASON_MAX_AGE:
+    """Return the event with Pacemaker's failure reason filled in, if it reports a failed or degraded action."""
+    name, at = event.get("event"), event.get("at")
+    if name not in (alert.FAILED, alert.DEGRADED) or not isinstance(at, int) or now() - at > REASON_MAX_AGE:
         return event
-    reason = query_failure_reason(str(event.get("event")), str(event.get("host")), str(event.get("service", "")))
-    return {**event, "text": text.replace(alert.REASON_PLACEHOLDER, reason)} if reason else event
+    reason = query_failure_reason(str(name), str(event.get("host")), str(event.get("service", "")))
+    summary = str(event.get("text", "")).partition(": ")[0]
+    return {**event, "text": f"{summary}: {without_kinds(reason)}"} if reason else event
 
 
 def query_failure_reason(name: str, host: str, service: str = "") -> str:

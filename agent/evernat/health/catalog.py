@@ -137,7 +137,7 @@ class Trouble:
     def text(self) -> str:
         homes = " and ".join(service.name for service in self.alone)
         alone = (
-            f"no standby could take over {f'the clients of {homes}' if homes else 'the interface'}"
+            f"no standby could take over {f'the clients of {homes}' if homes else 'the floating ENI'}"
             if self.alone
             else ""
         )

@@ -33,7 +33,7 @@ def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collec
     ready: the nodes that could take over.
     known: all other problems.
     """
-    summary = f"no node serves {pair.service.what}"
+    summary = f"no node is active for {pair.service.what}"
     starting = pair.step.host if pair.step and pair.step.task == "start" else ""
     blocking = [each for each in known if each.host in pair.hosts and pair.hosts[each.host].failed_stop]
     cause = _first(CLUSTER_CAUSES, known, pair) or _first(("failed",), blocking, pair)
@@ -42,21 +42,21 @@ def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collec
         trouble.remedy = ENABLE_FIX.format(**vars(pair.service))
     elif cause is None and (starting or ready):
         trouble.message = (
-            f"{summary} yet: {f'{starting} is taking it' if starting else f'{_either(ready)} will take it'}"
+            f"{summary} yet: {f'{starting} is taking over' if starting else f'{_either(ready)} will take over'}"
         )
         trouble.remedy = WAIT_FIX
         _add_last_try(trouble, pair, [starting] if starting else ready)
     else:
         cause = cause or _first(NODE_CAUSES, known, pair)
-        trouble.message = f"{summary}, because {_as_clause(cause)}" if cause else f"{summary}: no node may take it"
+        trouble.message = f"{summary}, because {_as_clause(cause)}" if cause else f"{summary}: no node may take over"
         trouble.remedy = cause.remedy if cause else ""
     trouble.passes = trouble.remedy in (WAIT_FIX, "")  # whether the outage may end by itself
 
 
 def _as_clause(reason: Trouble) -> str:
-    """Return a problem's message for use inside a sentence, without naming the node twice."""
-    # The `ec2` messages of troubles.py and watcher/checks/drift_scan.py must begin with "this host" to match.
-    return reason.message.replace(f"{reason.host}: this host", reason.host, 1)
+    """Return a problem's message for use inside a sentence. A node's own problems have its name as a label."""
+    label, _unused, text = reason.message.partition(": ")
+    return f"{label} reports: {text}" if label == reason.host else reason.message
 
 
 def _add_last_try(trouble: Trouble, pair: Cluster, candidates: Sequence[str]) -> None:

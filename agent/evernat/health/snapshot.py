@@ -47,6 +47,7 @@ SYNC_PORTS_FILE = "/etc/evernat/sync_ports"  # conntrackd's ports, written by th
 INSTANCE_TYPE_FILE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes the instance type here
 # The monitoring daemon ("watcher") can block a failover to this node. The following reasons imply an active peer.
 PEER_ACTIVE_REASONS = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
+EC2_REASONS = (decision.UNKNOWN, decision.NO_EC2)
 CONNTRACKD_QUERIES = {"replication": ["-s"], "queues": ["-s", "queue"]}
 # The commands whose output a snapshot is built from.
 COMMANDS = {
@@ -106,7 +107,7 @@ class Snapshot:
         self.cut_from: list[str] = []  # cluster members that are unreachable over one Corosync link
         self.watcher = ""  # the watcher's problem, if any
         self.barred: int | None = None
-        self.barred_why = ""
+        self.barred_code = self.barred_why = ""
         self.drift: list[str] = []
         self.unfit: list[str] = []  # why this standby's own ENI could not carry client traffic
         self.not_forwarding: list[str] = []  # cause and fix
@@ -138,17 +139,17 @@ class Snapshot:
     @property
     def is_served_elsewhere(self) -> bool:
         """Whether probes or EC2 show that the other node is active, regardless of Pacemaker's view."""
-        return any(why in self.barred_why for why in PEER_ACTIVE_REASONS)
+        return self.barred_code in PEER_ACTIVE_REASONS
 
     @property
     def waits_for_ec2(self) -> str:
         """The EC2-related reason why this node is barred although no node is known to be active; empty if none."""
-        return self.barred_why if self.barred and not self.is_served_elsewhere and "EC2" in self.barred_why else ""
+        return decision.REASONS[self.barred_code] if self.barred and self.barred_code in EC2_REASONS else ""
 
     @property
     def is_holding_off(self) -> bool:
         """Whether this node leaves the floating ENI to a peer across a network partition."""
-        return decision.PARTITIONED in self.barred_why
+        return self.barred_code == decision.PARTITIONED
 
 
 def take(is_root: bool, pings_members: bool = False) -> list[Snapshot]:
@@ -443,7 +444,7 @@ def _read_watcher(snapshot: Snapshot) -> None:
     elif beat is None or abs(beat.age()) > MAX_AGE_SECONDS:
         snapshot.watcher = "the watcher does not work: its daemon hangs"
     else:
-        snapshot.barred, snapshot.barred_why = beat.value, beat.why
+        snapshot.barred, snapshot.barred_code, snapshot.barred_why = beat.value, beat.code, beat.why
         if is_outdated(file):
             snapshot.watcher = (
                 "the watcher still runs the code of another release: Pacemaker's next monitor replaces it"

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 import time
 
-from _evernat_core.drift import CUT_OFF, cuts_off, needs_manual_fix
-from evernat.health import egress, fixes, lost_nodes, outage, stale_settings, unready
+from _evernat_core.drift import CUT_OFF
+from evernat.health import egress, fixes, lost_nodes, outage, reports, stale_settings, unready
 from evernat.health.catalog import (
     ALLOW_PEER_TRAFFIC_FIX,
     CRITICAL,
@@ -182,9 +182,9 @@ def _unready(snapshot: Snapshot, known: Sequence[Trouble]) -> Iterator[Trouble]:
 
 def _no_cluster(snapshots: Sequence[Snapshot]) -> str:
     harm = (
-        f"It serves {seen.service.what}, but nothing monitors that."
+        f"It is active for {seen.service.what}, but nothing monitors that."
         if seen.here
-        else f"It could not take {seen.service.what}."
+        else f"It could not take over {seen.service.what}."
         for seen in snapshots
     )
     return f"Pacemaker does not respond on this node: {snapshots[0].no_cluster}. {' '.join(harm)}"
@@ -204,7 +204,7 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
     what = pair.service.what
     if not pair.holder and not snapshot.is_served_elsewhere and not _is_still_here(pair, snapshot):
         if pair.is_quorate:
-            yield Trouble(UNSERVED, "", f"no node serves {what}")
+            yield Trouble(UNSERVED, "", f"no node is active for {what}")
         else:
             yield Trouble("no-quorum", "", "this node booted alone, and waits for the other one, which may be active")
     if pair.is_maintained:
@@ -213,7 +213,7 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
         if constraint.startswith(BAN_ID_PREFIX):
             yield Trouble("by-hand", name, f"{name} is banned from {what}, by crm_resource")
         else:
-            remedy = f"if nobody needs it, run cibadmin --delete --xpath \"//rsc_location[@id='{constraint}']\""
+            remedy = f"if it is no longer needed, run cibadmin --delete --xpath \"//rsc_location[@id='{constraint}']\""
             yield Trouble("by-hand", name, f"{name} is kept from {what} by the constraint {constraint}", remedy)
     for name in pair.preferred:
         yield Trouble("by-hand", name, f"{name} is preferred by crm_resource, so {what} goes back to it")
@@ -229,26 +229,19 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
     for host in pair.hosts.values():
         yield from _node_troubles(host, pair, snapshot)
         if reason := unready.why_unfit(snapshot, host.name):
-            yield unready.unfit(host.name, reason, remedy_in_aws([reason], snapshot.tool))
+            yield unready.unfit(host.name, reports.message(reason), remedy_in_aws([reason], snapshot.tool))
         elif host.monitor_message and host.online and host.name != snapshot.name:
             yield _reported_by(host, snapshot.tool)
 
 
 def _reported_by(host: Host, tool: str) -> Trouble:
     """Convert the message of another node's monitor action into a problem."""
-    for kind, is_reported in (
-        (NOT_FORWARDING, f"{NOT_FORWARDING}: " in host.monitor_message),
-        (CUT_OFF, cuts_off(host.monitor_message)),
-    ):
-        if is_reported:
-            message = strip_kind(kind, host.monitor_message)
-            return Trouble(
-                kind,
-                host.name,
-                f"{host.name} reports: {message}",
-                remedy_in_aws([message], tool) if kind == CUT_OFF else "",
-            )
-    return Trouble(ELSEWHERE, host.name, f"{host.name} reports: {host.monitor_message}")
+    stored, kind, remedy = host.monitor_message, ELSEWHERE, ""
+    if f"{NOT_FORWARDING}: " in stored:
+        kind = NOT_FORWARDING
+    elif reports.cuts_off(stored):
+        kind, remedy = CUT_OFF, remedy_in_aws([stored], tool)
+    return Trouble(kind, host.name, f"{host.name} reports: {reports.message(stored, kind)}", remedy)
 
 
 def _unguarded(pair: Cluster, now: float) -> Iterator[Trouble]:
@@ -282,7 +275,7 @@ def _lost(host: Host, pair: Cluster, snapshot: Snapshot) -> Trouble:
     elif host.leaves and host.online:
         trouble = Trouble("host-lost", name, f"{name} is shutting down")
     elif not pair.holder and snapshot.is_served_elsewhere:
-        message = f"{name} serves {pair.service.whom}, but the nodes cannot reach each other"
+        message = f"{name} is active for {pair.service.whom}, but the nodes cannot reach each other"
         allow = ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot))
         trouble = Trouble("host-lost", name, message, f"leave {name} running; {allow}{fixes.OTHER_KEY[snapshot.tool]}")
     else:
@@ -379,14 +372,9 @@ def _rollout_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
         yield Trouble("not-syncing", snapshot.name, message, harm="terraform apply cannot change its configuration")
 
 
-def strip_kind(kind: str, reasons: str) -> str:
-    """Remove the prefix "KIND: " from stored findings, for a line that already names the kind."""
-    return reasons.replace(f"{kind}: ", "")
-
-
 def remedy_in_aws(cuts: Sequence[str], tool: str) -> str:
     """Return the fix for `cut-off` findings. Redeploying does not repair unmanaged resources such as network ACLs."""
-    return fixes.NOT_MANAGED[tool] if all(map(needs_manual_fix, cuts)) else _default_remedy(CUT_OFF, tool)
+    return fixes.NOT_MANAGED[tool] if all(map(reports.needs_manual_fix, cuts)) else _default_remedy(CUT_OFF, tool)
 
 
 def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
@@ -394,7 +382,10 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
     name = snapshot.name
     if snapshot.not_forwarding and snapshot.here:
         text, *remedy = snapshot.not_forwarding
-        yield Trouble(NOT_FORWARDING, name, f"{name or 'this node'}: {strip_kind(NOT_FORWARDING, text)}", *remedy[:1])
+        yield Trouble(
+            NOT_FORWARDING, name, f"{name or 'this node'}: {reports.message(text, NOT_FORWARDING)}", *remedy[:1]
+        )
+    cuts = [text for text in snapshot.drift if reports.cuts_off(text)]
     for kind, texts in (
         ("broken" if snapshot.here else "unprepared", snapshot.faults),
         ("unprepared", [snapshot.check_error] if snapshot.check_error else []),
@@ -412,13 +403,13 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
             else [],
         ),
         ("crowded", snapshot.crowding),
-        (CUT_OFF, [strip_kind(CUT_OFF, text) for text in snapshot.drift if cuts_off(text)]),
-        ("drift", [text for text in snapshot.drift if not cuts_off(text)]),
+        (CUT_OFF, [reports.message(text) for text in cuts]),
+        ("drift", [reports.message(text) for text in snapshot.drift if text not in cuts]),
         (
             "ec2",
             [
                 *snapshot.ec2,
-                *([f"this host may not take over: {snapshot.waits_for_ec2}"] if snapshot.waits_for_ec2 else []),
+                *([f"this node may not take over: {snapshot.waits_for_ec2}"] if snapshot.waits_for_ec2 else []),
             ],
         ),
         ("clock", snapshot.clock),
@@ -439,7 +430,7 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
         ),
     ):
         if texts:
-            in_aws = remedy_in_aws(texts, snapshot.tool) if kind == CUT_OFF else ""
+            in_aws = remedy_in_aws(cuts, snapshot.tool) if kind == CUT_OFF else ""
             yield Trouble(kind, name, f"{name or 'this node'}: {'; '.join(texts)}", in_aws)
     yield from _port_exhaustion(snapshot)
     yield from _throttled(snapshot)

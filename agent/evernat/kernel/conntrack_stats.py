@@ -27,7 +27,7 @@ def capacity_warnings() -> list[str]:
     if not maximum or count is None or count < maximum * NEARLY_FULL_RATIO:
         return []
     # tests/faults matches this text in the journal.
-    return [f"the table of connections is nearly full (nf_conntrack_max is {maximum}): new ones may be dropped"]
+    return [f"the conntrack table is nearly full (nf_conntrack_max is {maximum}): new connections may be dropped"]
 
 
 def dropped() -> dict[str, int]:

@@ -117,7 +117,7 @@ class DataPath:
         if not self.load_state().repeated(time.monotonic()):
             return []  # the text omits the count: Pacemaker keeps the first reason until the exit code changes
         often = f"repaired {REPEATED_REPAIR_COUNT} times or more within {REPAIR_WINDOW_SECONDS / 60:.0f} min"
-        return [f"{often}: another tool on this host keeps changing it; the log shows what was repaired (repaired=)"]
+        return [f"{often}: another tool on this node keeps changing it; the log shows what was repaired (repaired=)"]
 
     def load_state(self) -> CheckState:
         """Return the stored state, or an empty state if the file is missing or unreadable."""

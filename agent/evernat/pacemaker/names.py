@@ -40,7 +40,7 @@ class Service:
     def __init__(self, name: str = "") -> None:
         self.name = name
         self.agent, self.suffix, self.forget, self.overlaps = "eni", "", "--cleanup", False
-        self.what = self.whom = "the interface"
+        self.what = self.whom = "the floating ENI"
         if name:  # after a switchover, --cleanup would make Pacemaker restart the resource
             self.agent, self.suffix, self.forget, self.overlaps = "eip", f"-{name}", "--refresh", True
             self.what, self.whom = f"the Elastic IP of {name}", f"the clients of {name}"

@@ -22,7 +22,7 @@ def monitor(call: Call) -> int:
     view = _read_view(config)  # its actual state in the kernel
     if netconfig.is_stopped(view, config):
         if not call.is_probe:
-            where = "here, but down" if view.link else "on no link of this host"
+            where = "here, but down" if view.link else "on no link of this node"
             call.log("notice", action=call.action, rc=ocf.OCF_NOT_RUNNING, **call.settings.named, mac=where)
         return ocf.OCF_NOT_RUNNING
     faults, warnings = netconfig.faults(view, config), netconfig.warnings(view, config)

@@ -224,5 +224,5 @@ def why_moved(previous: str | None, is_lost: bool) -> str:
     is_lost: whether a node is missing from this node's partition.
     """
     if is_lost:
-        return "the other host was lost"
-    return "the other host had lost it" if previous else "the other host had given it up, or nobody had it"
+        return "the peer was lost"
+    return "the peer was no longer active" if previous else "a switchover, or no node was active"

@@ -35,7 +35,7 @@ class Attribute:
     def __init__(self, name: str, log: Log, now: Callable[[], float] = time.monotonic) -> None:
         self.name = name
         self.written: int | None = None  # the last value written, or None if Pacemaker's value is unknown
-        self.why = ""  # the current reason for the last written value
+        self.code = ""  # of the current reason for the last written value
         self._log = log
         self._now = now
         self._verdict: Verdict | None = None
@@ -53,7 +53,7 @@ class Attribute:
     def set(self, verdict: Verdict) -> None:
         self._verdict = verdict
         if verdict.value == self.written:
-            self.why = verdict.why
+            self.code = verdict.code
 
     def tick(self) -> None:
         """Start, poll or kill the `attrd_updater` process. Never blocks."""
@@ -102,7 +102,7 @@ class Attribute:
         if code != 0 or verdict is None:
             self._warn_once(f"attrd_updater exited with code {code}")
             return
-        self.written, self.why = verdict.value, verdict.why
+        self.written, self.code = verdict.value, verdict.code
         self._not_before = 0.0
         self._warned = False
         self._log("notice", attribute=self.name, value=verdict.value, why=verdict.why)

@@ -59,7 +59,7 @@ def _run_daemon(call: Call, path: str) -> None:
     barred = Attribute(settings.attribute, call.log)
 
     def beat(value: int | None, replica: int | None, path: int | None) -> None:
-        write_beat(file, value, replica, path, barred.why)
+        write_beat(file, value, replica, path, barred.code)
         # Exit if this library is gone. The `site` playbook of an earlier release removes it, and that release's monitor
         # replaces only a daemon that has exited.
         daemon.stopping = daemon.stopping or not os.path.exists(__file__)
@@ -166,7 +166,7 @@ def _build_hold_off(call: Call, last: Heartbeat | None) -> Any:
         eni_witness.connect(settings, settings.interface_id),
         sees_others,
         call.log,
-        resumed=last is not None and last.why == PARTITIONED,
+        resumed=last is not None and last.code == PARTITIONED,
     )
 
 

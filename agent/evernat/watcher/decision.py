@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide whether this node may take the floating ENI (FREE) or not (BARRED). Called by loop.py; does no I/O.
+"""Decide whether this node may become active (FREE) or not (BARRED). Called by loop.py; does no I/O.
 
-When the Corosync link fails, each node considers itself the only survivor. The standby therefore pings the ENI's
-address over its primary interface. A reply proves that the peer is still active, so the standby is barred. A peer that
-does not reply at all may only be paused, so the standby waits as long as Corosync does to declare a node lost.
+When the Corosync link fails, each node considers itself the only survivor. The standby therefore pings the service
+address, which only an active node has. A reply proves that the peer is still active, so the standby is barred. A peer
+that does not reply at all may only be paused, so the standby waits as long as Corosync does to declare a node lost.
 """
 
 from __future__ import annotations
@@ -19,28 +19,65 @@ if TYPE_CHECKING:
 PEER_FAILOVER_SECONDS = 10.0  # time allowed for the peer to finish taking the ENI; a failover takes about 5 s
 
 FREE, BARRED = 0, 1  # values of the node attribute `barred`; Pacemaker keeps the ENI off a barred node
-# Reasons why this node is barred. In these texts, "it" is the ENI or Elastic IP, and "serves" means "is active".
-# Do not reword them. They are stored in this daemon's status file (heartbeat.py), and during an upgrade the next
-# release compares ELSEWHERE, CLAIMED and PARTITIONED with the stored text.
-ELSEWHERE = "it answers elsewhere"
-CLAIMED = "the other host has told EC2 that it serves"  # the peer holds a lease, stored as a tag in EC2
-UNKNOWN = "EC2 does not say whether the other host serves"
-LOST = "the other host has it by now"
-PARTITIONED = "the other host has taken it, but this host does not hear that one"
+
+# The codes of the verdicts. Other releases read them from the heartbeat file, so they must not change.
+ACTIVE, HOLDER, RELEASED, PEER_DOWN = "active", "holder", "released", "peer-down"
+ELSEWHERE, CLAIMED, UNKNOWN, NO_EC2 = "peer-active", "leased", "lease-unknown", "no-ec2"
+NO_INTERNET, LOST, DETACHED, PARTITIONED = "no-internet", "lost", "detached", "partitioned"
+REASONS = {
+    ACTIVE: "this node is active",
+    HOLDER: "this node had the Elastic IP last",
+    RELEASED: "the peer is up but not active, and the EC2 endpoint can be reached",
+    PEER_DOWN: "the peer does not respond, and the EC2 endpoint can be reached",
+    ELSEWHERE: "the peer is active",
+    CLAIMED: "no active node responds, but the peer holds the lease in EC2",
+    UNKNOWN: "no active node responds, but the peer's lease has not been read from EC2",
+    NO_EC2: "no active node responds, but the EC2 endpoint cannot be reached",
+    NO_INTERNET: "only the peer reaches the internet",
+    LOST: "the Elastic IP has moved to the peer",
+    DETACHED: "the peer has detached the floating ENI, and is taking over",
+    PARTITIONED: "the peer took over during a network partition, and is still unreachable",
+}
 
 
 class Verdict:
-    """A value for a node attribute, with the reason for it."""
+    """A value for a node attribute, with the reason for it. Only the attribute `barred` has a code for its reason."""
 
-    def __init__(self, value: int, why: str) -> None:
+    def __init__(self, value: int, why: str, code: str = "") -> None:
         self.value = value
         self.why = why
+        self.code = code
+
+
+class Observations:
+    """The results of one round of probes and checks.
+
+    here: this node is active.
+    silent_probes: the number of consecutive unanswered probes of the service address.
+    host_answers: the peer replied on its own address in this round.
+
+    With a floating ENI:
+    lacks_internet: only the peer has internet access, so this node releases the ENI and must not take it back.
+    is_detached: the peer is taking the ENI right now (see DetachDetector).
+    is_partitioned: the peer has taken the ENI and is unreachable (see partition/hold_off.py).
+
+    With Elastic IP failover:
+    has_lost_address: EC2 reports that the peer has the Elastic IP (see partition/claims.py).
+    is_holder: this node has stopped but still has the Elastic IP, so it can start without EC2.
+    """
+
+    def __init__(self, here: bool, silent_probes: int, host_answers: bool) -> None:
+        self.here = here
+        self.silent_probes = silent_probes
+        self.host_answers = host_answers
+        self.lacks_internet = self.is_detached = self.is_partitioned = False
+        self.has_lost_address = self.is_holder = False
 
 
 class ProbeThresholds:
-    """The numbers of consecutive unanswered probes after which the ENI counts as down.
+    """The numbers of consecutive unanswered probes after which the service counts as down.
 
-    peer_up: applies while the peer replies on its own address, so it has released or lost the ENI.
+    peer_up: applies while the peer replies on its own address, so it has released or lost the service.
     peer_silent: applies while the peer does not reply either; it may be dead or only paused.
     """
 
@@ -54,52 +91,44 @@ class ProbeThresholds:
 
 
 def decide(
-    here: bool,
-    silent_probes: int,
-    host_answers: bool,
+    seen: Observations,
     thresholds: ProbeThresholds,
     reaches_ec2: Callable[[], bool],
-    given_up: bool = False,
-    taken: bool = False,
-    lost: bool = False,
-    claimed: Callable[[], str] = lambda: "",
-    partitioned: bool = False,
-    is_holder: bool = False,
+    check_lease: Callable[[], str] = lambda: "",
 ) -> Verdict | None:
     """Return the verdict for these observations, or None if it is too early to change the previous verdict.
 
-    here: the ENI is attached to this node.
-    silent_probes: the number of consecutive unanswered probes of the ENI.
-    host_answers: the peer replied on its own address in this round.
-    reaches_ec2: tests whether this node can reach the EC2 endpoint. Called only when needed.
-    given_up: only the peer has internet access, so this node releases the ENI and must not take it back.
-    taken: the peer is taking the ENI right now (see DetachDetector).
-    lost: EC2 reports that the peer has the Elastic IP (see partition/claims.py).
-    claimed: returns CLAIMED or UNKNOWN if this node must not take the Elastic IP. Called only when needed.
-    partitioned: the peer has taken the ENI and is unreachable (see partition/hold_off.py).
-    is_holder: this node has stopped but still has the Elastic IP, so it can start without EC2.
+    The two functions are called only when needed:
+    reaches_ec2: tests whether this node can reach the EC2 endpoint.
+    check_lease: returns CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise "".
     """
-    if given_up:
-        return Verdict(BARRED, "it is given up to the other host")
-    if here:
-        return Verdict(BARRED, LOST) if lost else Verdict(FREE, "it is here")
-    if silent_probes == 0:
-        return Verdict(BARRED, ELSEWHERE)
-    if taken:
-        return Verdict(BARRED, "it has left this host without a stop: the other one is taking it")
-    if partitioned:
-        return Verdict(BARRED, PARTITIONED)
-    if silent_probes < (thresholds.peer_up if host_answers else thresholds.peer_silent):
+    if seen.lacks_internet:
+        return _barred(NO_INTERNET)
+    if seen.here:
+        return _barred(LOST) if seen.has_lost_address else _free(ACTIVE)
+    if seen.silent_probes == 0:
+        return _barred(ELSEWHERE)
+    if seen.is_detached:
+        return _barred(DETACHED)
+    if seen.is_partitioned:
+        return _barred(PARTITIONED)
+    if seen.silent_probes < (thresholds.peer_up if seen.host_answers else thresholds.peer_silent):
         return None
-    if is_holder:
-        return Verdict(FREE, "this node had the Elastic IP last")
-    claim = claimed()
-    if claim:
-        return Verdict(BARRED, f"it is silent, but {claim}")
-    silent = "it is silent" if host_answers else "it and the other host are silent"
-    if reaches_ec2():
-        return Verdict(FREE, f"{silent}, and the EC2 endpoint can be reached")
-    return Verdict(BARRED, f"{silent}, but the EC2 endpoint cannot be reached")
+    if seen.is_holder:
+        return _free(HOLDER)
+    if code := check_lease():
+        return _barred(code)
+    if not reaches_ec2():
+        return _barred(NO_EC2)
+    return _free(RELEASED if seen.host_answers else PEER_DOWN)
+
+
+def _barred(code: str) -> Verdict:
+    return Verdict(BARRED, REASONS[code], code)
+
+
+def _free(code: str) -> Verdict:
+    return Verdict(FREE, REASONS[code], code)
 
 
 class DetachDetector:

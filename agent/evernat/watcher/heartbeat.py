@@ -16,11 +16,12 @@ import time
 
 from evernat.pacemaker.ocf import Failure
 from evernat.util.deadline import Deadline
+from evernat.watcher import decision, legacy_state
 
 HEARTBEAT_FILE = "/run/evernat-{}.watch"  # {} is the name of the Pacemaker node attribute that the daemon sets
 MAX_AGE_SECONDS = 3.0  # seconds without a heartbeat after which the daemon counts as hung
 POLL_SECONDS = 0.05  # seconds between reads while waiting for the daemon
-MAX_REASON_CHARS = 80  # characters reserved in the file for `Heartbeat.why`
+RECORD_CHARS = 107  # fixed, and the same in every release, so that a record overwrites the previous one completely
 _FLOCK = "hhqqi4x"  # struct flock: type, whence, start, length, pid
 
 
@@ -29,17 +30,20 @@ class Heartbeat:
 
     at: the time of the heartbeat, in monotonic seconds.
     value: 1 if this node must not become active (the attribute `barred`).
-    why: the reason for `value`.
+    code, why: the reason for `value`, as a code from decision.py and as text.
     replica: 1 if this node has a copy of its peer's conntrack table.
     path: 1 if this node can reach the internet.
     """
 
-    def __init__(self, at: float, value: int | None, replica: int | None, path: int | None, why: str = "") -> None:
+    def __init__(
+        self, at: float, value: int | None, replica: int | None, path: int | None, code: str = "", why: str = ""
+    ) -> None:
         self.at = at
         self.value = value
         self.replica = replica
         self.path = path
-        self.why = why
+        self.code = code
+        self.why = decision.REASONS.get(code, why)
 
     def age(self) -> float:
         return time.monotonic() - self.at
@@ -86,15 +90,16 @@ def read_beat(path: str) -> Heartbeat | None:
             beat, _unused, why = file.read().partition("\n")
         at, *values = beat.split()
         value, replica, uplink = (int(text) if text.isdigit() else None for text in [*values, "-", "-"][:3])
-        return Heartbeat(float(at), value, replica, uplink, why.strip())
+        code = values[3] if len(values) > 3 else legacy_state.verdict_code(why)
+        return Heartbeat(float(at), value, replica, uplink, code, why.strip())
     except (OSError, ValueError):
         return None
 
 
-def write_beat(file: int, value: int | None, replica: int | None, path: int | None = None, why: str = "") -> None:
+def write_beat(file: int, value: int | None, replica: int | None, path: int | None = None, code: str = "") -> None:
     values = " ".join("-" if each is None else str(each) for each in (value, replica, path))
-    # The record has a fixed length, so that it overwrites the previous one completely.
-    os.pwrite(file, f"{time.monotonic():020.3f} {values}\n{why[:MAX_REASON_CHARS]:{MAX_REASON_CHARS}}\n".encode(), 0)
+    record = f"{time.monotonic():020.3f} {values} {code}\n{legacy_state.verdict_text(code)}"
+    os.pwrite(file, f"{record[:RECORD_CHARS]:{RECORD_CHARS}}\n".encode(), 0)
 
 
 def forget_beat(path: str) -> None:

@@ -16,7 +16,7 @@ import time
 
 from _evernat_core.drift import ELASTIC_IP, ROUTE
 from evernat.egress import condition
-from evernat.watcher.decision import FREE, DetachDetector, ProbeThresholds, decide
+from evernat.watcher.decision import FREE, DetachDetector, Observations, ProbeThresholds, decide
 from evernat.watcher.probes import Probes, pause
 from evernat.watcher.tcp_probe import TcpProbe
 
@@ -156,27 +156,17 @@ class Watcher:
             self._lossy_until = now + LOSSY_SECONDS
         if not undecided:
             self._silent = 0 if here or answers else self._silent + 1
-        given_up = self.path is not None and self.path.tick(here)
-        taken = self.loss.tick(here, answers, host_answers)
-        partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
-        lost, claimed = False, _unclaimed
+        seen = Observations(here, self._silent, host_answers)
+        seen.lacks_internet = self.path is not None and self.path.tick(here)
+        seen.is_detached = self.loss.tick(here, answers, host_answers)
+        seen.is_partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
+        check_lease = _unclaimed
         if self.claims is not None:
             drifted = self.check is not None and (self.check.finds(ELASTIC_IP) or self.check.finds(ROUTE))
-            lost, claimed = self.claims.tick(here, answers, host_answers, drifted), self.claims.is_claimed
+            seen.has_lost_address = self.claims.tick(here, answers, host_answers, drifted)
+            seen.is_holder, check_lease = self.claims.is_holder, self.claims.is_claimed
         thresholds = self.thresholds if now >= self._lossy_until else self.thresholds.for_lossy_link()
-        verdict = decide(
-            here,
-            self._silent,
-            host_answers,
-            thresholds,
-            self.ec2.is_reachable,
-            given_up,
-            taken,
-            lost,
-            claimed,
-            partitioned,
-            self.claims is not None and self.claims.is_holder,
-        )
+        verdict = decide(seen, thresholds, self.ec2.is_reachable, check_lease)
         if verdict is not None and not undecided:
             self.attribute.set(verdict)
             self._seemed_free = not here and verdict.value == FREE

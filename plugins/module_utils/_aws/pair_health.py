@@ -47,7 +47,7 @@ def find(
 
 def _states(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     states = {host["name"]: host["state"] for host in pair["hosts"]}
-    workload = "the clients assigned to that node" if "services" in pair else "the interface"
+    workload = "the clients assigned to that node" if "services" in pair else "the floating ENI"
     for name in expected.get("hosts") or states:
         if states.get(name) != "running":
             yield HOST_LOST, f"{name} is {states.get(name, 'missing')}: no standby could take over {workload}"
@@ -62,24 +62,25 @@ def _services(
     served = {value for each in pair["services"] for value in (each["public_ip"], each["allocation_id"])}
     for address in expected.get("elastic_ips") or ():
         if address and address not in served:
-            yield UNSERVED, f"no node serves {address}: it is not associated with any node"
+            yield UNSERVED, f"no node is active for {address}: it is not associated with any node"
     routed_tables = {route["route_table_id"] for route in pair["routes"]}
     targets = {table["RouteTableId"]: default_route_target(table["Routes"]) for table in seen["tables"]}
     for table in expected.get("route_table_ids") or ():
         route_target = targets.get(table, "")
         if table not in routed_tables or drift.leads_nowhere(route_target):
-            yield CUT_OFF, f"{drift.describe_default_route(table, route_target)}, and should lead to one of the nodes"
+            yield CUT_OFF, f"{drift.describe_default_route(table, route_target)}, and should point to one of the nodes"
 
 
 def _hosts(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     yield from _states(pair, expected)
     running = [host["instance_id"] for host in pair["hosts"] if host["state"] == "running"]
     if pair["holder"] is None:
-        yield UNSERVED, f"no node serves the interface: {pair['eni_id']} is not attached"
+        yield UNSERVED, f"no node is active for the floating ENI: {pair['eni_id']} is not attached"
     elif pair["holder"] not in running:
         yield (
             UNSERVED,
-            f"no node serves the interface: {pair['eni_id']} is attached to {pair['holder']}, which is not running",
+            f"no node is active for the floating ENI: {pair['eni_id']} is attached to {pair['holder']},"
+            " which is not running",
         )
 
 
@@ -100,7 +101,7 @@ def _drift(
         yield (CUT_OFF if finding.cuts_off else DRIFT), finding.text
     for interface in seen["interfaces"]:
         if interface.get("SourceDestCheck") and interface["NetworkInterfaceId"] != pair["eni_id"]:
-            yield CUT_OFF, f"{drift.SOURCE_DEST_CHECK_MESSAGE} by {interface['NetworkInterfaceId']}"
+            yield CUT_OFF, f"{drift.SOURCE_DEST_CHECK_MESSAGE} on {interface['NetworkInterfaceId']}"
 
 
 def _vpc_routes(
@@ -148,7 +149,7 @@ def _groups(groups: Sequence[Mapping[str, Any]], expected: Mapping[str, Any]) ->
         non_clients = firewalls.non_client_networks(groups, clients)
         if non_clients:
             networks = ", ".join(non_clients)
-            yield DRIFT, f"the interface's security group also admits {networks}, which the cluster does not serve"
+            yield DRIFT, f"the NAT ENI's security group also admits {networks}, which the cluster does not serve"
     if expected.get("untracked_flows") is not None:
         problem = firewalls.tracking_problem(groups, expected["untracked_flows"])
         if problem:

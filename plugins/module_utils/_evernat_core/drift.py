@@ -6,8 +6,8 @@
 `compare()` returns findings, each with the API call that would repair it, and `calls()` selects the allowed repairs.
 Used by the drift check on the nodes and by the nat_pair_info module. No I/O.
 
-Keep the wording of the findings stable, here and in firewalls.py and routes.py. Nodes store findings as text and match
-them against the patterns below later, possibly after an upgrade.
+Nodes store a finding as "[KIND] message", with the prefix "cut-off: " if it blocks client traffic. Readers decide on
+the prefix and the kind, never on the message.
 
 PRIVATE to the collection.
 """
@@ -21,7 +21,7 @@ from typing import Optional
 from . import routes as _routes
 from .routes import AwsObject, DeletedTarget, leads_nowhere
 
-# Kinds of findings.
+# Kinds of findings. Other releases read them, so they must not change.
 SOURCE_DEST_CHECK = "source_dest_check"
 DELETE_ON_TERMINATION = "delete_on_termination"
 ELASTIC_IP = "elastic_ip"
@@ -30,22 +30,16 @@ REPAIRABLE_KINDS = (SOURCE_DEST_CHECK, DELETE_ON_TERMINATION, ELASTIC_IP, ROUTE)
 ATTACHMENT = "attachment"
 SECURITY_GROUPS = "security_groups"
 NETWORK_ACL = "network_acl"
-EGRESS_ROUTE = "way_out"  # the NAT subnet's route to the internet
+EGRESS_ROUTE = "vpc_path"  # the NAT subnet's routes to the internet and the clients, and VPC Block Public Access
+CLIENT_SETUP = "clients"  # the clients' own security groups and route table associations
+PRIVATE_IP = "private_ip"
+# A deployment does not fix these, because the resource does not belong to the cluster.
+UNMANAGED_KINDS = (NETWORK_ACL, EGRESS_ROUTE, CLIENT_SETUP)
 DEFAULT_ROUTE = _routes.DEFAULT_ROUTE_CIDR
-SOURCE_DEST_CHECK_MESSAGE = "the source/dest check is on: EC2 drops packets that are forwarded"
+SOURCE_DEST_CHECK_MESSAGE = "the source/dest check is on: EC2 drops forwarded packets"
 NO_ELASTIC_IP_MESSAGE = "the interface has no Elastic IP"
 CUT_OFF = "cut-off"  # a finding that blocks client traffic is stored with this prefix and reported under this name
-# Earlier releases stored such findings without the prefix. This pattern recognizes them.
-LEGACY_CUT_OFF_PATTERN = re.compile(
-    r"the source/dest check is on|the interface has no Elastic IP|0\.0\.0\.0/0 of \S+ is missing"
-)
-
-
-# Findings that the `site` playbook does not fix, because the resource does not belong to the cluster.
-MANUAL_FIX_PATTERN = re.compile(
-    r"the network ACL acl-|the route table of |are outside of vpc-|VPC Block Public Access"
-    r"|whose clients used the (cluster|pair)|the clients fell silent"
-)
+STORED_KIND_PATTERN = re.compile(r"(?<!\S)\[([a-z0-9_]+)\] ")
 
 
 class Expected:
@@ -121,22 +115,26 @@ class Finding:
         self.cuts_off = cuts_off
 
     @property
+    def with_kind(self) -> str:
+        return f"[{self.kind}] {self.text}"
+
+    @property
     def reason(self) -> str:
-        return f"{CUT_OFF}: {self.text}" if self.cuts_off else self.text
+        return f"{CUT_OFF}: {self.with_kind}" if self.cuts_off else self.with_kind
 
 
 def compare(expected: Expected, seen: Observed, here: str) -> list[Finding]:
     """Return the differences. `here` is the ID of the instance that has the ENI's network device."""
     found = []
     if seen.instance_id != here:
-        where = f"attached to {seen.instance_id}" if seen.instance_id else "attached to nobody"
-        found.append(Finding(ATTACHMENT, f"EC2 shows the interface {where}, and its link is on {here}"))
+        where = f"attached to {seen.instance_id}" if seen.instance_id else "detached"
+        found.append(Finding(ATTACHMENT, f"EC2 shows the ENI as {where}, but its network device is on {here}"))
     if seen.source_dest_check:
         repair = _modify(expected, {"SourceDestCheck.Value": "false"})
         found.append(Finding(SOURCE_DEST_CHECK, SOURCE_DEST_CHECK_MESSAGE, repair, cuts_off=True))
     if seen.delete_on_termination:
         changed = {"Attachment.AttachmentId": seen.attachment_id, "Attachment.DeleteOnTermination": "false"}
-        reason = "DeleteOnTermination is on: the interface would be deleted with this instance"
+        reason = "DeleteOnTermination is on: the ENI would be deleted with this instance"
         found.append(Finding(DELETE_ON_TERMINATION, reason, _modify(expected, changed)))
     if expected.elastic_ip and seen.elastic_ip != expected.elastic_ip:
         found.append(_elastic_ip(expected, seen.elastic_ip))
@@ -166,26 +164,26 @@ def _elastic_ip(expected: Expected, other: str) -> Finding:
 
 def _route(expected: Expected, seen: Observed, table: str) -> list[Finding]:
     if table not in seen.routes:
-        return [Finding(ROUTE, f"the route table {table} is gone")]
-    led_to = seen.routes[table]
-    if led_to == expected.interface_id:
+        return [Finding(ROUTE, f"the route table {table} no longer exists")]
+    target = seen.routes[table]
+    if target == expected.interface_id:
         return []
     repair = {
-        "Action": "ReplaceRoute" if led_to else "CreateRoute",
+        "Action": "ReplaceRoute" if target else "CreateRoute",
         "RouteTableId": table,
         "DestinationCidrBlock": DEFAULT_ROUTE,
         "NetworkInterfaceId": expected.interface_id,
     }
     # An internet gateway drops traffic from clients without a public IP.
-    is_cut = leads_nowhere(led_to) or led_to.startswith("igw-")
-    text = f"{describe_default_route(table, led_to)}, and should lead to the interface"
-    return [Finding(ROUTE, text, repair if led_to or expected.may_create_routes else None, cuts_off=is_cut)]
+    is_cut = leads_nowhere(target) or target.startswith("igw-")
+    text = f"{describe_default_route(table, target)}, and should point to the NAT ENI"
+    return [Finding(ROUTE, text, repair if target or expected.may_create_routes else None, cuts_off=is_cut)]
 
 
-def describe_default_route(table: str, led_to: str) -> str:
+def describe_default_route(table: str, target: str) -> str:
     """Describe the target of a table's default route, for use in a message."""
-    where = f"leads to {led_to}" if led_to else "is missing"
-    return f"{DEFAULT_ROUTE} of {table} {where}{', which is gone' if isinstance(led_to, DeletedTarget) else ''}"
+    where = f"points to {target}" if target else "is missing"
+    return f"{DEFAULT_ROUTE} of {table} {where}{' (a blackhole)' if isinstance(target, DeletedTarget) else ''}"
 
 
 def egress_route_findings(subnet_id: str, tables: Sequence[AwsObject], is_of_site: bool = True) -> Iterator[Finding]:
@@ -199,7 +197,7 @@ def egress_route_findings(subnet_id: str, tables: Sequence[AwsObject], is_of_sit
     problem = _routes.internet_route_problem(routes) if table else ""
     if problem and (is_of_site or leads_nowhere(_routes.default_route_target(routes))):
         name = _routes.field(table, "RouteTableId")
-        yield Finding(EGRESS_ROUTE, f"{name}, the route table of the pair's {subnet_id}, {problem}", cuts_off=True)
+        yield Finding(EGRESS_ROUTE, f"{name}, the route table of the NAT subnet {subnet_id}, {problem}", cuts_off=True)
 
 
 def extra_route_findings(
@@ -210,7 +208,9 @@ def extra_route_findings(
         name = _routes.field(table, "RouteTableId")
         if name in clients:
             for destination, interface in _routes.non_default_routes(_routes.field(table, "Routes") or (), interfaces):
-                text = f"{destination} of {name} leads to {interface} of the pair: delete the route unless it is yours"
+                text = (
+                    f"{destination} of {name} points to the NAT ENI {interface}: delete the route unless you added it"
+                )
                 yield Finding(ROUTE, text)
 
 
@@ -223,14 +223,13 @@ def reasons(found: Iterable[Finding]) -> list[str]:
     return [finding.reason for finding in sorted(found, key=lambda finding: not finding.cuts_off)]
 
 
-def cuts_off(stored: str) -> bool:
-    """Return whether stored text, with one or more reasons, reports that client traffic is blocked."""
-    return f"{CUT_OFF}: " in stored or LEGACY_CUT_OFF_PATTERN.search(stored) is not None
+def kinds_of(stored: str) -> list[str]:
+    """Return the kinds in stored text with one or more reasons. Earlier releases stored none."""
+    return STORED_KIND_PATTERN.findall(stored)
 
 
-def needs_manual_fix(stored: str) -> bool:
-    """Return whether the user must fix a stored finding, because the `site` playbook does not."""
-    return MANUAL_FIX_PATTERN.search(stored) is not None
+def without_kinds(stored: str) -> str:
+    return STORED_KIND_PATTERN.sub("", stored)
 
 
 def calls(found: Iterable[Finding], allowed: Sequence[str]) -> list[tuple[Mapping[str, str], str]]:

@@ -7,8 +7,6 @@ The NAT instances use this module to detect configuration drift, and the playboo
 Input may have boto3's CamelCase keys or the snake_case keys of amazon.aws. Network ACLs are stateless, so replies need
 their own rule.
 
-Keep the wording of the returned messages stable: the instances store them, and drift.py matches them against patterns.
-
 PRIVATE to the collection.
 """
 
@@ -93,20 +91,20 @@ def acl_of_pair(subnet_id: str, acls: Iterable[AwsObject], clients: Sequence[str
     if not acl:
         return []
     name = _acl_name(acl, subnet_id)
-    found = [*_internet_gaps(acl, subnet_id, NAT_SOURCE_PORTS, "the pair sends from 1024-65535")]
+    found = [*_internet_gaps(acl, subnet_id, NAT_SOURCE_PORTS, "NAT uses the source ports 1024-65535")]
     blocked_in = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=False, needed=EVERY_PORT)]
     if blocked_in:
-        found.append(BlockedTraffic(f"{name} lets nothing of the clients {', '.join(blocked_in)} in"))
+        found.append(BlockedTraffic(f"{name} blocks inbound traffic from the clients {', '.join(blocked_in)}"))
     blocked_out = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=True, needed=CLIENT_SOURCE_PORTS)]
     if blocked_out:
-        found.append(BlockedTraffic(f"{name} lets no answers out to the clients {', '.join(blocked_out)}"))
+        found.append(BlockedTraffic(f"{name} blocks replies to the clients {', '.join(blocked_out)}"))
     return found
 
 
 def acl_of_clients(subnet_id: str, acls: Iterable[AwsObject]) -> list[BlockedTraffic]:
     """Return the traffic that the network ACL of a client subnet blocks."""
     acl = acl_of(subnet_id, acls)
-    return [*_internet_gaps(acl, subnet_id, CLIENT_SOURCE_PORTS, "its machines send from such ports")] if acl else []
+    return [*_internet_gaps(acl, subnet_id, CLIENT_SOURCE_PORTS, "clients use them as source ports")] if acl else []
 
 
 def _acl_name(acl: AwsObject, subnet_id: str) -> str:
@@ -120,7 +118,7 @@ def _internet_gaps(acl: AwsObject, subnet_id: str, needed: int, why: str) -> Ite
     for protocol in (TCP, UDP):
         outbound = [each for each in passing(acl, protocol) if each.out]
         if not outbound and protocol == TCP:
-            yield BlockedTraffic(f"{name} lets no TCP out to the internet")
+            yield BlockedTraffic(f"{name} blocks outbound TCP to the internet")
         elif outbound:
             blocked = _blocked_reply_ports(outbound, needed)
             if blocked:
@@ -128,10 +126,10 @@ def _internet_gaps(acl: AwsObject, subnet_id: str, needed: int, why: str) -> Ite
     for blocked, protocols in missing.items():
         kinds = " and ".join(protocols)
         if blocked == needed:
-            fix = ": let them in, or let no UDP out" if protocols == [UDP] else ""
-            yield BlockedTraffic(f"{name} lets no {kinds} answers in from the internet{fix}")
+            fix = ": allow them, or deny outbound UDP too" if protocols == [UDP] else ""
+            yield BlockedTraffic(f"{name} blocks {kinds} replies from the internet{fix}")
         else:
-            yield BlockedTraffic(f"{name} lets no {kinds} answers in to the ports {format_ports(blocked)}: {why}")
+            yield BlockedTraffic(f"{name} blocks {kinds} replies to the ports {format_ports(blocked)}: {why}")
 
 
 def _blocked_reply_ports(outbound: Sequence[AllowedPorts], needed: int) -> int:
@@ -237,8 +235,8 @@ def block_public_access(subnet: AwsObject, leads_to: str, exclusions: Iterable[A
         ):
             return ""
     return (
-        f"VPC Block Public Access ({mode}) keeps {subnet_id} off the internet gateway: it lets NAT gateways through,"
-        " and no instance. Have an exclusion made for the subnet, with the mode allow-bidirectional"
+        f"VPC Block Public Access ({mode}) blocks internet access for NAT instances in {subnet_id}."
+        " Create an exclusion for the subnet, with the mode allow-bidirectional"
     )
 
 
@@ -282,21 +280,21 @@ def groups_of_interface(
 
     is_of_site: the groups are known to come from `site`. If False, their tags decide.
     """
-    into, out, name = rules(groups), rules(groups, egress=True), _group_names(groups)
+    into, out, name = rules(groups), rules(groups, egress=True), _groups_block(groups)
     found = []
     if not out and any(field(group, "IpPermissionsEgress") is not None for group in groups):
-        found.append(BlockedTraffic(f"{name} nothing out"))
+        found.append(BlockedTraffic(f"{name} all outbound traffic"))
     if any(rule.cidr is None and rule.lets(TCP) for rule in into):
         return found
     allowing = [rule.cidr for rule in into if rule.lets(TCP) and rule.cidr is not None]
     cut = [cidr for cidr in clients if not any(Cidr(cidr).overlaps(each) for each in allowing)]
     if cut:
-        found.append(BlockedTraffic(f"{name} nothing of the clients {', '.join(cut)} in"))
+        found.append(BlockedTraffic(f"{name} inbound traffic from the clients {', '.join(cut)}"))
     elif is_of_site or all(_has_pair_tag(group) for group in groups):
         part = _uncovered(clients, [rule for rule in into if rule.protocol == EVERY_PROTOCOL])
         if part:
             found.append(
-                BlockedTraffic(f"{name} only a part of what the clients {', '.join(part)} send in", cuts_off=False)
+                BlockedTraffic(f"{name} some of the traffic from the clients {', '.join(part)}", cuts_off=False)
             )
     return found
 
@@ -306,18 +304,14 @@ def groups_of_hosts(groups: Sequence[AwsObject], others: Sequence[str]) -> list[
 
     A rule that refers to a group is assumed to admit the other nodes, because the nodes share a group.
     """
-    into, name = rules(groups), _group_names(groups)
+    into, name = rules(groups), _groups_block(groups)
     closed = [
         what
         for what, kinds, port in CLUSTER_TRAFFIC
         if _uncovered(others, [rule for rule in into if rule.protocol in kinds and rule.ports >> port & 1])
         and not any(rule.cidr is None and rule.protocol in kinds and rule.ports >> port & 1 for rule in into)
     ]
-    return (
-        [BlockedTraffic(f"{name} no {' and no '.join(closed)} in from the other host", cuts_off=False)]
-        if closed
-        else []
-    )
+    return [BlockedTraffic(f"{name} {' and '.join(closed)} from the other node", cuts_off=False)] if closed else []
 
 
 def non_client_networks(groups: Sequence[AwsObject], clients: Sequence[str]) -> list[str]:
@@ -344,7 +338,7 @@ def tracking_problem(groups: Sequence[AwsObject], wanted: Optional[bool] = None)
         return ""
     return (
         f"AWS leaves {' and '.join(untracked) or 'nothing'} untracked, and should leave"
-        f" {' and '.join(should_be) or 'nothing'}: tracked connections may be lost in a move"
+        f" {' and '.join(should_be) or 'nothing'}: tracked connections may be lost in a failover"
     )
 
 
@@ -352,9 +346,12 @@ def _has_pair_tag(group: AwsObject) -> bool:
     return any(field(each, "Key") == PAIR_TAG for each in field(group, "Tags") or ())
 
 
-def _group_names(groups: Sequence[AwsObject]) -> str:
+def _groups_block(groups: Sequence[AwsObject]) -> str:
+    """Return the subject and verb of a message."""
     names = sorted(str(field(group, "GroupId")) for group in groups)
-    return f"the security group {names[0]} lets" if len(names) == 1 else f"the security groups {', '.join(names)} let"
+    return (
+        f"the security group {names[0]} blocks" if len(names) == 1 else f"the security groups {', '.join(names)} block"
+    )
 
 
 def _uncovered(cidrs: Sequence[str], allowing: Sequence[Rule]) -> list[str]:

@@ -6,8 +6,6 @@
 Runs on the NAT instances and on the Ansible control node. No I/O. Input may have boto3's keys (DestinationCidrBlock) or
 those of amazon.aws (destination_cidr_block).
 
-Keep the wording of the checks' messages stable: the instances store them, and drift.py matches them against patterns.
-
 PRIVATE to the collection.
 """
 
@@ -90,7 +88,7 @@ def internet_route_problem(routes: Collection[AwsObject]) -> str:
         return ""
     if not next_hop:
         return f"has no route for {DEFAULT_ROUTE_CIDR}"
-    gone = ", which is gone" if isinstance(next_hop, DeletedTarget) else ""
+    gone = " (a blackhole)" if isinstance(next_hop, DeletedTarget) else ""
     return f"sends {DEFAULT_ROUTE_CIDR} to {next_hop}{gone}, and not to an internet gateway"
 
 
@@ -117,11 +115,11 @@ def return_route_problem(client: Cidr, vpc_id: str, table_id: str, subnet_id: st
     start = f"the clients {client} are outside of {vpc_id}, and"
     next_hop = target(candidates[0]) if candidates else ""
     if next_hop.startswith("pcx-"):
-        return f"{start} {table_id} leads to them by {next_hop}: AWS lets no peered VPC use a NAT"
-    gone = f", because {next_hop} is gone" if candidates and field(candidates[0], "State") == "blackhole" else ""
+        return f"{start} {table_id} routes to them through {next_hop}: AWS does not support NAT for a peered VPC"
+    gone = f", because {next_hop} is a blackhole" if candidates and field(candidates[0], "State") == "blackhole" else ""
     return (
         f"{start} {table_id}, the route table of {subnet_id}, has no route back to them{gone}: they would get no"
-        " answers. Add the route, or leave them out"
+        " replies. Add the route, or remove them from the clients"
     )
 
 

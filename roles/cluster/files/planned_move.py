@@ -38,15 +38,15 @@ def main(arguments: list[str]) -> int:
     text = [refused] if refused else []
     # `service` names the egress IP (empty for a floating ENI), and `holder` is the active node afterwards.
     for each in [] if refused else moves:
-        subject = f"The clients of {each['service']}" if each["service"] else "The interface"
+        subject = f"The clients of {each['service']}" if each["service"] else "The floating ENI"
         if options["check"]:
-            text.append(f"{subject} would go from {each['from']} to {each['to']}.")
+            text.append(f"{subject} would move from {each['from']} to {each['to']}.")
             continue
         each["holder"] = move(each["from"], each["to"], each["service"], time.time() + float(options["timeout"]))
         if each["holder"] == each["to"]:
-            text.append(f"{subject} went from {each['from']} to {each['to']}.")
+            text.append(f"{subject} moved from {each['from']} to {each['to']}.")
         else:
-            refused = f"{subject} did not go to {each['to']}: see its journal. Served by {each['holder'] or 'no host'}."
+            refused = f"{subject} did not move to {each['to']}: see its journal. Active: {each['holder'] or 'no node'}."
             text.append(refused)
     print(json.dumps({"moves": moves, "refused": refused, "text": " ".join(text) or "There is nothing to move."}))
     return 1 if refused else 0

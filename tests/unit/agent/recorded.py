@@ -9,6 +9,7 @@ from pathlib import Path
 from evernat.health import snapshot
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster
+from evernat.watcher import decision
 
 RECORDED = Path(__file__).parent / "pacemaker"
 MONITOR, CIB = ((RECORDED / f"{name}.xml").read_text() for name in ("crm_mon", "cib"))
@@ -16,21 +17,21 @@ ZONES_MONITOR, ZONES_CIB = ((RECORDED / f"zones_{name}.xml").read_text() for nam
 
 
 def seen(here: str = "nat-a", monitor: str = MONITOR, cib: str = CIB) -> Snapshot:
-    """What the survey of a host is, with all that only the kernel tells as it should be."""
+    """Return the snapshot of a healthy node with a floating ENI."""
     found = Snapshot()
     found.cluster = cluster.parse(monitor, cib)
     found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}
     found.pair, found.name = found.cluster.name, here
     found.settings = snapshot._settings(found.cluster.parameters)
     found.here = here == "nat-a"
-    found.barred, found.barred_why = (0, "it is here") if found.here else (1, "it answers elsewhere")
+    _add_verdict(found)
     found.connections, found.connections_max = 120, 65536
     return found
 
 
 def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = ZONES_CIB) -> list[Snapshot]:
-    """The same of the pair's two services; each is served at home."""
-    surveys = []
+    """Return a node's snapshots of two egress IPs, each of which is on its preferred node."""
+    snapshots = []
     for service in cluster.services(cib):
         found = Snapshot()
         found.service = service
@@ -40,7 +41,12 @@ def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = 
         found.settings = snapshot._settings(found.cluster.parameters, service)
         found.elastic_ip = found.cluster.parameters["public_ip"]
         found.here = here == service.name
-        found.barred, found.barred_why = (0, "it is here") if found.here else (1, "it answers elsewhere")
+        _add_verdict(found)
         found.connections, found.connections_max = 120, 65536
-        surveys.append(found)
-    return surveys
+        snapshots.append(found)
+    return snapshots
+
+
+def _add_verdict(found: Snapshot) -> None:
+    found.barred, found.barred_code = (0, decision.ACTIVE) if found.here else (1, decision.ELSEWHERE)
+    found.barred_why = decision.REASONS[found.barred_code]

@@ -55,15 +55,15 @@ def test_what_is_to_move(said: Any, old: str, service: str, moves: Any, refused:
 @pytest.mark.parametrize(
     ("options", "holders", "code", "text"),
     [
-        ([], ["nat-a", "nat-a", "", "nat-b"], 0, "The interface went from nat-a to nat-b."),
-        ([], ["nat-a"], 1, "The interface did not go to nat-b: see its journal. Served by nat-a."),
+        ([], ["nat-a", "nat-a", "", "nat-b"], 0, "The floating ENI moved from nat-a to nat-b."),
+        ([], ["nat-a"], 1, "The floating ENI did not move to nat-b: see its journal. Active: nat-a."),
         (
             [],
             ["nat-a", *[FAILED] * 3, "nat-a"],
             1,
-            "The interface did not go to nat-b: see its journal. Served by nat-a.",
+            "The floating ENI did not move to nat-b: see its journal. Active: nat-a.",
         ),
-        (["--check"], ["nat-a"], 0, "The interface would go from nat-a to nat-b."),
+        (["--check"], ["nat-a"], 0, "The floating ENI would move from nat-a to nat-b."),
     ],
 )
 def test_the_constraint_goes_however_the_move_ends(
@@ -132,7 +132,7 @@ def test_the_new_host_is_wanted_for_each_service_in_turn(monkeypatch: pytest.Mon
     assert answer == {
         "moves": [{"service": name, "from": "nat-a", "to": "nat-b", "holder": "nat-b"} for name in names],
         "refused": "",
-        "text": "The clients of nat-a went from nat-a to nat-b. The clients of nat-b went from nat-a to nat-b.",
+        "text": "The clients of nat-a moved from nat-a to nat-b. The clients of nat-b moved from nat-a to nat-b.",
     }
 
 
@@ -141,7 +141,7 @@ def test_the_new_host_is_wanted_for_each_service_in_turn(monkeypatch: pytest.Mon
     [
         ("", in_zones("nat-a", "nat-b"), 0, "There is nothing to move."),
         ("", told("nat-a", is_ready=False), 1, "Nothing was changed: nat-b could not take over."),
-        ("--check", in_zones("nat-b", "nat-a"), 0, "The clients of nat-b would go from nat-a to nat-b."),
+        ("--check", in_zones("nat-b", "nat-a"), 0, "The clients of nat-b would move from nat-a to nat-b."),
     ],
 )
 def test_it_says_why_nothing_moves(monkeypatch: Any, capsys: Any, typed: str, said: Any, code: int, text: str) -> None:
@@ -153,7 +153,7 @@ def test_it_says_why_nothing_moves(monkeypatch: Any, capsys: Any, typed: str, sa
 
 def test_it_ends_in_time_where_no_host_serves_any_more(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     code, answer, _asked = play(monkeypatch, capsys, "", told("nat-a"), told(FAILED))
-    assert (code, answer["refused"]) == (1, "The interface did not go to nat-b: see its journal. Served by no host.")
+    assert (code, answer["refused"]) == (1, "The floating ENI did not move to nat-b: see its journal. Active: no node.")
     assert time.sleep.call_count > 10  # between its looks
 
 
@@ -161,6 +161,6 @@ def test_a_move_that_fails_does_not_hide_the_next_one(monkeypatch: pytest.Monkey
     before = in_zones("nat-a", "nat-a")
     failed = {**before, "troubles": [{"kind": "failed"}]}
     code, answer, _asked = play(monkeypatch, capsys, "--from nat-a", before, failed, in_zones("nat-a", "nat-b"))
-    refused = "The clients of nat-a did not go to nat-b: see its journal. Served by nat-a."
+    refused = "The clients of nat-a did not move to nat-b: see its journal. Active: nat-a."
     assert (code, answer["refused"]) == (1, refused)
-    assert answer["text"] == f"{refused} The clients of nat-b went from nat-a to nat-b."
+    assert answer["text"] == f"{refused} The clients of nat-b moved from nat-a to nat-b."

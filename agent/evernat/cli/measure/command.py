@@ -130,13 +130,13 @@ def choose(snapshots: Sequence[Snapshot], service: str) -> list[Snapshot]:
     """Return the snapshots of the services that are active here, or only of the named one. Raises Refused."""
     if service not in ("", *(seen.service.name for seen in snapshots)):
         raise Refused(
-            f"there is no service {service}: the nodes serve {' and '.join(s.service.whom for s in snapshots)}"
+            f"there is no service {service}: this cluster handles {' and '.join(s.service.whom for s in snapshots)}"
         )
     wanted = [seen for seen in snapshots if service in ("", seen.service.name)]
     served = [seen for seen in wanted if seen.here and seen.cluster and seen.settings]
     if not served:
         whom = " or ".join(seen.service.whom for seen in wanted)
-        raise Refused(f"this is not the active node: run it on the one that serves {whom} (evernat status)")
+        raise Refused(f"this is not the active node: run it on the one that is active for {whom} (evernat status)")
     return served
 
 

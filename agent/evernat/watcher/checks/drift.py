@@ -157,15 +157,15 @@ class DriftCheck:
         if outcome.unfit or not outcome.trouble:  # a failed scan clears nothing
             self._publish_unfit(outcome.unfit)
         for reason in outcome.repaired:
-            self._log("notice", action="check", repaired=reason)
+            self._log("notice", action="check", repaired=drift.without_kinds(reason))
         if outcome.found is not None:
             self._publish_unserved(outcome.unserved)
             self._kinds = frozenset(finding.kind for finding in outcome.found)
             new, gone = self._record.take(outcome.found, now)
             for reason in new:
-                self._log("warning", action="check", found=reason)
+                self._log("warning", action="check", found=drift.without_kinds(reason))
             for reason in gone:
-                self._log("notice", action="check", gone=reason)
+                self._log("notice", action="check", gone=drift.without_kinds(reason))
             has_changed = has_changed or bool(new or gone)
         is_answered = self._here and outcome.found is not None
         self._due = now + self._delay(RECHECK_DELAY if has_changed else ACTIVE_DELAY if is_answered else STANDBY_DELAY)
@@ -185,7 +185,7 @@ class DriftCheck:
 
     def _publish_unfit(self, reason: str) -> None:
         if reason and reason != self._unfit:
-            self._log("warning", action="check", found=reason)
+            self._log("warning", action="check", found=drift.without_kinds(reason))
         self._unfit = reason
         with contextlib.suppress(OSError):  # the next scan retries
             findings.write(self._interface_id, [reason] if reason else [], findings.UNREADY)

@@ -169,7 +169,7 @@ class DriftScanner:
                 end = self._now() + CHECK_SECONDS  # the reads above must not shorten the dry run
             found = self._dry_run_takeover(client, own_id, end - self._now())
         except ApiError as error:
-            return Outcome([], f"this host could not take over: {error}")
+            return Outcome([], f"this node could not take over: {error}")
         outcome.found = [*(outcome.found or ()), *found]
         return outcome
 
@@ -240,7 +240,7 @@ def _clock_warning(error: float) -> str:
     """Return a warning about clock skew, or "". After EC2 rejects a call for skew, calls are signed with its time."""
     if abs(error) <= MAX_SKEW_SECONDS:
         return ""
-    return f"this host's clock is {abs(error) / 60:.0f} min {'behind' if error > 0 else 'ahead of'} EC2's"
+    return f"this node's clock is {abs(error) / 60:.0f} min {'behind' if error > 0 else 'ahead of'} EC2's"
 
 
 def _seen(item: Any, routes: Mapping[str, str], private_ip: str, tables: Sequence[Any]) -> Observed:
@@ -309,9 +309,10 @@ def build_scanner(settings: Settings) -> DriftScanner:
 
     def why_unfit(client: Ec2, timeout: float, known: Sequence[AwsObject]) -> str:
         own = expected.interface_id, settings.private_ip, settings.mac_address
-        return own_interface.why_unfit(
+        found = own_interface.find_problems(
             client, *own, timeout, peer_ip=settings.ip_elsewhere, data_path=path.command, known=known
         )
+        return "; ".join(each.with_kind for each in found)
 
     own_check = why_unfit if settings.peer_ip else None
     dry_run = partial(mode_of(settings).dry_run_takeover, settings)

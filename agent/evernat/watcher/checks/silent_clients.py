@@ -9,7 +9,7 @@ examines only clients that have had connections through this node, and only whil
 from __future__ import annotations
 
 from _evernat_core import firewalls
-from _evernat_core.drift import SECURITY_GROUPS, Finding
+from _evernat_core.drift import CLIENT_SETUP, Finding
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -54,7 +54,7 @@ def evaluate(interfaces: Sequence[AwsObject], groups: Mapping[str, AwsObject]) -
         return []
     names = ", ".join(sorted({each for ids in group_ids for each in ids}))
     message = f"the clients fell silent because their own security groups allow no traffic to the internet: {names}"
-    return [Finding(SECURITY_GROUPS, message, cuts_off=True)]
+    return [Finding(CLIENT_SETUP, message, cuts_off=True)]
 
 
 def _may_send(groups: Sequence[AwsObject]) -> bool:

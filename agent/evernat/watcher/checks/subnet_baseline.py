@@ -9,7 +9,7 @@ reported only if the subnet had access before, or if all clients are cut off.
 from __future__ import annotations
 
 from _evernat_core import firewalls, routes
-from _evernat_core.drift import NETWORK_ACL, ROUTE, Finding
+from _evernat_core.drift import CLIENT_SETUP, NETWORK_ACL, Finding
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -62,9 +62,9 @@ class SubnetBaseline:
             if not routes.leads_nowhere(target):
                 del self._last_open[subnet]  # the subnet has another route and no longer uses the cluster
             else:
-                where = f"leads to {target}, which is gone" if target else "has no route for 0.0.0.0/0"
+                where = f"points to {target} (a blackhole)" if target else "has no route for 0.0.0.0/0"
                 text = f"{subnet}, whose clients used the cluster, is now associated with {name}, which {where}"
-                yield Finding(ROUTE, text, cuts_off=True)
+                yield Finding(CLIENT_SETUP, text, cuts_off=True)
 
 
 def tables_by_subnet(tables: Sequence[AwsObject], acls: Sequence[AwsObject]) -> dict[str, AwsObject]:

@@ -210,7 +210,7 @@ class UplinkCheck:
         if result.other_is_good and self._health.may_give_up(now):
             self._health.give_up(now)
             # tests/faults/faults.yml matches this message in the journal.
-            self._log("warning", action="path", reason="only the other host reaches the internet: the ENI is given up")
+            self._log("warning", action="path", reason="only the peer reaches the internet: this node releases the ENI")
 
     def _warn_once(self, reason: str) -> None:
         """Log a warning unless the previous round had the same one."""

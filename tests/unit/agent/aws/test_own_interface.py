@@ -9,15 +9,15 @@ from typing import Any
 import pytest
 from standby_vpc import ENI, MAC, OWN_IP, PEER_IP, StandbyVpc
 
-from _evernat_core import drift
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws.own_interface import why_unfit
+from evernat.health import reports
 from evernat.kernel.data_path import DataPath
 
 CLOSED_GROUP = {"groupSet": [{"groupId": "sg-closed"}]}
 PATH_FAULTS = [
-    (CLOSED_GROUP, "sg-closed lets nothing of the clients 10.0.8.0/24, 10.0.9.0/24 in"),
-    ({"subnetId": "subnet-filtered"}, "acl-closed of subnet-filtered lets no TCP out"),
+    (CLOSED_GROUP, "sg-closed blocks inbound traffic from the clients 10.0.8.0/24, 10.0.9.0/24"),
+    ({"subnetId": "subnet-filtered"}, "acl-closed of subnet-filtered blocks outbound TCP"),
     ({"subnetId": "subnet-private"}, "rtb-private, the route table of"),
 ]
 
@@ -56,7 +56,7 @@ def test_an_additional_security_group_blocks_nothing() -> None:
 def test_each_fault_is_named_and_is_no_outage(own: dict[str, Any], text: str) -> None:
     found = reason(StandbyVpc(own))
     assert text in found
-    assert not drift.cuts_off(found)
+    assert not reports.cuts_off(found)
 
 
 @pytest.mark.parametrize("fault", [fault for fault, _text in PATH_FAULTS])

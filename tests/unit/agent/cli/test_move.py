@@ -80,7 +80,7 @@ def test_a_service_goes_home_or_where_it_is_told_to() -> None:
     [
         (["nat-c"], "nat-c is not one of the nodes nat-a and nat-b."),
         (["--from", "nat-c"], "nat-c is not one of the nodes nat-a and nat-b."),
-        (["--service", "nat-a"], "there is no service nat-a: the nodes serve the interface."),
+        (["--service", "nat-a"], "there is no service nat-a: this cluster handles the floating ENI."),
     ],
 )
 def test_what_is_not_known_is_named(arguments: list[str], told: str) -> None:
@@ -109,7 +109,9 @@ def test_wrong_arguments_change_nothing(typed: str, capsys: pytest.CaptureFixtur
 
 def test_what_nobody_serves_is_not_moved() -> None:
     stopped = seen(monitor=MONITOR.replace('role="Started"', 'role="Stopped"'))
-    with pytest.raises(Refused, match=r"no node serves the interface, because no watcher runs on nat-a\. Fix: run"):
+    with pytest.raises(
+        Refused, match=r"no node is active for the floating ENI, because no watcher runs on nat-a\. Fix: run"
+    ):
         planned([stopped])
 
 
@@ -121,13 +123,13 @@ def test_what_stands_against_a_move_is_told_with_its_remedy() -> None:
     assert against(seen()) == []
     banned = seen(monitor=MONITOR.replace("</bans>", f"{BANNED}</bans>"))
     (text,) = against(banned)
-    assert "nat-b is banned from the interface, by crm_resource. Fix: run crm_resource" in text
+    assert "nat-b is banned from the floating ENI, by crm_resource. Fix: run crm_resource" in text
     lost = seen()
     assert lost.cluster
     lost.cluster.takers["nat-b"] = False
     assert "nat-b could not take over" in against(lost)[0]
-    lost.cluster.takers["nat-b"], lost.cluster.holder, lost.barred_why = False, "", "it answers elsewhere"
-    assert against(lost) == ["nat-b could not take over the interface: see evernat status there"]
+    lost.cluster.takers["nat-b"], lost.cluster.holder, lost.barred_code = False, "", "peer-active"
+    assert against(lost) == ["nat-b could not take over the floating ENI: see evernat status there"]
 
 
 def test_a_start_that_has_failed_costs_the_clients_of_an_interface_alone() -> None:
@@ -226,7 +228,7 @@ def test_a_start_that_fails_ends_the_request_and_is_told(pacemaker: Path) -> Non
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert move.exit_code([made], checks=False) == 1
     assert (
-        "nat-b did not take over the interface: no link came. nat-a serves the interface now."
+        "nat-b did not take over the floating ENI: no link came. nat-a is now active for the floating ENI."
         in move._describe_result(made)
     )
 
@@ -240,7 +242,7 @@ def test_it_is_over_when_the_new_host_is_lost(pacemaker: Path) -> None:
     move._switch_over(made, Deadline(60.0))
     assert time.monotonic() - began < 30
     assert (made.holder, made.failed) == ("nat-a", "nat-b was lost")
-    told = "nat-b was lost, and did not take over the interface. nat-a serves the interface now."
+    told = "nat-b was lost, and did not take over the floating ENI. nat-a is now active for the floating ENI."
     assert move._describe_result(made).startswith(told)
 
 
@@ -281,7 +283,7 @@ def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -
     made = move.Move(seen(), "nat-a", "nat-b")
     move._switch_over(made, Deadline(0.0))
     assert made.failed == "Pacemaker did not accept the request: refused"
-    assert move._describe_result(made).startswith(f"nat-b did not take over the interface: {made.failed}.")
+    assert move._describe_result(made).startswith(f"nat-b did not take over the floating ENI: {made.failed}.")
 
 
 def test_what_pacemaker_says_to_the_end_of_a_request_is_not_shown(pacemaker: Path, capfd: Any) -> None:
@@ -356,10 +358,10 @@ def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pyt
     for step in ("_send_connections", "_switch_over"):
         monkeypatch.setattr(move, step, Mock(side_effect=AssertionError("a check moves nothing")))
     assert move.main(["--check"]) == 0
-    assert capsys.readouterr().out == "The interface would move from nat-a to nat-b.\n"
+    assert capsys.readouterr().out == "The floating ENI would move from nat-a to nat-b.\n"
     assert move.main(["--check", "--json"]) == 0
     told = json.loads(capsys.readouterr().out)
-    assert told["text"] == "The interface would move from nat-a to nat-b."
+    assert told["text"] == "The floating ENI would move from nat-a to nat-b."
     assert (told["refused"], told["moves"][0]["from"], told["moves"][0]["holder"]) == ("", "nat-a", "nat-a")
     assert move.main(["nat-c"]) == 1
     assert capsys.readouterr().err == "Nothing was changed: nat-c is not one of the nodes nat-a and nat-b.\n"
@@ -411,7 +413,7 @@ def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.Ca
     assert move.main(["--timeout", "50"]) == move.DONE
     assert [each[0] for each in steps.mock_calls] == ["send", "carry_out"]
     assert 0 < steps.carry_out.call_args.args[1].left() <= 50
-    assert capsys.readouterr().out == "The interface went from nat-a to nat-b. There was no downtime.\n"
+    assert capsys.readouterr().out == "The floating ENI moved from nat-a to nat-b. There was no downtime.\n"
 
 
 def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -499,7 +501,7 @@ def test_a_host_that_is_neither_of_the_two_moves_it_and_says_nothing_of_the_clie
     move._send_connections([made])
     move._switch_over(made, Deadline(600.0))
     assert (move._describe_result(made), made.as_data()["without_nat"]) == (
-        "The interface went from nat-a to nat-b.",
+        "The floating ENI moved from nat-a to nat-b.",
         None,
     )
 

@@ -43,8 +43,8 @@ def test_a_sound_pair_has_none(here: str) -> None:
     assert troubles.find(found) == []
     assert status.exit_code(found, []) == 0
     text = "\n".join(status.format_lines([found], [], NOW))
-    assert "nat-a, this node, serves" in text or "nat-a serves" in text
-    assert "nat-b        ready to take over the interface" in text
+    assert "nat-a, this node, is active" in text or "nat-a is active" in text
+    assert "nat-b        ready to take over the floating ENI" in text
     assert text.endswith("Nothing needs attention.")
 
 
@@ -119,7 +119,7 @@ def test_a_host_that_could_not_take_over_is_not_called_ready() -> None:
         found.cluster.takers = {"nat-b": False}
         assert not troubles.is_ready(found, "nat-b"), name
         assert kinds(found) == [kind]
-        assert "  nat-b        could NOT take over the interface" in list(
+        assert "  nat-b        could NOT take over the floating ENI" in list(
             status.format_lines([found], troubles.find(found), NOW)
         )
     found.cluster.takers = {}
@@ -131,9 +131,9 @@ def test_a_cut_ring_is_no_dead_nat() -> None:
     lost = replaced(MONITOR, ('name="nat-a" id="1" online="true"', 'name="nat-a" id="1" online="false"'))
     found = seen("nat-b", lost)
     assert kinds(found) == ["host-lost"]
-    assert "the other node, which Pacemaker cannot reach, serves" in next(status.format_lines([found], [], NOW))
-    found.barred_why = "it is silent, but the EC2 endpoint cannot be reached"
-    assert "no node serves the interface" in status.headline(found, NOW)
+    assert "the other node, which Pacemaker cannot reach, is active" in next(status.format_lines([found], [], NOW))
+    found.barred_code = "no-ec2"
+    assert "no node is active for the floating ENI" in status.headline(found, NOW)
     assert kinds(found) == ["unserved", "ec2", "host-lost"]
 
 
@@ -144,8 +144,8 @@ def test_what_a_host_sees_of_itself_is_named_once_for_each_kind() -> None:
     found.no_replication = "conntrackd: it is not installed"
     found.crowding = ["nearly full"]
     found.drift = ["DeleteOnTermination is on"]
-    found.ec2 = ["this host could not take over: UnauthorizedOperation"]
-    found.clock = ["this host's clock is 10 min behind EC2's"]
+    found.ec2 = ["this node could not take over: UnauthorizedOperation"]
+    found.clock = ["this node's clock is 10 min behind EC2's"]
     found.repeated = ["repaired 3 times"]
     named = troubles.find(found)
     assert [each.kind for each in named] == [
@@ -199,7 +199,7 @@ def test_who_has_just_come_back_is_joining_and_needs_no_command(crmd: str) -> No
         named = troubles.find(found)
         assert {each.kind for each in named} == {"replication", "watcher"}
         assert all(each.remedy.startswith("wait: nat-b is joining") == is_joining for each in named)
-        shown = "is joining" if is_joining else "could NOT take over the interface"
+        shown = "is joining" if is_joining else "could NOT take over the floating ENI"
         assert f"  nat-b        {shown}" in list(status.format_lines([found], named, at))
 
 
@@ -224,7 +224,9 @@ def test_who_looks_right_after_a_boot_is_told_to_wait() -> None:
 PENDING = '<lrm_rsc_op id="eni_last_0" operation="{}" op-status="-1" last-rc-change="1797549998"/>'
 
 
-@pytest.mark.parametrize(("task", "host", "said"), [("start", "nat-b", "is taking"), ("stop", "nat-a", "is releasing")])
+@pytest.mark.parametrize(
+    ("task", "host", "said"), [("start", "nat-b", "is taking over"), ("stop", "nat-a", "is releasing")]
+)
 def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str) -> None:
     """Whoever looks in these seconds is told to keep his hands off."""
     was = "monitor" if task == "start" else "start"
@@ -232,15 +234,15 @@ def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str
     under_way, count = re.subn(ended, PENDING.format(task), CIB)
     assert count == 1
     found = seen("nat-b", replaced(MONITOR, (STARTED, STARTED.replace("Started", "Stopped"))), under_way)
-    found.barred_why = "it is silent"
+    found.barred_code = "released"
     text = "\n".join(status.format_lines([found], troubles.find(found), NOW))
-    assert f"nat: {host} {said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100), since 2 s." in text
+    assert f"nat: {host} {said} the floating ENI (eni-4a2eee8d5d4b30a4f, 10.0.1.100), for 2 s so far." in text
     assert "no node may" not in text
-    assert f"  {host:12} {said} the interface\n" in text
+    assert f"  {host:12} {said} the floating ENI\n" in text
     assert "    wait: a failover takes a few seconds" in text
     assert status.as_data([found], [])["under_way"] == {"task": task, "host": host, "since": 1797549998}
     found.cluster.step.since = None
-    assert status.headline(found, NOW).endswith(f"{said} the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100).")
+    assert status.headline(found, NOW).endswith(f"{said} the floating ENI (eni-4a2eee8d5d4b30a4f, 10.0.1.100).")
 
 
 def test_a_holder_serves_until_the_interface_leaves_and_from_its_first_monitor_on() -> None:
@@ -271,7 +273,7 @@ def test_without_root_it_says_what_to_type() -> None:
 def test_the_elastic_ip_stands_in_the_first_line() -> None:
     found = seen()
     found.elastic_ip = "198.51.100.1"
-    assert "serves the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100, Elastic IP 198.51.100.1) since" in next(
+    assert "is active for the floating ENI (eni-4a2eee8d5d4b30a4f, 10.0.1.100, Elastic IP 198.51.100.1) since" in next(
         status.format_lines([found], [], NOW)
     )
     assert status.as_data([found], [])["elastic_ip"] == "198.51.100.1"
@@ -284,7 +286,7 @@ def test_the_first_line_is_a_sentence_where_the_time_is_not_known() -> None:
     assert status.headline(found, found.cluster.since + 330).endswith(" (5 min).")
     found.cluster.since = None
     assert status.headline(found, NOW).endswith(
-        ": nat-a, this node, serves the interface (eni-4a2eee8d5d4b30a4f, 10.0.1.100)."
+        ": nat-a, this node, is active for the floating ENI (eni-4a2eee8d5d4b30a4f, 10.0.1.100)."
     )
 
 

@@ -133,7 +133,7 @@ def test_a_planned_move_is_when_a_host_began_to_serve() -> None:
 def test_a_service_that_nobody_serves_is_named() -> None:
     stopped = re.sub(r'(<resource id="eip-nat-b"[^>]*role=")Started', r"\1Stopped", ZONES_MONITOR)
     snapshots = seen_in_zones("nat-a", stopped)
-    snapshots[1].barred_why = "it is silent"
+    snapshots[1].barred_code = "released"
     assert kinds(snapshots) == [("unserved", "nat-b")]
     told = samples(snapshots)
     assert told['evernat_trouble{home="nat-b",kind="unserved",level="critical"}'] == 1
@@ -186,8 +186,8 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
     (trouble,) = troubles.find_all(snapshots)
     assert (trouble.kind, trouble.service) == ("no-cluster", "")
     assert (
-        "It could not take the Elastic IP of nat-a. It serves the Elastic IP of nat-b, but nothing monitors that."
-        in trouble.text
+        "It could not take over the Elastic IP of nat-a."
+        " It is active for the Elastic IP of nat-b, but nothing monitors that." in trouble.text
     )
     data = json.loads(json.dumps(status.as_data(snapshots, [trouble])))
     assert data["served"] is None
@@ -212,16 +212,16 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
         (
             seen_in_zones("nat-a"),
             [
-                "nat: nat-a, this node, serves the clients of nat-a (Elastic IP 198.51.100.1) since ",
-                "nat: nat-b serves the clients of nat-b (Elastic IP 198.51.100.2) since ",
-                "  nat-a        serves its own clients, ready to take over the clients of nat-b",
+                "nat: nat-a, this node, is active for the clients of nat-a (Elastic IP 198.51.100.1) since ",
+                "nat: nat-b is active for the clients of nat-b (Elastic IP 198.51.100.2) since ",
+                "  nat-a        active for its own clients, ready to take over the clients of nat-b",
             ],
         ),
         (
             seen_in_zones("nat-a", lost()),
             [
-                "nat: nat-a, this node, serves the clients of nat-b (Elastic IP 198.51.100.2)",
-                "  nat-a        serves its own clients and the clients of nat-b",
+                "nat: nat-a, this node, is active for the clients of nat-b (Elastic IP 198.51.100.2)",
+                "  nat-a        active for its own clients and the clients of nat-b",
                 "  nat-b        could NOT take over the clients of nat-a and its own clients",
             ],
         ),

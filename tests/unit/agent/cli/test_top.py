@@ -225,7 +225,7 @@ def test_the_screen_has_rates_under_their_names(
     ("user", "networks", "code", "told"),
     [
         (1000, [[]], top.FAILED, "Only root"),
-        (0, [[]], top.DONE, "serves no clients"),
+        (0, [[]], top.DONE, "is not active"),
         (0, OSError, top.FAILED, "could not read"),
     ],
 )

@@ -77,7 +77,7 @@ def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.M
 
 @pytest.mark.parametrize(
     ("found", "out", "err"),
-    [([], "This node serves no clients.\n", ""), ([ProbeUnavailable("no client")], "", "no client\n")],
+    [([], "This node is not active.\n", ""), ([ProbeUnavailable("no client")], "", "no client\n")],
 )
 def test_where_nothing_was_tried_it_says_why(
     found: list[Any], out: str, err: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]

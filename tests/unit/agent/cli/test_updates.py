@@ -39,9 +39,9 @@ def test_the_holder_leaves_the_clusters_packages_alone_and_the_standby_takes_the
 def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
     found = seen("nat-b")
     assert found.cluster
-    found.cluster.holder, found.barred_why = "", "it is silent"
+    found.cluster.holder, found.barred_code = "", "released"
     assert not updates.may_restart(found)
-    found.barred_why = ELSEWHERE
+    found.barred_code = ELSEWHERE
     assert updates.may_restart(found)
     found.cluster = None  # Pacemaker doesn't run here: there is nothing to end
     assert updates.may_restart(found)

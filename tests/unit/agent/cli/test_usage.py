@@ -114,8 +114,8 @@ def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, 
     found = seen()
     found.machines = snapshot._read_machines()
     lines = list(status.format_lines([found], [], 0.0))
-    assert "  nat-a        serves the interface (10.0.1.10, eu-west-1a, i-1)" in lines
-    assert "  nat-b        ready to take over the interface" in lines
+    assert "  nat-a        active for the floating ENI (10.0.1.10, eu-west-1a, i-1)" in lines
+    assert "  nat-b        ready to take over the floating ENI" in lines
     first, second = status.as_data([found], [])["hosts"]
     assert (first["address"], first["zone"], first["instance_id"]) == ("10.0.1.10", "eu-west-1a", "i-1")
     assert (second["address"], second["zone"], second["instance_id"]) == (None, None, None)

@@ -80,7 +80,7 @@ def settings(spool: Path, **more: str) -> None:
 @pytest.mark.parametrize(
     ("environ", "name", "priority", "text"),
     [
-        (operation("start"), "serves", 5, "nat-b serves the interface"),
+        (operation("start"), "serves", 5, "nat-b is active for the floating ENI"),
         (alert(kind="fencing", node="nat-b", desc="Timed\nout", rc="-62"), "fencing-failed", 4, "fencing: Timed out"),
         (
             operation("start", "1", "fence-nat-a"),
@@ -112,16 +112,22 @@ def test_each_target_has_a_spool_of_its_own(spool: Path) -> None:
     events_alert.handle_alert(operation("start", timestamp_epoch="1797550000"))
     assert events_spool.waiting(events_spool.TOPIC) == []
     (file,) = events_spool.waiting(events_spool.WEBHOOK)
-    told = {"pair": "nat", "at": 1797550000, "event": "serves", "host": "nat-b", "text": "nat-b serves the interface"}
+    told = {
+        "pair": "nat",
+        "at": 1797550000,
+        "event": "serves",
+        "host": "nat-b",
+        "text": "nat-b is active for the floating ENI",
+    }
     assert json.loads(Path(file).read_text()) == told
 
 
 @pytest.mark.parametrize(
     ("environ", "text"),
     [
-        (operation("start", rsc="eip-nat-a"), "nat-b serves the clients of nat-a"),
-        (operation("migrate_from", rsc="eip-nat-a"), "nat-b serves the clients of nat-a"),
-        (operation("stop", rsc="eip-nat-a"), "nat-b has given the clients of nat-a up"),
+        (operation("start", rsc="eip-nat-a"), "nat-b is active for the clients of nat-a"),
+        (operation("migrate_from", rsc="eip-nat-a"), "nat-b is active for the clients of nat-a"),
+        (operation("stop", rsc="eip-nat-a"), "nat-b is no longer active for the clients of nat-a"),
         (operation("start", "1", "eip-nat-a"), "start of eip-nat-a failed on nat-b"),
         (operation("monitor", "1", "watch-nat-a"), "monitor of watch-nat-a failed on nat-b"),
         (operation("monitor", "190", "eip-nat-a"), "eip-nat-a on nat-b is active but needs attention"),
@@ -197,7 +203,8 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     assert explained == {**spooled, "text": "eni on nat-a is active but needs attention: the check is on"}
     assert delivery.explain(spooled, lambda: 1061.0) == spooled  # what Pacemaker says by now may be another one's
     monkeypatch.setattr(commands, "begin", lambda argv: pytest.fail("there is nothing to ask for"))
-    assert delivery.explain(explained, lambda: 1001.0) == explained
+    routine = {**spooled, "event": "serves"}
+    assert delivery.explain(routine, lambda: 1001.0) == routine
     assert delivery.explain({"text": event.text}) == {"text": event.text}  # of unknown age
 
 
@@ -288,7 +295,8 @@ def test_a_topic_is_asked_in_its_own_region(monkeypatch: pytest.MonkeyPatch) -> 
 def test_events_that_the_first_release_has_stored_are_sent(spool: Path, log: Recorder) -> None:
     """As it wrote them, without a service."""
     stored = (
-        '{"pair": "nat", "at": 1797550000, "event": "serves", "host": "nat-b", "text": "nat-b serves the interface"}',
+        '{"pair": "nat", "at": 1797550000, "event": "serves", "host": "nat-b",'
+        ' "text": "nat-b is active for the floating ENI"}',
         '{"pair": "nat", "at": 1797550060, "event": "degraded", "host": "nat-b", '
         '"text": "eni on nat-b serves, and complains: DeleteOnTermination is on"}',
     )

@@ -78,7 +78,7 @@ OTHERS: dict[str, Callable[[Snapshot], object]] = {
     "is lost": lambda found: setattr(found.cluster.hosts[other(found)], "online", False),
     "is lost, and serves": lambda found: (
         setattr(found.cluster.hosts[other(found)], "online", False),
-        setattr(found, "barred_why", ELSEWHERE),
+        setattr(found, "barred_code", ELSEWHERE),
     ),
     "shuts down": lambda found: setattr(found.cluster.hosts[other(found)], "leaves", True),
 }
@@ -129,7 +129,7 @@ def states(tool: str = managed.SITE) -> Iterator[tuple[str, Snapshot]]:
         assert found.cluster
         found.tool = tool
         found.cluster.holder, found.here = HOLDERS[holder], HOLDERS[holder] == here
-        found.barred_why = ELSEWHERE if holder not in (here, "nobody") else "it is silent"
+        found.barred_code = ELSEWHERE if holder not in (here, "nobody") else "released"
         found.cluster.hosts[other(found)].attributes["replica"] = "0"
         found.cluster.is_maintained = maintained
         if worse:
@@ -245,7 +245,7 @@ def lost_in_maintenance() -> Snapshot:
     """As on a pair whose active host lost its power while somebody had forgotten the maintenance mode."""
     found = seen("nat-b")
     assert found.cluster
-    found.cluster.holder, found.barred_why, found.cluster.is_maintained = "", "it is silent", True
+    found.cluster.holder, found.barred_code, found.cluster.is_maintained = "", "released", True
     found.cluster.hosts["nat-a"].online = False
     found.cluster.hosts["nat-b"].attributes["replica"] = "0"
     found.cluster.takers = {"nat-a": False, "nat-b": False}
@@ -258,7 +258,7 @@ def test_in_an_outage_nobody_is_told_to_restart_the_replication() -> None:
     found.no_replication = "no answer within 2 s"
     named = troubles.find(found)
     assert [each.kind for each in named] == ["unserved", "maintenance", "host-lost"]
-    assert named[0].text == "no node serves the interface, because Pacemaker is in maintenance mode"
+    assert named[0].text == "no node is active for the floating ENI, because Pacemaker is in maintenance mode"
     assert "--name maintenance-mode --delete" in named[0].remedy
     assert not named[0].passes
 
@@ -270,19 +270,19 @@ REASONS: dict[str, tuple[Callable[[Snapshot], object], str, str]] = {
     ),
     "a ban": (
         lambda found: found.cluster.banned.update({"nat-b": "cli-ban-eni-on-nat-b"}),
-        "nat-b is banned from the interface", "--clear",
+        "nat-b is banned from the floating ENI", "--clear",
     ),
     "a failed operation": (
         lambda found: setattr(found.cluster.hosts["nat-b"], "failed", "start eni: no link came"),
         "an operation failed on nat-b: start eni: no link came", "fix the reason",
     ),
     "EC2 refuses": (
-        lambda found: found.ec2.append("this host could not take over: UnauthorizedOperation"),
-        "nat-b could not take over: UnauthorizedOperation", "evernat.aws.verify",
+        lambda found: found.ec2.append("this node could not take over: UnauthorizedOperation"),
+        "nat-b reports: this node could not take over: UnauthorizedOperation", "evernat.aws.verify",
     ),
     "EC2 can't be reached": (
-        lambda found: found.__dict__.update(barred=1, barred_why="it is silent, but EC2 cannot be reached"),
-        "nat-b may not take over: it is silent, but EC2", "evernat.aws.verify",
+        lambda found: found.__dict__.update(barred=1, barred_code="no-ec2"),
+        "nat-b reports: this node may not take over: no active node responds, but the EC2", "evernat.aws.verify",
     ),
     "no watcher": (
         lambda found: setattr(found.cluster.hosts["nat-b"], "watches", False),
@@ -304,7 +304,7 @@ def test_who_is_woken_reads_the_reason_and_its_remedy_first(name: str) -> None:
     change(found)
     first = troubles.find(found)[0]
     assert first.kind == "unserved"
-    assert first.text.startswith(f"no node serves the interface, because {text}")
+    assert first.text.startswith(f"no node is active for the floating ENI, because {text}")
     assert remedy in first.remedy
 
 
@@ -325,21 +325,21 @@ def test_a_start_that_fails_again_and_again_is_no_reason_to_wait() -> None:
     assert troubles.find(found)[0].remedy.startswith("wait")
     found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "UnauthorizedOperation: no"}
     first = troubles.find(found)[0]
-    assert first.text.endswith("yet: nat-b is taking it. The last attempt on nat-b failed: UnauthorizedOperation: no")
+    assert first.text.endswith("yet: nat-b is taking over. The last attempt on nat-b failed: UnauthorizedOperation: no")
     assert first.remedy.startswith("fix this reason")
     found.cluster.step, found.cluster.takers = None, {"nat-a": True, "nat-b": True}
     found.cluster.hosts["nat-a"].online = True
-    assert "nat-a or nat-b will take it. The last attempt on nat-b failed" in troubles.find(found)[0].text
+    assert "nat-a or nat-b will take over. The last attempt on nat-b failed" in troubles.find(found)[0].text
 
 
 @pytest.mark.parametrize("why", snapshot.PEER_ACTIVE_REASONS)
 def test_a_lost_host_that_serves_is_left_running(why: str) -> None:
     found = lost_in_maintenance()
     assert found.cluster
-    found.cluster.is_maintained, found.barred_why = False, f"it is silent, but {why}"
+    found.cluster.is_maintained, found.barred_code = False, why
     found.cluster.takers = {"nat-a": True, "nat-b": True}
     (trouble,) = troubles.find(found)
-    assert trouble.text == "nat-a serves the interface, but the nodes cannot reach each other"
+    assert trouble.text == "nat-a is active for the floating ENI, but the nodes cannot reach each other"
     assert trouble.remedy.startswith("leave nat-a running")
     assert troubles.is_ready(found, "nat-b") != (why == PARTITIONED)  # that host leaves it alone for ten minutes
     for port in ("5405", "3780", "4789", "ICMP echo", "the floating ENI's address"):

@@ -28,4 +28,4 @@ def test_a_host_that_is_ready_takes_it_unless_the_whole_pair_is_held_up(
     )
     trouble, reason = Trouble("unserved", "", "", ""), Trouble(kind, "nat-b", "it is held up", "end that")
     outage.explain(trouble, pair, ["nat-a"], [reason])
-    assert (trouble.passes, "nat-a will take it" in trouble.message) == (passes, passes)
+    assert (trouble.passes, "nat-a will take over" in trouble.message) == (passes, passes)

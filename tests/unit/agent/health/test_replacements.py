@@ -46,7 +46,7 @@ def test_help_is_called_for_once_it_is_needed(seconds: float, level: str, says: 
 def test_a_host_that_serves_unheard_is_not_being_replaced() -> None:
     found = gone_for(5)
     assert found.cluster
-    found.cluster.holder, found.here, found.barred_why = "", False, "it answers elsewhere"
+    found.cluster.holder, found.here, found.barred_code = "", False, "peer-active"
     (trouble,) = troubles.find(found)
     assert (trouble.kind, trouble.level) == ("host-lost", "warning")
 

@@ -50,7 +50,7 @@ class Host:
         self.faults: list[str] = []
         self.missing: list[str] = []
         self.watcher: int | None = 4711
-        self.beat: Heartbeat | None = Heartbeat(time.monotonic() + 1, 0, 1, None, "it is here")
+        self.beat: Heartbeat | None = Heartbeat(time.monotonic() + 1, 0, 1, None, "active")
         self.is_outdated = False
         self.is_unchanged = False
         self.files: list[str] = []  # of the watchers that were asked for
@@ -136,7 +136,8 @@ def test_each_source_has_its_field(here: Host) -> None:
         "machines": {"nat-a": {"name": "nat-a", "zone": "eu-west-1a"}}, "updates": ["corosync", "pacemaker"],
         "drift": ["of drift"], "ec2": ["of ec2"], "clock": ["of clock"], "rights": ["of rights"],
         "not_forwarding": ["of not-forwarding"], "faults": [], "check_error": "", "repeated": ["repaired 3 times"],
-        "watcher": "", "barred": 0, "barred_why": "it is here", "fast_path": "it lost packets",
+        "watcher": "", "barred": 0, "barred_code": "active", "barred_why": "this node is active",
+        "fast_path": "it lost packets",
         "fast_path_yields_to": ["DOCKER-USER"], "connections": 120, "connections_max": 65536, "crowding": ["full"],
         "dropped": {"drop": 4}, "backlog": 3, "no_replication": "", "blocked_by": [], "unseen": [], "gone": {},
         "missing_daemons": ["pacemaker-fenced"], "outdated": ["a new kernel"], "restarts": ["corosync.service"],

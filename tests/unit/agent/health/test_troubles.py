@@ -58,7 +58,7 @@ CHECK, ACL = "cut-off: the source/dest check is on", "cut-off: the network ACL a
         ({"here": "nat-b", "not_forwarding": ["so", "do"]}, []),
         ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, []),  # a stop serves until the interface leaves
         ({"pair": {**NOBODY, "step": Step("start", "nat-a", NOW)}}, ["unserved "]),
-        ({"here": "nat-b", "pair": NOBODY, "barred_why": "", "b": {"attributes": {"replica": "0"}}}, ["unserved "]),
+        ({"here": "nat-b", "pair": NOBODY, "barred_code": "", "b": {"attributes": {"replica": "0"}}}, ["unserved "]),
         ({"a": STANDBY, "b": STANDBY}, ["host-standby nat-a", "host-standby nat-b"]),
         ({"pair": {"banned": {"nat-a": "my-own", "nat-b": "my-other"}}}, ["by-hand nat-a", "by-hand nat-b"]),
         ({"pair": {"preferred": ["nat-a", "nat-b"]}}, ["by-hand nat-a", "by-hand nat-b"]),
@@ -66,7 +66,7 @@ CHECK, ACL = "cut-off: the source/dest check is on", "cut-off: the network ACL a
         ({"b": {"monitor_message": "so"}}, ["elsewhere nat-b"]),
         ({"clock": ["10 min behind"]}, ["clock nat-a"]),
         ({"fast_path": "it lost packets"}, ["fast-path nat-a"]),
-        ({"here": "nat-b", "barred": 0, "barred_why": "it is silent, and the EC2 endpoint can be reached"}, []),
+        ({"here": "nat-b", "barred": 0, "barred_code": "released"}, []),
     ],
 )
 def test_what_is_a_trouble(facts: dict[str, Any], told: list[str]) -> None:
@@ -90,13 +90,16 @@ def test_without_pacemaker_a_host_still_tells_its_own_troubles() -> None:
 @pytest.mark.parametrize(
     ("facts", "words"),
     [
-        ({"b": UNBARRED}, "it would take the interface from nat-a, which is active"),
-        ({"a": {"attributes": {"barred": "1"}}}, "the cluster may take the interface from it"),
+        ({"b": UNBARRED}, "it would take the floating ENI from nat-a, which is active"),
+        ({"a": {"attributes": {"barred": "1"}}}, "the cluster may take the floating ENI from it"),
         ({"b": {"leaves": True}}, "nat-b is shutting down"),
-        ({"b": {"is_given_up": True}}, "nat-b failed too often; for now, Pacemaker does not start the interface there"),
-        ({"pair": NO_TAKER}, "Pacemaker would not start the interface there"),
+        (
+            {"b": {"is_given_up": True}},
+            "nat-b failed too often; for now, Pacemaker does not start the floating ENI there",
+        ),
+        ({"pair": NO_TAKER}, "Pacemaker would not start the floating ENI there"),
         ({"b": {"leaves": True, "joins": True, "online": False}}, "nat-b is not in the cluster"),
-        ({"b": {"online": False}}, "nat-b is not in the cluster: no standby could take over the interface"),
+        ({"b": {"online": False}}, "nat-b is not in the cluster: no standby could take over the floating ENI"),
         ({"b": {"joins": True, "online": False}}, "nat-b is joining the cluster: it could not take over yet"),
         ({"pair": {"is_maintained": True}}, "maintenance mode: the standby would not take over"),
         ({"b": STANDBY}, "nat-b is in Pacemaker's standby mode: it would not take over"),
@@ -128,7 +131,7 @@ def test_a_trouble_claims_no_harm_that_it_does_not_do(facts: dict[str, Any], tex
         ({"b": {"joined": NOW - 1, **STANDBY}}, False),
         ({"b": {"joined": NOW - 1, "online": False}}, False),
         ({"b": {"joined": NOW - 1, "leaves": True}}, False),
-        ({"here": "nat-b", "uptime": 5.0, "barred_why": "", "pair": {**NOBODY, "is_quorate": False}}, True),
+        ({"here": "nat-b", "uptime": 5.0, "barred_code": "", "pair": {**NOBODY, "is_quorate": False}}, True),
         ({"uptime": 5.0, "b": STANDBY}, False),
         ({"b": {"joined": NOW - 1, **UNBARRED}}, True),
         ({"b": {"joined": NOW - 1}, "pair": NO_TAKER}, True),
@@ -172,7 +175,7 @@ def test_a_firewall_is_blamed_for_the_replication_alone() -> None:
     ("facts", "is_ready"),
     [
         ({}, True),
-        ({"barred_why": "EC2 does not answer"}, False),
+        ({"barred_code": "no-ec2"}, False),
         ({"b": {"leaves": True}}, False),
         ({"b": {"watches": False}}, False),
     ],
@@ -185,16 +188,16 @@ def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
 @pytest.mark.parametrize(
     ("facts", "said", "passes"),
     [
-        ({"pair": {**NOBODY, "step": Step("start", "nat-b", NOW)}}, " yet: nat-b is taking it", True),
-        ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, ": no node may take it", True),
-        ({"pair": {**NOBODY, "preferred": ["nat-a"]}}, ": no node may take it", True),
-        ({"pair": {**NOBODY, "takers": {"nat-b": True}, "idle_fences": ["gone"]}}, " yet: nat-b will take it", True),
+        ({"pair": {**NOBODY, "step": Step("start", "nat-b", NOW)}}, " yet: nat-b is taking over", True),
+        ({"pair": {**NOBODY, "step": Step("stop", "nat-a", NOW)}}, ": no node may take over", True),
+        ({"pair": {**NOBODY, "preferred": ["nat-a"]}}, ": no node may take over", True),
+        ({"pair": {**NOBODY, "takers": {"nat-b": True}, "idle_fences": ["gone"]}}, " yet: nat-b will take over", True),
         ({"pair": NOBODY, "a": STANDBY}, ", because nat-a is in Pacemaker's standby mode", False),
     ],
 )
 def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> None:
-    trouble = troubles.find(changed("nat-b", barred_why="", **facts))[0]
-    assert (trouble.message, trouble.passes) == (f"no node serves the interface{said}", passes)
+    trouble = troubles.find(changed("nat-b", barred_code="", **facts))[0]
+    assert (trouble.message, trouble.passes) == (f"no node is active for the floating ENI{said}", passes)
     assert (trouble.remedy == outage.WAIT_FIX) == ("yet" in said)
 
 

@@ -42,7 +42,7 @@ def test_a_failed_stop_is_not_maintenance_mode(is_forwarding: bool) -> None:
     state.here = is_forwarding
     found = troubles.find(state)
     assert [each.kind for each in found] == (["failed"] if is_forwarding else ["unserved", "failed"])
-    assert all("could not stop the interface on nat-b: no link" in each.text for each in found)
+    assert all("could not stop the floating ENI on nat-b: no link" in each.text for each in found)
 
 
 @pytest.mark.parametrize(("blocks", "inodes", "is_full"), [(0, 9, True), (9000, 0, True), (9000, 9, False)])

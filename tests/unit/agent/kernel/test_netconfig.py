@@ -136,7 +136,7 @@ def test_a_table_of_connections_without_room_is_told(
     assert conntrack_stats.capacity_warnings() == []  # nothing is tracked yet
     (tmp_path / "nf_conntrack_count").write_text(f"{count}\n")
     (tmp_path / "nf_conntrack_max").write_text(f"{most}\n")
-    told = [f"the table of connections is nearly full (nf_conntrack_max is {most}): new ones may be dropped"]
+    told = [f"the conntrack table is nearly full (nf_conntrack_max is {most}): new connections may be dropped"]
     assert conntrack_stats.capacity_warnings() == (told if is_told else [])
 
 

@@ -29,7 +29,15 @@ from evernat.util.deadline import Deadline
 from evernat.watcher import agent, heartbeat, loop
 from evernat.watcher import daemon as watcher_daemon
 from evernat.watcher.checks import drift_scan
-from evernat.watcher.decision import BARRED, FREE, PEER_FAILOVER_SECONDS, DetachDetector, ProbeThresholds, decide
+from evernat.watcher.decision import (
+    BARRED,
+    FREE,
+    PEER_FAILOVER_SECONDS,
+    DetachDetector,
+    Observations,
+    ProbeThresholds,
+    decide,
+)
 from evernat.watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
 from evernat.watcher.settings import Settings
 
@@ -55,13 +63,13 @@ PATIENCE = ProbeThresholds(3, 12)
     ],
 )
 def test_the_judgement(here: bool, silent: int, host_answers: bool, reaches_ec2: bool, value: int | None) -> None:
-    verdict = decide(here, silent, host_answers, PATIENCE, lambda: reaches_ec2)
+    verdict = decide(Observations(here, silent, host_answers), PATIENCE, lambda: reaches_ec2)
     assert (None if verdict is None else verdict.value) == value
 
 
-def test_the_reason_says_who_is_silent() -> None:
-    reasons = [decide(False, 12, host_answers, PATIENCE, lambda: True).why for host_answers in (True, False)]
-    assert [each.partition(",")[0] for each in reasons] == ["it is silent", "it and the other host are silent"]
+@pytest.mark.parametrize(("host_answers", "code"), [(True, "released"), (False, "peer-down")])
+def test_the_verdict_shows_whether_the_peer_responds(host_answers: bool, code: str) -> None:
+    assert decide(Observations(False, 12, host_answers), PATIENCE, lambda: True).code == code
 
 
 def test_the_way_is_asked_for_only_where_it_matters() -> None:
@@ -69,7 +77,7 @@ def test_the_way_is_asked_for_only_where_it_matters() -> None:
         raise AssertionError("no connection is needed to tell this")
 
     for here, silent, host_answers in ((True, 99, True), (False, 0, True), (False, 2, True), (False, 11, False)):
-        decide(here, silent, host_answers, PATIENCE, never)
+        decide(Observations(here, silent, host_answers), PATIENCE, never)
 
 
 def test_echo_packets() -> None:
@@ -694,7 +702,7 @@ def test_validate_all_tries_the_slow_check_and_forgets_what_is_over(
     findings.write("eni-1", ["EC2 would refuse"], findings.EC2_ERROR)
     validation = Mock(check_level=10, settings=Mock(service_id="eni-1"))
     assert agent.validate_all(validation) == ocf.OCF_SUCCESS
-    assert (findings.read("eni-1"), findings.read("eni-1", findings.EC2_ERROR)) == (["still so"], [])
+    assert (findings.read("eni-1"), findings.read("eni-1", findings.EC2_ERROR)) == (["[routes] still so"], [])
     findings.write("eni-1", ["EC2 would refuse"], findings.EC2_ERROR)
     asked.scan_from_standby.return_value = drift_scan.Outcome([], "it still would")
     agent.validate_all(validation)
@@ -822,13 +830,6 @@ def test_a_watcher_touches_only_the_attributes_of_its_own_service(
     agent.reload_agent(own)
     agent.stop(own)
     assert attrd.asked == [(f"{name}-nat-b", "--delete") for name in ("replica", "barred", "replica", "path", "wanted")]
-
-
-def test_a_short_reason_leaves_nothing_of_a_long_one(tmp_path: Path) -> None:
-    with open(tmp_path / "beat", "w") as file:
-        for why in ("long " * 50, "it is here"):
-            write_beat(file.fileno(), 1, None, None, why)
-    assert read_beat(str(tmp_path / "beat")).why == "it is here"
 
 
 def test_a_lock_that_cannot_be_read_is_not_taken_for_free(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -180,13 +180,13 @@ def test_the_reason_belongs_to_the_value_that_pacemaker_has(updates: Updates, lo
     attribute, _now = attribute_of(log)
     attribute.tick()  # the first rounds may have no verdict
     attribute.close()
-    attribute.set(Verdict(1, "first"))
+    attribute.set(Verdict(1, "first", "one"))
     attribute.tick()
     attribute.tick()
-    assert attribute.why == log.last()["why"] == "first"
-    attribute.set(Verdict(1, "second"))
+    assert (attribute.code, log.last()["why"]) == ("one", "first")
+    attribute.set(Verdict(1, "second", "two"))
     attribute.set(Verdict(0, "not written yet"))
-    assert attribute.why == "second"
+    assert attribute.code == "two"
 
 
 def test_a_replica_with_a_short_gap_stays_whole(updates: Updates, log: Recorder) -> None:
@@ -200,5 +200,5 @@ def test_a_replica_with_a_short_gap_stays_whole(updates: Updates, log: Recorder)
         replica.tick(False, True)
         written.append(attribute.written)
     assert written == [0, 1, 1, 0]
-    assert attribute.why == "so"
+    assert log.last()["why"] == "so"
     follower.observe.assert_called_with(False, True)

@@ -106,16 +106,16 @@ def test_an_attribute_of_another_name_leaves_the_others_as_they_are(begin: Begin
 
 def test_the_heartbeat_has_the_attributes_and_the_reason(begin: Begin, tmp_path: Path) -> None:
     watcher = begin()
-    watcher.attribute.why = PARTITIONED
+    watcher.attribute.code = PARTITIONED
     watcher.beat(1, 0, None)
     beat = heartbeat.read_beat(str(tmp_path / "watch"))
-    assert (beat.value, beat.replica, beat.path, beat.why, watcher.stopping) == (1, 0, None, PARTITIONED, False)
+    assert (beat.value, beat.replica, beat.path, beat.code, watcher.stopping) == (1, 0, None, PARTITIONED, False)
 
 
-@pytest.mark.parametrize("why", [PARTITIONED, "it answers elsewhere"])
+@pytest.mark.parametrize("why", [PARTITIONED, "peer-active"])
 def test_a_new_daemon_knows_that_the_other_host_was_not_heard(begin: Begin, why: str) -> None:
     before = begin()
-    before.attribute.why = why
+    before.attribute.code = why
     before.beat(1, None, None)
     assert begin(interface_id=ENI).hold_off._resumed is (why == PARTITIONED)
 

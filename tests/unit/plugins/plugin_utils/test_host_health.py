@@ -236,7 +236,7 @@ HOSTS = [{"cluster_name": "nat", "cluster_egress_ip": "198.51.100.7", "ansible_h
 
 def test_a_sound_pair_takes_one_line() -> None:
     assert summary({"holder": "nat-a"}, HOSTS) == (
-        "nat is healthy: 198.51.100.7 is served by nat-a, and the other host could take over. To log in: ssh"
+        "nat is healthy: nat-a is active for 198.51.100.7, and the other node could take over. To log in: ssh"
         " admin@203.0.113.8 or ssh admin@203.0.113.9"
     )
 
@@ -245,7 +245,7 @@ def test_who_serves_which_zone_is_told_and_what_another_account_has_to_do() -> N
     served = [{"elastic_ip": f"198.51.100.{n}", "holder": f"nat-{n}"} for n in (1, 2)]
     part = {"ansible_port": 2222, "ansible_user": "ubuntu", "evernat_owners_part": "Ask its owner."}
     told = summary({"services": served}, [{**HOSTS[0], **part}, *HOSTS])
-    assert "healthy: 198.51.100.1 is served by nat-1, 198.51.100.2 is served by nat-2, and another host" in told
+    assert "healthy: nat-1 is active for 198.51.100.1, nat-2 is active for 198.51.100.2, and another node" in told
     assert "To log in: ssh -p 2222 ubuntu@203.0.113.8 or " in told
     assert told.endswith(". Ask its owner.")
 

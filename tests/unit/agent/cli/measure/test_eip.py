@@ -211,10 +211,10 @@ def test_each_service_that_is_here_is_measured_or_the_one_that_is_named() -> Non
     assert choose([own, seen("nat-b", True)], "")[1].service.name == "nat-b"
     assert choose([interface], "") == [interface]
     for snapshots, name, why in (
-        ([own, other], "nat-b", "run it on the one that serves the clients of nat-b"),
-        ([own, other], "nat-c", "no service nat-c: the nodes serve the clients of nat-a and the clients of nat-b"),
-        ([interface], "nat-a", "no service nat-a: the nodes serve the interface"),
-        ([seen("", False)], "", "the one that serves the interface"),
+        ([own, other], "nat-b", "run it on the one that is active for the clients of nat-b"),
+        ([own, other], "nat-c", "no service nat-c: this cluster handles the clients of nat-a and the clients of nat-b"),
+        ([interface], "nat-a", "no service nat-a: this cluster handles the floating ENI"),
+        ([seen("", False)], "", "the one that is active for the floating ENI"),
         ([seen("", True, cluster=None)], "", "evernat status"),
         ([seen("", True, settings=None)], "", "evernat status"),
     ):

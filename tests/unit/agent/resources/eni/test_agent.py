@@ -331,9 +331,9 @@ def test_a_table_without_room_is_told_and_nothing_is_repaired(
 ) -> None:
     made = bench()
     made.host.link, made.host.configured = ENI, True
-    made.host.crowded = ["the table of connections is nearly full"]
+    made.host.crowded = ["the conntrack table is nearly full"]
     assert agent.monitor(made.call("monitor", OCF_RESKEY_CRM_meta_interval="5000")) == ocf.OCF_DEGRADED
-    assert capsys.readouterr().err == "ocf-exit-reason:the table of connections is nearly full\n"
+    assert capsys.readouterr().err == "ocf-exit-reason:the conntrack table is nearly full\n"
     assert made.host.steps == []
 
 
@@ -344,7 +344,7 @@ def test_a_probe_is_quiet(bench: Callable[..., Bench], capsys: pytest.CaptureFix
     assert capsys.readouterr().err == ""
     assert agent.monitor(made.call("monitor", OCF_RESKEY_CRM_meta_interval="5000")) == ocf.OCF_NOT_RUNNING
     assert made.log.last()["rc"] == ocf.OCF_NOT_RUNNING
-    assert made.log.last()["mac"] == "on no link of this host"
+    assert made.log.last()["mac"] == "on no link of this node"
     made.host.link = ENI
     agent.monitor(made.call("monitor", OCF_RESKEY_CRM_meta_interval="5000"))
     assert made.log.last()["mac"] == "here, but down"
@@ -411,7 +411,7 @@ def test_a_kernel_that_does_not_tell_fails_the_start_before_anything_is_moved(be
 
 @pytest.mark.parametrize(
     ("holder", "whys"),
-    [(PEER, ["the other host had lost it"]), (None, ["the other host had given it up, or nobody had it"]), (ME, [])],
+    [(PEER, ["the peer was no longer active"]), (None, ["a switchover, or no node was active"]), (ME, [])],
 )
 def test_why_it_has_moved_is_remembered_and_a_start_in_place_is_no_move(
     bench: Callable[..., Bench], holder: str | None, whys: list[str]
@@ -435,7 +435,7 @@ def test_a_move_is_remembered_with_what_its_steps_took(bench: Callable[..., Benc
     began = made.clock.now()
     made.start()
     (move,) = moves.read()
-    assert (move["previous"], move["why"], move["connections"]) == (PEER, "the other host was lost", 20480)
+    assert (move["previous"], move["why"], move["connections"]) == (PEER, "the peer was lost", 20480)
     took = pytest.approx(made.clock.now() - began, abs=0.01)
     assert (move["seconds"], sum(move["phases"].values()), made.log.last()["seconds"]) == (took,) * 3
 

@@ -21,6 +21,7 @@ from _evernat_core import drift
 from _evernat_core.api import ApiError
 from _evernat_core.routes import DeletedTarget
 from evernat.aws import ec2
+from evernat.health import reports
 from evernat.pacemaker import ocf
 from evernat.state import findings
 from evernat.util.deadline import Deadline
@@ -71,11 +72,11 @@ def test_what_is_not_expected_is_not_looked_at() -> None:
         ({"elastic_ip": "eipalloc-9"}, "elastic_ip", "eipalloc-9"),
         ({"groups": ["sg-1"]}, "security_groups", "sg-1, and should be sg-1, sg-2"),
         ({"groups": []}, "security_groups", "none"),
-        ({"routes": {TABLE: "nat-1"}}, "route", "leads to nat-1"),
+        ({"routes": {TABLE: "nat-1"}}, "route", "points to nat-1"),
         ({"routes": {TABLE: ""}}, "route", "is missing"),
-        ({"routes": {TABLE: DeletedTarget("nat-1")}}, "route", "leads to nat-1, which is gone"),
-        ({"routes": {}}, "route", "is gone"),
-        ({"instance_id": ""}, "attachment", "attached to nobody"),
+        ({"routes": {TABLE: DeletedTarget("nat-1")}}, "route", "points to nat-1 (a blackhole)"),
+        ({"routes": {}}, "route", "no longer exists"),
+        ({"instance_id": ""}, "attachment", "as detached"),
         ({"instance_id": OTHER}, "attachment", f"attached to {OTHER}"),
     ],
 )
@@ -93,7 +94,7 @@ def test_a_route_to_what_is_gone_cuts_the_clients_off(target: str) -> None:
             f"<{target}</{target.partition('>')[0]}><state>{state}</state>",
         )
         (finding,) = account_of(FakeEc2(DescribeRouteTables=led)).find()
-        assert (finding.cuts_off, drift.cuts_off(finding.reason)) == (is_critical, is_critical), finding.reason
+        assert (finding.cuts_off, reports.cuts_off(finding.reason)) == (is_critical, is_critical), finding.reason
 
 
 def test_clients_that_are_led_to_the_internet_gateway_are_cut_off() -> None:
@@ -109,17 +110,8 @@ def test_the_own_interface_may_be_called_gone_while_it_moves() -> None:
 def test_what_cuts_the_clients_off_is_told_first() -> None:
     """Pacemaker keeps 200 characters, by which the other host judges."""
     found = drift.compare(WANTED, seen(groups=[f"sg-{number}" for number in range(40)], routes={TABLE: ""}), HERE)
-    assert [drift.cuts_off(reason) for reason in drift.reasons(found)] == [True, False]
-    assert drift.cuts_off("; ".join(drift.reasons(found))[:200])
-
-
-def test_what_an_earlier_release_wrote_is_still_understood() -> None:
-    for text in (
-        drift.SOURCE_DEST_CHECK_MESSAGE,
-        f"{drift.NO_ELASTIC_IP_MESSAGE}, and should have one",
-        "0.0.0.0/0 of rtb-1 is missing",
-    ):
-        assert drift.cuts_off(text)
+    assert [reports.cuts_off(reason) for reason in drift.reasons(found)] == [True, False]
+    assert reports.cuts_off("; ".join(drift.reasons(found))[:200])
 
 
 def test_what_nobody_expects_is_not_looked_at() -> None:
@@ -243,8 +235,8 @@ def test_an_api_error_is_no_finding(action: str) -> None:
     [
         (59.0, ""),
         (-59.0, ""),
-        (600.4, "this host's clock is 10 min behind EC2's"),
-        (-86400.0, "this host's clock is 1440 min ahead of EC2's"),
+        (600.4, "this node's clock is 10 min behind EC2's"),
+        (-86400.0, "this node's clock is 1440 min ahead of EC2's"),
     ],
 )
 def test_a_clock_that_is_wrong_is_told_and_no_finding(error: float, trouble: str) -> None:
@@ -274,7 +266,7 @@ def test_after_a_repair_it_looks_again() -> None:
     reads = [f"Describe{each}" for each in SHOWN]
     assert client.actions() == [*reads, "ModifyNetworkInterfaceAttribute", *reads]
     assert [finding.kind for finding in outcome.found or []] == ["source_dest_check"]  # as EC2 still shows it
-    assert outcome.repaired == [f"cut-off: {drift.SOURCE_DEST_CHECK_MESSAGE}"]
+    assert outcome.repaired == [f"cut-off: [source_dest_check] {drift.SOURCE_DEST_CHECK_MESSAGE}"]
     shown = iter([on, INTERFACE])
 
     def ask(parameters: dict[str, str], timeout: float) -> Any:
@@ -327,7 +319,7 @@ def test_the_standby_rehearses_what_a_move_begins_with(answers: dict[str, Any], 
     client = FakeEc2(**answers)
     outcome = account_of(client).scan_from_standby()
     assert outcome.found == []
-    assert outcome.trouble.startswith(f"this host could not take over: {trouble}" if trouble else "")
+    assert outcome.trouble.startswith(f"this node could not take over: {trouble}" if trouble else "")
     assert bool(outcome.trouble) == bool(trouble)
 
 
@@ -336,7 +328,7 @@ def test_a_default_route_that_leads_elsewhere_is_named() -> None:
         f"<instanceId>{HERE}</instanceId>", "<natGatewayId>nat-1</natGatewayId>"
     )
     (finding,) = account_of(FakeEc2(DescribeRouteTables=elsewhere)).scan().found or []
-    assert "leads to nat-1" in finding.reason
+    assert "points to nat-1" in finding.reason
 
 
 def test_a_repair_that_is_refused_keeps_no_other_one_back() -> None:
@@ -444,7 +436,7 @@ class Looks:
             self.now += 10
 
     def told(self) -> list[str]:
-        return findings.read(ENI)
+        return [drift.without_kinds(each) for each in findings.read(ENI)]
 
     def trouble(self) -> list[str]:
         return findings.read(ENI, findings.EC2_ERROR)
@@ -497,9 +489,9 @@ def test_a_host_without_the_interface_rehearses_to_take_it(looks: Looks, log: Re
     assert looks.looks == 0
     assert 1 <= looks.rehearsals <= 1 + 3600 / 300
     assert looks.trouble() == log.lines == []
-    looks.rehearsal = Outcome([], "this host could not take over: UnauthorizedOperation")
+    looks.rehearsal = Outcome([], "this node could not take over: UnauthorizedOperation")
     looks.run(400, here=False)
-    assert looks.trouble() == ["this host could not take over: UnauthorizedOperation"]
+    assert looks.trouble() == ["this node could not take over: UnauthorizedOperation"]
     assert looks.told() == []  # no monitor says anything of it
     assert looks.check.has_trouble()
     assert len(log.lines) == 1
@@ -522,7 +514,7 @@ def test_rights_that_are_lacking_are_a_note_and_no_finding(looks: Looks, log: Re
 
 def test_a_takeover_that_ec2_did_not_answer_for_is_rehearsed_again_soon(looks: Looks) -> None:
     """And only once: an API that stays away is not asked more often."""
-    looks.rehearsal = Outcome([], "this host could not take over: Timeout: no answer")
+    looks.rehearsal = Outcome([], "this node could not take over: Timeout: no answer")
     looks.run(FIRST, here=False)
     assert (looks.rehearsals, looks.check.has_trouble()) == (1, True)
     looks.run(80, here=False)

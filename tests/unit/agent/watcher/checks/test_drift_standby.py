@@ -66,7 +66,9 @@ def standby(monkeypatch: pytest.MonkeyPatch, environ: dict[str, str], tmp_path: 
 def test_an_unfit_interface_is_reported_and_blocks_failback_until_it_is_fixed(standby: Standby, capsys: Any) -> None:
     standby.scan_after(150)
     assert (standby.monitor(), standby.check.has_trouble()) == (ocf.OCF_DEGRADED, True)
-    assert capsys.readouterr().err.endswith("unready: eni-0123456789abcdef0 has its source/destination check on\n")
+    assert capsys.readouterr().err.endswith(
+        "unready: [source_dest_check] eni-0123456789abcdef0 has its source/destination check on\n"
+    )
     standby.vpc.own["sourceDestCheck"] = "false"
     standby.scan_after(60)
     assert (standby.monitor(), standby.check.has_trouble()) == (ocf.OCF_SUCCESS, False)
@@ -98,7 +100,7 @@ def test_a_failover_to_the_unfit_node_is_reported_as_an_outage_within_seconds(st
     standby.scan_after(150)
     standby.check.tick(True)
     standby.scan_after(10, here=True)
-    assert findings.of_standby(EIP)[0].startswith("cut-off: the source/dest check is on")
+    assert findings.of_standby(EIP)[0].startswith("cut-off: [source_dest_check] the source/dest check is on")
 
 
 def test_the_standby_makes_the_allowed_repairs(standby: Standby) -> None:
@@ -113,4 +115,4 @@ def test_a_verification_clears_what_is_fixed_and_keeps_lesser_drift(standby: Sta
     standby.scan_after(150)
     standby.vpc.own["sourceDestCheck"] = "false"
     agent._refresh_findings(standby.settings)
-    assert findings.of_standby(EIP) == [f"the security groups are sg-open, and should be {GROUP}"]
+    assert findings.of_standby(EIP) == [f"[security_groups] the security groups are sg-open, and should be {GROUP}"]

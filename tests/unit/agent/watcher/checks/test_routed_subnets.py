@@ -112,7 +112,7 @@ def test_a_network_acl_may_block_an_unused_cidr_block(vpc: Vpc) -> None:
     vpc.clients, vpc.blocked = BLOCKS, BLOCKS[1:]
     assert vpc.drift() == []
     vpc.blocked = BLOCKS
-    assert "the clients 10.0.0.0/16 in" in vpc.drift()[0]
+    assert "from the clients 10.0.0.0/16" in vpc.drift()[0]
 
 
 @pytest.mark.parametrize("clients", [BLOCKS, ["10.0.2.0/23", "10.0.4.0/22"]])
@@ -120,7 +120,7 @@ def test_a_derived_list_is_checked_subnet_by_subnet(vpc: Vpc, clients: list[str]
     Path(subnets.AUTO_TABLES_FILE).write_text("clients\n")
     vpc.table_of[3] = "clients"
     vpc.clients, vpc.blocked = clients, ["10.0.3.0/24", "10.0.4.0/22"]
-    assert "the clients 10.0.3.0/24 in" in vpc.drift()[0]
+    assert "from the clients 10.0.3.0/24" in vpc.drift()[0]
 
 
 def test_site_accepts_a_subnet_that_was_removed_on_purpose(vpc: Vpc) -> None:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from _evernat_core import drift
+from evernat.health import reports
 from evernat.watcher.checks.subnet_baseline import EXPIRY_SECONDS, SubnetBaseline
 
 NOWHERE = {"RouteTableId": "rtb-closed", "Routes": []}
@@ -26,7 +26,7 @@ def test_a_subnet_that_was_led_away_is_told_for_a_day() -> None:
         "subnet-1, whose clients used the cluster, is now associated with rtb-closed, which has no route for 0.0.0.0/0"
     )
     assert found(before, NOWHERE, EXPIRY_SECONDS) == [(text, True)]
-    assert drift.needs_manual_fix(text)
+    assert reports.needs_manual_fix(text)
     assert found(before, NOWHERE, EXPIRY_SECONDS + 2) == []
 
 
@@ -55,4 +55,4 @@ def test_all_subnets_of_a_route_table_are_remembered() -> None:
     before.evaluate([{**OURS, **both}], [], ["rtb-ours"], 0.0)
     gone = {"DestinationCidrBlock": "0.0.0.0/0", "NatGatewayId": "nat-1", "State": "blackhole"}
     told = before.evaluate([{**NOWHERE, **both, "Routes": [gone]}], [], ["rtb-ours"], 1.0)
-    assert [each.text.partition("rtb-closed, ")[2] for each in told] == ["which leads to nat-1, which is gone"] * 2
+    assert [each.text.partition("rtb-closed, ")[2] for each in told] == ["which points to nat-1 (a blackhole)"] * 2

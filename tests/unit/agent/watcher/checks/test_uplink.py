@@ -19,7 +19,7 @@ from evernat.pacemaker import ocf
 from evernat.pacemaker.names import PATH
 from evernat.watcher.agent import AGENT as WATCH
 from evernat.watcher.checks import uplink
-from evernat.watcher.decision import BARRED, ProbeThresholds, Verdict, decide
+from evernat.watcher.decision import BARRED, Observations, ProbeThresholds, Verdict, decide
 from evernat.watcher.heartbeat import read_beat, write_beat
 from evernat.watcher.tcp_probe import TcpProbe
 
@@ -94,7 +94,9 @@ def test_giving_up_goes_on_when_the_interface_has_left() -> None:
 def test_the_judgement_of_a_host_that_gives_up() -> None:
     patience = ProbeThresholds(3, 12)
     for here, silent in ((True, 0), (False, 0), (False, 99)):
-        verdict = decide(here, silent, True, patience, lambda: True, given_up=True)
+        seen = Observations(here, silent, True)
+        seen.lacks_internet = True
+        verdict = decide(seen, patience, lambda: True)
         assert verdict is not None
         assert verdict.value == BARRED
 

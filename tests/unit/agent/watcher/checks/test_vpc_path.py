@@ -14,6 +14,7 @@ import pytest
 from _evernat_core import drift
 from _evernat_core.api import ApiError
 from evernat.aws.boto_format import from_xml
+from evernat.health import reports
 from evernat.watcher.checks.drift_scan import DriftScanner
 from evernat.watcher.checks.silent_clients import ActiveClients
 from evernat.watcher.checks.subnet_baseline import EXPIRY_SECONDS, SubnetBaseline
@@ -121,38 +122,38 @@ def test_a_sound_pair_has_none() -> None:
 
 CUTS: dict[str, tuple[dict[str, Any], str]] = {
     "a security tool takes rules off the interface's group": (
-        {"DescribeSecurityGroups": groups(MTU, ECHO)}, "sg-1 lets nothing of the clients 10.0.2.0/24 in",
+        {"DescribeSecurityGroups": groups(MTU, ECHO)}, "sg-1 blocks inbound traffic from the clients 10.0.2.0/24",
     ),
     "nothing may leave": (
-        {"DescribeSecurityGroups": groups(LET_IN, UNTRACKED, out="")}, "the security group sg-1 lets nothing out",
+        {"DescribeSecurityGroups": groups(LET_IN, UNTRACKED, out="")}, "sg-1 blocks all outbound traffic",
     ),
     "a network ACL for Linux's own ports": (
         {"DescribeNetworkAcls": acls(acl("acl-1", "subnet-1", 32768, protocol="6"))},
-        "lets no TCP answers in to the ports 1024-32767",
+        "blocks TCP replies to the ports 1024-32767",
     ),
     "HTTPS alone is let in": (
-        {"DescribeNetworkAcls": acls(acl("acl-1", "subnet-1", 443, 443, "6"))}, "lets no TCP and UDP answers in",
+        {"DescribeNetworkAcls": acls(acl("acl-1", "subnet-1", 443, 443, "6"))}, "blocks TCP and UDP replies",
     ),
     "UDP alone is let in": (
-        {"DescribeNetworkAcls": acls(acl("acl-1", "subnet-1", protocol="17"))}, "lets no TCP answers in",
+        {"DescribeNetworkAcls": acls(acl("acl-1", "subnet-1", protocol="17"))}, "blocks TCP replies",
     ),
     "the clients' own network ACL": (
         {"DescribeNetworkAcls": acls(acl("acl-1", "subnet-1"), acl("acl-2", "subnet-2", 22, 22, "6"))},
-        "the network ACL acl-2 of subnet-2 lets no TCP and UDP answers in from the internet",
+        "the network ACL acl-2 of subnet-2 blocks TCP and UDP replies from the internet",
     ),
     "the public subnet loses its route": (
         {"DescribeRouteTables": tables(public=route("local", "10.0.0.0/16"))},
-        "rtb-public, the route table of the pair's subnet-1, has no route for 0.0.0.0/0",
+        "rtb-public, the route table of the NAT subnet subnet-1, has no route for 0.0.0.0/0",
     ),
     "its internet gateway is gone": (
-        {"DescribeRouteTables": tables(public=route("igw-1", state="blackhole"))}, "to igw-1, which is gone",
+        {"DescribeRouteTables": tables(public=route("igw-1", state="blackhole"))}, "to igw-1 (a blackhole)",
     ),
     "the account's security team blocks public access": (
         {"DescribeSubnets": subnet("block-ingress")},
-        "VPC Block Public Access (block-ingress) keeps subnet-1 off the internet gateway",
+        "VPC Block Public Access (block-ingress) blocks internet access for NAT instances in subnet-1",
     ),
     "the clients' route leads to what is gone": (
-        {"DescribeRouteTables": tables(private=route("eni-9", state="blackhole"))}, "leads to eni-9, which is gone",
+        {"DescribeRouteTables": tables(private=route("eni-9", state="blackhole"))}, "points to eni-9 (a blackhole)",
     ),
 }  # fmt: skip
 
@@ -161,7 +162,7 @@ CUTS: dict[str, tuple[dict[str, Any], str]] = {
 def test_each_cut_is_told_as_one(name: str) -> None:
     answers, words = CUTS[name]
     reasons = [reason for reason in told(**answers) if words in reason]
-    assert [drift.cuts_off(reason) for reason in reasons] == [True], told(**answers)
+    assert [reports.cuts_off(reason) for reason in reasons] == [True], told(**answers)
 
 
 @pytest.mark.parametrize(
@@ -170,14 +171,14 @@ def test_each_cut_is_told_as_one(name: str) -> None:
         ({"DescribeSecurityGroups": groups(LET_IN, MTU)}, "AWS leaves nothing untracked, and should leave TCP and UDP"),
         (
             {"DescribeRouteTables": tables(private=route(ENI) + route(ENI, "10.0.9.0/24"))},
-            f"10.0.9.0/24 of {TABLE} leads to {ENI} of the pair",
+            f"10.0.9.0/24 of {TABLE} points to the NAT ENI {ENI}",
         ),
     ],
 )
 def test_what_cuts_nobody_off_is_drift(answers: dict[str, Any], words: str) -> None:
     (reason,) = told(**answers)
     assert words in reason
-    assert not drift.cuts_off(reason)
+    assert not reports.cuts_off(reason)
 
 
 def of_hosts(*rules: str) -> str:
@@ -197,15 +198,15 @@ COROSYNC = "<item><ipProtocol>udp</ipProtocol><fromPort>5405</fromPort><toPort>5
         ([COROSYNC.format(OWN_GROUP), ECHO], ""),
         ([COROSYNC.format(NEIGHBOUR), ECHO], ""),
         ([permission("-1", OWN_GROUP)], ""),
-        ([ECHO], "the security group sg-9 lets no Corosync (UDP 5405) in from the other host"),
-        ([], "lets no Corosync (UDP 5405) and no echo requests (ICMP) in from the other host"),
+        ([ECHO], "the security group sg-9 blocks Corosync (UDP 5405) from the other node"),
+        ([], "blocks Corosync (UDP 5405) and echo requests (ICMP) from the other node"),
     ],
 )
 def test_what_the_hosts_need_of_each_other(rules: list[str], words: str) -> None:
     account = account_of(DescribeSecurityGroups=of_hosts(*rules))
     account._path_check.host = lambda: PrimaryInterface(["sg-9"], ["10.0.1.11"])
     reasons = drift.reasons(account.find())
-    assert [words in reason and not drift.cuts_off(reason) for reason in reasons] == [True] * bool(words), reasons
+    assert [words in reason and not reports.cuts_off(reason) for reason in reasons] == [True] * bool(words), reasons
 
 
 def test_ec2_is_asked_for_the_groups_of_the_interface_and_of_the_host() -> None:
@@ -221,7 +222,7 @@ def test_what_the_hosts_group_lets_in_does_not_count_for_the_interface() -> None
     shown = of_hosts(permission("-1", EVERYONE)).replace(LET_IN + UNTRACKED, "")
     account = account_of(DescribeSecurityGroups=shown)
     account._path_check.host = lambda: PrimaryInterface(["sg-9"], ["10.0.1.11"])
-    assert any("sg-1 lets nothing of the clients" in reason for reason in drift.reasons(account.find()))
+    assert any("sg-1 blocks inbound traffic from the clients" in reason for reason in drift.reasons(account.find()))
 
 
 def test_a_group_of_the_hosts_that_cannot_be_read_is_no_finding() -> None:
@@ -295,7 +296,7 @@ def test_clients_in_an_office_need_a_route_back() -> None:
         account = account_of(DescribeRouteTables=tables(public=public), DescribeSecurityGroups="<R/>")
         account._path_check.clients = lambda: [*CLIENTS, "10.8.0.0/16"]
         reasons = [reason for reason in drift.reasons(account.find()) if "has no route back to them" in reason]
-        assert [drift.cuts_off(reason) for reason in reasons] == [True] * is_told
+        assert [reports.cuts_off(reason) for reason in reasons] == [True] * is_told
         assert len(account.find()) == is_told
     assert "10.8.0.0/16 are outside of vpc-1, and rtb-public, the route table of subnet-1, has" in reasons[0]
 
@@ -322,12 +323,12 @@ def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> 
     account = account_of()
     answers = {**SOUND, "DescribeRouteTables": tables(private=route(ENI) + route("eni-9", "10.0.9.0/24"))}
     account._connect = lambda: (Vpc(**answers), lambda timeout: HERE)  # type: ignore[assignment, return-value]
-    assert ["leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())] == [True] * is_told
+    assert ["points to the NAT ENI eni-9" in reason for reason in drift.reasons(account.find())] == [True] * is_told
     for default in ("igw-1", "eni-9"):
         answers["DescribeRouteTables"] = tables(private=route(default) + route("eni-9", "10.0.9.0/24"))
-        assert any("leads to eni-9 of the pair" in reason for reason in drift.reasons(account.find())) == is_told
+        assert any("points to the NAT ENI eni-9" in reason for reason in drift.reasons(account.find())) == is_told
     answers["DescribeRouteTables"] = tables(private=route("eni-9") + route(ENI, "10.0.9.0/24"))
-    assert any(f"leads to {ENI} of the pair" in reason for reason in drift.reasons(account.find()))
+    assert any(f"points to the NAT ENI {ENI}" in reason for reason in drift.reasons(account.find()))
 
 
 def test_a_firewall_before_the_pair_is_no_cut() -> None:
@@ -367,7 +368,7 @@ def test_an_ec2_that_throttles_is_no_finding() -> None:
 def test_who_has_to_put_it_right() -> None:
     for name, (answers, _words) in CUTS.items():
         is_sites = "group" in name or "may leave" in name or "clients' route" in name
-        assert {drift.needs_manual_fix(reason) for reason in told(**answers)} == {not is_sites}, name
+        assert {reports.needs_manual_fix(reason) for reason in told(**answers)} == {not is_sites}, name
 
 
 # --- the clients' subnets, beside what they were ---------------------------------------------------------------------
@@ -441,7 +442,7 @@ def test_silent_clients_whose_own_groups_let_nothing_out_are_told() -> None:
     for rules in ([], [permission("-1", "<ipRanges><item><cidrIp>10.0.0.0/16</cidrIp></item></ipRanges>")]):
         (reason,) = silent(*rules)
         assert "their own security groups allow no traffic to the internet: sg-app" in reason
-        assert drift.cuts_off(reason)
+        assert reports.cuts_off(reason)
 
 
 def test_clients_that_could_talk_only_sleep() -> None:

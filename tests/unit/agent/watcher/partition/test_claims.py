@@ -24,7 +24,7 @@ from evernat.resources.eip.association import HERE, WITH_PEER
 from evernat.state.flags import HELD, PEER_UP, Flag
 from evernat.util import background
 from evernat.watcher.attributes import Attribute
-from evernat.watcher.decision import BARRED, CLAIMED, FREE, LOST, UNKNOWN, ProbeThresholds, decide
+from evernat.watcher.decision import BARRED, CLAIMED, FREE, LOST, UNKNOWN, Observations, ProbeThresholds, decide
 from evernat.watcher.failback import REQUEST_TIMEOUT_SECONDS, Failback
 from evernat.watcher.partition.claim_reader import (
     CONFIRM_SECONDS,
@@ -516,18 +516,18 @@ def test_a_start_that_is_under_way_has_lost_nothing(world: World) -> None:
 def test_what_ec2_says_counts_where_both_are_silent() -> None:
     patience = ProbeThresholds(3, 12)
 
-    def said(**more: Any) -> int | None:
-        verdict = decide(more.pop("here", False), 12, more.pop("host", False), patience, lambda: True, **more)
-        return verdict and verdict.value
+    def verdict(lease: str = "", **observed: Any) -> tuple[int, str]:
+        seen = Observations(False, 12, False)
+        vars(seen).update(observed)
+        found = decide(seen, patience, lambda: True, lambda: lease)
+        return found.value, found.code
 
-    assert said() == FREE
-    assert said(claimed=lambda: True) == BARRED
-    assert said(claimed=lambda: True, host=True) == BARRED
-    assert said(claimed=lambda: True, is_holder=True) == FREE
-    assert said(here=True) == FREE
-    lost = decide(True, 0, True, patience, lambda: True, lost=True)
-    assert lost is not None
-    assert (lost.value, lost.why) == (BARRED, LOST)
+    assert verdict() == (FREE, "peer-down")
+    assert verdict(CLAIMED) == (BARRED, CLAIMED)
+    assert verdict(UNKNOWN, host_answers=True) == (BARRED, UNKNOWN)
+    assert verdict(CLAIMED, is_holder=True) == (FREE, "holder")
+    assert verdict(here=True) == (FREE, "active")
+    assert verdict(here=True, has_lost_address=True) == (BARRED, LOST)
 
 
 class Request(Attribute):

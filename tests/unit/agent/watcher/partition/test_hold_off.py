@@ -13,7 +13,7 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.eni_plan import Attachment, Interface
-from evernat.watcher.decision import BARRED, PARTITIONED, ProbeThresholds, decide
+from evernat.watcher.decision import BARRED, PARTITIONED, Observations, ProbeThresholds, decide
 from evernat.watcher.partition import eni_witness
 from evernat.watcher.partition.eni_witness import (
     ATTACHED_HERE,
@@ -182,9 +182,11 @@ def test_it_is_told_once() -> None:
 
 @pytest.mark.parametrize("host_answers", [False, True])
 def test_the_judge_leaves_it_there_whatever_the_host_itself_answers(host_answers: bool) -> None:
-    verdict = decide(False, 99, host_answers, ProbeThresholds(3, 12), lambda: True, partitioned=True)
+    seen = Observations(False, 99, host_answers)
+    seen.is_partitioned = True
+    verdict = decide(seen, ProbeThresholds(3, 12), lambda: True)
     assert verdict is not None
-    assert (verdict.value, verdict.why) == (BARRED, PARTITIONED)
+    assert (verdict.value, verdict.code) == (BARRED, PARTITIONED)
 
 
 # --- what EC2 says ----------------------------------------------------------------------------------------------------

@@ -79,24 +79,24 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
         lambda pair, seen, wanted: pair.update(source_dest_check=True), "cut-off", "the source/dest check is on",
     ),
     "a host's check": (
-        lambda pair, seen, wanted: seen["interfaces"][0].update(SourceDestCheck=True), "cut-off", "by eni-a",
+        lambda pair, seen, wanted: seen["interfaces"][0].update(SourceDestCheck=True), "cut-off", "on eni-a",
     ),
     "no route": (
         lambda pair, seen, wanted: seen["tables"][0].update(Routes=[]), "cut-off", "0.0.0.0/0 of rtb-1 is missing",
     ),
     "a route that leads elsewhere": (
         lambda pair, seen, wanted: seen["tables"][0]["Routes"][0].update(NetworkInterfaceId="eni-2"),
-        "drift", "0.0.0.0/0 of rtb-1 leads to eni-2",
+        "drift", "0.0.0.0/0 of rtb-1 points to eni-2",
     ),
     "a route to what is gone": (
         lambda pair, seen, wanted: seen["tables"][0]["Routes"][0].update(
             NetworkInterfaceId=None, NatGatewayId="nat-1", State="blackhole"
         ),
-        "cut-off", "0.0.0.0/0 of rtb-1 leads to nat-1, which is gone",
+        "cut-off", "0.0.0.0/0 of rtb-1 points to nat-1 (a blackhole)",
     ),
     "no way to the internet for the pair": (
         lambda pair, seen, wanted: seen["tables"][1].update(Routes=[]),
-        "cut-off", "rtb-public, the route table of the pair's subnet-1, has no route for 0.0.0.0/0",
+        "cut-off", "rtb-public, the route table of the NAT subnet subnet-1, has no route for 0.0.0.0/0",
     ),
     "another NAT in the pair's way": (
         lambda pair, seen, wanted: seen["tables"][1]["Routes"][0].update(GatewayId="nat-1"),
@@ -106,13 +106,13 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
         lambda pair, seen, wanted: seen["tables"][0]["Routes"].append(
             {"DestinationCidrBlock": "10.0.9.0/24", "NetworkInterfaceId": ENI}
         ),
-        "drift", "10.0.9.0/24 of rtb-1 leads to eni-1 of the pair",
+        "drift", "10.0.9.0/24 of rtb-1 points to the NAT ENI eni-1",
     ),
     "two further routes to the pair": (
         lambda pair, seen, wanted: seen["tables"][0]["Routes"].extend(
             {"DestinationCidrBlock": cidr, "NetworkInterfaceId": ENI} for cidr in ("10.0.8.0/24", "10.0.9.0/24")
         ),
-        "drift", "10.0.9.0/24 of rtb-1 leads to eni-1 of the pair",
+        "drift", "10.0.9.0/24 of rtb-1 points to the NAT ENI eni-1",
     ),
     "no Elastic IP": (
         lambda pair, seen, wanted: pair["addresses"][0].update(public_ip=None, allocation_id=None),
@@ -127,22 +127,22 @@ CHANGES: dict[str, tuple[Change, str, str]] = {
             seen["tables"][1]["Routes"].append({"DestinationCidrBlock": "10.0.9.0/24", "NetworkInterfaceId": ENI})
             or wanted["route_table_ids"].append("rtb-public")
         ),
-        "drift", "10.0.9.0/24 of rtb-public leads to eni-1 of the pair",
+        "drift", "10.0.9.0/24 of rtb-public points to the NAT ENI eni-1",
     ),
     "another Elastic IP": (
         lambda pair, seen, wanted: wanted.update(elastic_ips=["eipalloc-2"]), "drift", "should be eipalloc-2",
     ),
     "clients that are not let in": (
         lambda pair, seen, wanted: wanted.update(client_cidrs=["10.0.3.0/24"]),
-        "drift", "sg-1 lets only a part of what the clients 10.0.3.0/24 send in",
+        "drift", "sg-1 blocks some of the traffic from the clients 10.0.3.0/24",
     ),
     "clients that nobody lets in": (
         lambda pair, seen, wanted: seen["groups"][0].update(IpPermissions=[]),
-        "cut-off", "sg-1 lets nothing of the clients 10.0.2.0/24 in",
+        "cut-off", "sg-1 blocks inbound traffic from the clients 10.0.2.0/24",
     ),
     "a group without any rule": (
         lambda pair, seen, wanted: seen["groups"][0].update(IpPermissions=[], IpPermissionsEgress=[]),
-        "cut-off", "sg-1 lets nothing of the clients 10.0.2.0/24 in",
+        "cut-off", "sg-1 blocks inbound traffic from the clients 10.0.2.0/24",
     ),
     "strangers that are let in": (
         lambda pair, seen, wanted: wanted.update(client_cidrs=["10.0.2.0/25"]),
@@ -171,7 +171,7 @@ def test_each_trouble_of_the_interface_is_told_once() -> None:
     seen = {**SEEN, "interfaces": [{**each, "SourceDestCheck": True} for each in reversed(SEEN["interfaces"])]}
     found = pair_health.find({**PAIR, "source_dest_check": True, "delete_on_termination": True}, seen, {})
     assert [each["kind"] for each in found] == ["cut-off", "drift", "cut-off"]
-    assert found[-1]["text"].endswith(" by eni-a")
+    assert found[-1]["text"].endswith(" on eni-a")
 
 
 @pytest.mark.parametrize(("state", "kinds"), [("active", []), ("blackhole", ["cut-off"])])

@@ -31,7 +31,7 @@ def acl(*entries: Entry) -> list[dict[str, Any]]:
 
 def pair(*entries: Entry) -> list[str]:
     found = firewalls.acl_of_pair("subnet-1", acl(*entries), CLIENTS)
-    return [gap.text.removeprefix("the network ACL acl-1 of subnet-1 lets ") for gap in found]
+    return [gap.text.removeprefix("the network ACL acl-1 of subnet-1 blocks ") for gap in found]
 
 
 OUT, LOCAL = entry("out"), entry("in", cidr=VPC)
@@ -84,51 +84,51 @@ def test_an_acl_that_lets_all_pass_that_the_pair_needs(entries: list[Entry]) -> 
     [
         (
             [OUT, LOCAL, entry("in", TCP, ports=LINUX), entry("in", UDP, ports=LINUX)],
-            ["no TCP and UDP answers in to the ports 1024-32767: the pair sends from 1024-65535"],
+            ["TCP and UDP replies to the ports 1024-32767: NAT uses the source ports 1024-65535"],
         ),
-        ([OUT, LOCAL, entry("in", TCP, ports=(443, 443))], ["no TCP and UDP answers in from the internet"]),
+        ([OUT, LOCAL, entry("in", TCP, ports=(443, 443))], ["TCP and UDP replies from the internet"]),
         (
             [OUT, LOCAL, entry("in", TCP, ports=ANSWERS)],
-            ["no UDP answers in from the internet: let them in, or let no UDP out"],
+            ["UDP replies from the internet: allow them, or deny outbound UDP too"],
         ),
-        ([OUT, LOCAL, entry("in", UDP, ports=ANSWERS)], ["no TCP answers in from the internet"]),
+        ([OUT, LOCAL, entry("in", UDP, ports=ANSWERS)], ["TCP replies from the internet"]),
         (
             [entry("in", TCP, ports=(3389, 3389), RuleAction="deny"), entry("in"), OUT],
-            ["no TCP answers in to the ports 3389: the pair sends from 1024-65535"],
+            ["TCP replies to the ports 3389: NAT uses the source ports 1024-65535"],
         ),
         (
             [OUT, LOCAL, entry("in", UDP), entry("in", TCP, "203.0.113.0/24", LINUX)],
-            ["no TCP answers in from the internet"],
+            ["TCP replies from the internet"],
         ),
-        ([entry("in"), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
-        ([entry("in"), entry("out", cidr=CLIENTS[0])], ["no TCP out to the internet"]),
-        ([entry("in"), entry("out", TCP, ports=(443, 443))], ["no answers out to the clients 10.0.2.0/24"]),
+        ([entry("in"), entry("out", cidr=VPC)], ["outbound TCP to the internet"]),
+        ([entry("in"), entry("out", cidr=CLIENTS[0])], ["outbound TCP to the internet"]),
+        ([entry("in"), entry("out", TCP, ports=(443, 443))], ["replies to the clients 10.0.2.0/24"]),
         (
             [*(entry("in", cidr=cidr, RuleAction="deny") for cidr in ("64.0.0.0/3", "128.0.0.0/2")), entry("in"), OUT],
-            ["no TCP and UDP answers in from the internet"],
+            ["TCP and UDP replies from the internet"],
         ),
         (
             [OUT, LOCAL, entry("in", TCP, ports=LINUX)],
             [
-                "no TCP answers in to the ports 1024-32767: the pair sends from 1024-65535",
-                "no UDP answers in from the internet: let them in, or let no UDP out",
+                "TCP replies to the ports 1024-32767: NAT uses the source ports 1024-65535",
+                "UDP replies from the internet: allow them, or deny outbound UDP too",
             ],
         ),
-        ([entry("in"), entry("out", UDP), entry("out", cidr=VPC)], ["no TCP out to the internet"]),
+        ([entry("in"), entry("out", UDP), entry("out", cidr=VPC)], ["outbound TCP to the internet"]),
         (
             [OUT, entry("in", cidr="10.0.2.0/24", RuleAction="deny"), entry("in")],
-            ["nothing of the clients 10.0.2.0/24 in"],
+            ["inbound traffic from the clients 10.0.2.0/24"],
         ),
         (
             [entry("in"), entry("out", TCP, cidr=VPC, RuleAction="deny"), OUT],
-            ["no answers out to the clients 10.0.2.0/24"],
+            ["replies to the clients 10.0.2.0/24"],
         ),
         (
             [],
             [
-                "no TCP out to the internet",
-                "nothing of the clients 10.0.2.0/24 in",
-                "no answers out to the clients 10.0.2.0/24",
+                "outbound TCP to the internet",
+                "inbound traffic from the clients 10.0.2.0/24",
+                "replies to the clients 10.0.2.0/24",
             ],
         ),
     ],
@@ -147,9 +147,9 @@ def test_the_first_rule_that_matches_decides() -> None:
 
 def test_clients_send_from_fewer_ports() -> None:
     windows = (49152, 65535)
-    for ports, told in ((windows, []), ((1024, 49151), ["no TCP answers in from the internet"])):
+    for ports, told in ((windows, []), ((1024, 49151), ["TCP replies from the internet"])):
         found = firewalls.acl_of_clients("subnet-1", acl(entry("out", TCP), entry("in", TCP, ports=ports)))
-        assert [gap.text.partition(" lets ")[2] for gap in found] == told
+        assert [gap.text.partition(" blocks ")[2] for gap in found] == told
     assert firewalls.acl_of_clients("subnet-9", acl()) == [], "EC2 has not shown it"
 
 
@@ -178,28 +178,34 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
         ([group(rule("tcp", VPC, FromPort="", ToPort=""))], []),
         (
             [group(), {**group(), "GroupId": "sg-2"}],
-            [("the security groups sg-1, sg-2 let nothing of the clients 10.0.2.0/24 in", True)],
+            [("the security groups sg-1, sg-2 block inbound traffic from the clients 10.0.2.0/24", True)],
         ),
         ([group(rule("-1", "10.0.2.0/25", "10.0.2.128/25"))], []),
         ([group(ECHO), {**group(rule("-1", *CLIENTS)), "GroupId": "sg-2"}], []),
         ([group(rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
         ([group(rule("tcp", PrefixListIds=[{"PrefixListId": "pl-1"}]))], []),
-        ([group(rule("udp", VPC))], [("the security group sg-1 lets nothing of the clients 10.0.2.0/24 in", True)]),
+        (
+            [group(rule("udp", VPC))],
+            [("the security group sg-1 blocks inbound traffic from the clients 10.0.2.0/24", True)],
+        ),
         ([{**group(*OPEN), "Tags": OF_SITE["Tags"][:1]}], []),
-        ([group(ECHO)], [("the security group sg-1 lets nothing of the clients 10.0.2.0/24 in", True)]),
+        ([group(ECHO)], [("the security group sg-1 blocks inbound traffic from the clients 10.0.2.0/24", True)]),
         (
             [group(rule("-1", "10.0.3.0/24"))],
-            [("the security group sg-1 lets nothing of the clients 10.0.2.0/24 in", True)],
+            [("the security group sg-1 blocks inbound traffic from the clients 10.0.2.0/24", True)],
         ),
         (
             [{**group(*OPEN), **OF_SITE}],
-            [("the security group sg-1 lets only a part of what the clients 10.0.2.0/24 send in", False)],
+            [("the security group sg-1 blocks some of the traffic from the clients 10.0.2.0/24", False)],
         ),
         ([group(rule("tcp", "10.0.2.0/28"))], []),  # as somebody else wants it
         ([{**group(*OPEN), **OF_SITE}, group()], []),
         ([group(ECHO, rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
-        ([group(rule("-1", *CLIENTS), out=())], [("the security group sg-1 lets nothing out", True)]),
-        ([group({**ECHO, "IpProtocol": "-1"}, out=())], [("the security group sg-1 lets nothing out", True)]),
+        ([group(rule("-1", *CLIENTS), out=())], [("the security group sg-1 blocks all outbound traffic", True)]),
+        (
+            [group({**ECHO, "IpProtocol": "-1"}, out=())],
+            [("the security group sg-1 blocks all outbound traffic", True)],
+        ),
     ],
 )  # fmt: skip
 def test_what_the_security_groups_keep_back_is_named(groups: list[Any], told: list[tuple[str, bool]]) -> None:
@@ -209,13 +215,13 @@ def test_what_the_security_groups_keep_back_is_named(groups: list[Any], told: li
 def test_all_that_the_security_groups_keep_back_is_named() -> None:
     clients = [*CLIENTS, "10.0.3.0/24", "10.0.4.0/24"]
     (gap,) = firewalls.groups_of_interface([group(rule("-1", *CLIENTS))], clients)
-    assert gap.text.endswith("nothing of the clients 10.0.3.0/24, 10.0.4.0/24 in")
+    assert gap.text.endswith("inbound traffic from the clients 10.0.3.0/24, 10.0.4.0/24")
     assert (
         firewalls.non_client_networks([group(rule("-1", *clients), {**ECHO, "IpProtocol": "-1"})], CLIENTS)
         == clients[1:]
     )
     (gap,) = firewalls.groups_of_hosts([group()], ["10.0.1.5"])
-    assert "no Corosync (UDP 5405) and no echo requests (ICMP) in" in gap.text
+    assert "blocks Corosync (UDP 5405) and echo requests (ICMP) from" in gap.text
     assert not gap.cuts_off
 
 
@@ -239,7 +245,7 @@ def test_ports_are_written_as_people_write_them(spans: list[tuple[int, int]], te
 def test_corosync_needs_its_protocol_and_its_port(whom: dict[str, Any], protocol: str, port: int, gaps: int) -> None:
     another = rule("udp", "10.0.9.0/24")
     groups = [group({**ECHO, "ToPort": 0}, another, rule(protocol, FromPort=port, ToPort=port, **whom))]
-    told = "the security group sg-1 lets no Corosync (UDP 5405) in from the other host"
+    told = "the security group sg-1 blocks Corosync (UDP 5405) from the other node"
     assert [gap.text for gap in firewalls.groups_of_hosts(groups, ["10.0.1.5"])] == [told] * gaps
 
 

@@ -71,7 +71,7 @@ def test_further_routes_to_an_interface_are_found() -> None:
         ([default({"NatGatewayId": "nat-1"})], "sends 0.0.0.0/0 to nat-1, and not to an internet gateway"),
         (
             [default({"GatewayId": "igw-1", "State": "blackhole"})],
-            "sends 0.0.0.0/0 to igw-1, which is gone, and not to",
+            "sends 0.0.0.0/0 to igw-1 (a blackhole), and not to",
         ),
     ],
 )
@@ -91,15 +91,18 @@ def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
         ([to("10.8.1.128/25", "tgw-1")], ""),
         ([to("10.8.1.128/25", "pcx-1"), to("10.8.0.0/16", "tgw-1")], ""),
         ([to("10.8.1.0/26", "pcx-1"), to("10.8.1.128/25", "tgw-1")], ""),
-        ([to("10.8.1.0/26", "pcx-1")], "leads to them by pcx-1"),
-        ([to("10.8.1.0/26", "tgw-1", State="blackhole")], "because tgw-1 is gone"),
+        ([to("10.8.1.0/26", "pcx-1")], "routes to them through pcx-1"),
+        ([to("10.8.1.0/26", "tgw-1", State="blackhole")], "because tgw-1 is a blackhole"),
         ([{"DestinationPrefixListId": f"pl-{kind}", "GatewayId": f"{kind}-1"} for kind in ("vpce", "tgw")], ""),
         ([{"DestinationPrefixListId": "pl-1", "GatewayId": "tgw-1"}], ""),
         ([{"DestinationPrefixListId": "pl-1", "GatewayId": "vpce-1"}], "has no route back to them: "),
         ([to("10.8.0.0/16", "nat-1")], "has no route back to them: "),
         ([to("10.9.0.0/16", "tgw-1")], "has no route back to them: "),
-        ([to("10.8.0.0/16", "tgw-1", State="blackhole")], "because tgw-1 is gone"),
-        ([to("10.0.0.0/8", "tgw-1"), to("10.8.1.0/24", "pcx-1")], "leads to them by pcx-1: AWS lets no peered VPC"),
+        ([to("10.8.0.0/16", "tgw-1", State="blackhole")], "because tgw-1 is a blackhole"),
+        (
+            [to("10.0.0.0/8", "tgw-1"), to("10.8.1.0/24", "pcx-1")],
+            "routes to them through pcx-1: AWS does not support NAT for a peered VPC",
+        ),
     ],
 )
 def test_the_closest_route_decides_whether_clients_outside_get_answers(routes: list[dict[str, Any]], said: str) -> None:

@@ -44,7 +44,7 @@ def test_a_sound_pair_has_no_trouble() -> None:
 CHANGES: dict[str, tuple[Change, list[str]]] = {
     "two at once": (
         lambda wanted, found: (found["instances"].pop(), found["tables"].pop()),
-        ["nat-b is missing: no standby could take over", "the route table rtb-clients is gone"],
+        ["nat-b is missing: no standby could take over", "the route table rtb-clients no longer exists"],
     ),
     "an Elastic IP of the user's": (
         lambda wanted, found: (
@@ -59,7 +59,7 @@ CHANGES: dict[str, tuple[Change, list[str]]] = {
     "clients without a way back": (
         lambda wanted, found: wanted.update(client_cidrs=["10.8.0.0/16"]),
         [
-            "the security group sg-nat lets nothing of the clients 10.8.0.0/16 in",
+            "the security group sg-nat blocks inbound traffic from the clients 10.8.0.0/16",
             "The clients 10.8.0.0/16 are outside of vpc-1",
         ],
     ),

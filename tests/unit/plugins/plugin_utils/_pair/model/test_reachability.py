@@ -56,7 +56,7 @@ def test_a_sound_network_has_none() -> None:
 @pytest.mark.parametrize(
     ("back", "said"),
     [
-        ([], "rtb-public, the route table of subnet-public, has no route back to them: they would get no answers"),
+        ([], "rtb-public, the route table of subnet-public, has no route back to them: they would get no replies"),
         ([route("10.8.0.0/16", transit_gateway_id="tgw-1")], ""),
         ([route("10.0.0.0/8", gateway_id="vgw-1")], ""),
         ([route("10.8.4.0/24", transit_gateway_id="tgw-1")], ""),  # to a part of them
@@ -64,7 +64,10 @@ def test_a_sound_network_has_none() -> None:
             [route("10.8.0.0/16", state="blackhole", transit_gateway_id="tgw-1")],
             "has no route back to them, because tgw-1",
         ),
-        ([route("10.8.0.0/16", vpc_peering_connection_id="pcx-1")], "by pcx-1: AWS lets no peered VPC use a NAT."),
+        (
+            [route("10.8.0.0/16", vpc_peering_connection_id="pcx-1")],
+            "through pcx-1: AWS does not support NAT for a peered VPC.",
+        ),
         ([{"destination_prefix_list_id": "pl-1", "transit_gateway_id": "tgw-1"}], ""),  # may have them
         ([{"destination_prefix_list_id": "pl-1", "gateway_id": "vpce-1"}], "has no route back"),  # of S3
     ],
