@@ -4,19 +4,22 @@
 
 from __future__ import annotations
 
+import itertools
 import queue
 from xml.etree.ElementTree import fromstring
 
 from .scheduler import SimpleQueue
 
+CLUSTER = "cluster"
 FOREIGN = "foreign"  # an ENI outside the cluster
+DEFAULT_ROUTE, NAT64_PREFIX = "0.0.0.0/0", "64:ff9b::/96"
 ERROR_CODES = {"throttled": "RequestLimitExceeded", "unavailable": "Unavailable", "refused": "UnauthorizedOperation"}
 # What can happen to a call. With "no ...", the caller waits until it gives up.
 FAILURES = (*ERROR_CODES, "request lost", "response lost", "no request", "no response", "unreachable")
 
 
 class Rejected(Exception):
-    """An error response. The argument is its code."""
+    """An error response. The arguments are its code and message."""
 
 
 class Service:
@@ -26,12 +29,20 @@ class Service:
         self.world, self.name, self.members = world, name, []
         self.tables = [f"{name}/{number}" for number in range(tables)]
         self.state = {"eni": name, "association": f"{name}/0", "tags": {}, "routes": dict.fromkeys(self.tables, name)}
+        targets = zip(self.tables, itertools.cycle(world.scenario.nat64))
+        self.state["nat64"] = {table: name if target == CLUSTER else target for table, target in targets if target}
         self.history = [(-1e6, self.state)]
         self.holder = name  # the node that the CIB records
 
     @property
     def owner(self):
         return next((each for each in self.members if each.node.name == self.state["eni"]), None)
+
+    @property
+    def targets(self):
+        """The targets of all routes that must follow the Elastic IP. A node without NAT64 moves only default routes."""
+        has_nat64 = all(member.node.has_nat64 for member in self.members)
+        return {*self.state["routes"].values(), *({*self.state["nat64"].values()} - {FOREIGN} if has_nat64 else ())}
 
     def change(self, **changes):
         self.state = {**self.state, **changes}
@@ -40,8 +51,8 @@ class Service:
     def associate(self, eni):
         self.change(eni=eni, association=eni and f"{self.name}/{len(self.history)}")
 
-    def route(self, table, eni):
-        self.change(routes={**self.state["routes"], table: eni})
+    def route(self, table, eni, kind="routes"):
+        self.change(**{kind: {**self.state[kind], table: eni}})
 
     def read(self):
         then = self.world.clock.now - self.world.dice.uniform(*self.world.scenario.stale)
@@ -73,7 +84,7 @@ class Connection:
                     raise Rejected(ERROR_CODES[failure])
                 response = None if failure == "request lost" else self._execute(parameters, sent_at)
             except Rejected as rejection:
-                response = error(str(rejection))
+                response = error(*rejection.args)
             world.trigger(parameters["Action"])
             world.clock.sleep(latency - on_the_way)
             if failure != "no response":
@@ -103,8 +114,8 @@ class Connection:
             return _tables_xml(service.read())
         if action == "CreateTags":
             service.change(tags={**before["tags"], parameters["Tag.1.Key"]: parameters["Tag.1.Value"]})
-        elif action == "ReplaceRoute":
-            service.route(resource, name)
+        elif action.endswith("Route"):
+            self._put_route(service, resource, parameters)
         elif action == "DisassociateAddress":
             if resource != before["association"]:
                 raise Rejected("InvalidAssociationID.NotFound")
@@ -115,8 +126,22 @@ class Connection:
                 raise Rejected("Resource.AlreadyAssociated")
             service.associate(name)
         if service.state != before:
-            self.node.members[service.name].trace(action, parameters.get("Tag.1.Key", ""))
+            self.node.members[service.name].trace(action, subject(parameters))
         return _xml(associationId=service.state["association"])
+
+    def _put_route(self, service, table, parameters):
+        kind = "nat64" if subject(parameters) == NAT64_PREFIX else "routes"
+        if parameters["Action"] == "ReplaceRoute" and table not in service.state[kind]:
+            raise Rejected("InvalidParameterValue", "There is no route defined for this destination")
+        if kind == "nat64":
+            self.world.rules.check_nat64_write(service.state[kind].get(table))
+        service.route(table, self.node.name, kind)
+
+
+def subject(parameters):
+    """Return the tag or the route that a call writes, or ""."""
+    keys = ("Tag.1.Key", "DestinationCidrBlock", "DestinationIpv6CidrBlock")
+    return next((parameters[key] for key in keys if key in parameters), "")
 
 
 def _xml(**elements):
@@ -137,8 +162,10 @@ def _address_xml(name, state):
 
 
 def _tables_xml(state):
-    tables = (
-        _xml(routeTableId=table, routeSet=_xml(item=_xml(destinationCidrBlock="0.0.0.0/0", networkInterfaceId=eni)))
-        for table, eni in state["routes"].items()
-    )
+    def routes(table):
+        yield _xml(item=_xml(destinationCidrBlock=DEFAULT_ROUTE, networkInterfaceId=state["routes"][table]))
+        if table in state["nat64"]:
+            yield _xml(item=_xml(destinationIpv6CidrBlock=NAT64_PREFIX, networkInterfaceId=state["nat64"][table]))
+
+    tables = (_xml(routeTableId=table, routeSet="".join(routes(table))) for table in state["routes"])
     return _xml(routeTableSet="".join(_xml(item=table) for table in tables))

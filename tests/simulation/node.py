@@ -6,7 +6,8 @@ from __future__ import annotations
 
 from types import SimpleNamespace as Model
 
-from .sandbox import load, nothing
+from .ec2 import subject
+from .sandbox import CURRENT, load, nothing
 from .scheduler import Process
 
 ACTION_SECONDS = 177.0  # the default timeout of a start, less the agent's margin
@@ -21,7 +22,11 @@ class Node:
 
     def __init__(self, world, name, version):
         self.world, self.name, self.library = world, name, load(version)
-        self.members, self.files, self.processes = {}, {}, []
+        self.has_nat64 = bool(world.scenario.nat64) and version == CURRENT
+        self.disk = {}
+        if self.has_nat64:
+            self.disk[self.library["evernat.state.nat64"].INTERFACES_FILE] = " ".join(world.scenario.nodes)
+        self.members, self.files, self.processes = {}, dict(self.disk), []
         self.is_on = self.runs_corosync = True
         self.paused_until = self.impaired_until = -1e6
         self.api_faults = []  # (end, Fault)
@@ -37,7 +42,7 @@ class Node:
 
     def power_off(self):
         self.is_on = self.runs_corosync = False
-        self.files, self.paused_until = {}, -1e6
+        self.files, self.paused_until = dict(self.disk), -1e6
         for process in self.processes:
             process.is_alive = False
         for member in self.members.values():
@@ -60,7 +65,7 @@ class Node:
         """Return how a call fails (or ""), and its latency."""
         failure, latency = "", self.world.scenario.latency
         for end, fault in list(self.api_faults):
-            if end > self.world.clock.now and fault.action in ("", parameters["Action"], parameters.get("Tag.1.Key")):
+            if end > self.world.clock.now and fault.action in ("", parameters["Action"], subject(parameters)):
                 latency = max(latency, fault.latency)
                 if fault.failure and self.world.dice.random() < fault.share:
                     failure = fault.failure
@@ -193,5 +198,5 @@ class DriftCheck:
         self._found.clear()
         if here and member.service.owner is not member:
             self._found.add("elastic_ip")
-        if here and set(member.service.state["routes"].values()) - {member.node.name}:
+        if here and member.service.targets - {member.node.name}:
             self._found.add("route")

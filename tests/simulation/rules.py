@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from .ec2 import FOREIGN
+
 RECOVERY_SECONDS = 30.0
 # A node counts as healthy once it has been active and unimpaired for this long, plus the time that its lease needs
 # to reach the peer: EC2's staleness and CALLS_IN_FLIGHT calls.
@@ -14,6 +16,7 @@ NO_NAT_ROUTE = "no NAT: a route leads to an unreachable node"
 NO_NAT_INACTIVE = "no NAT: the node with the Elastic IP is not active"
 NOT_CONVERGED = "both nodes are active, or a route leads to the standby"
 TAKEN_FROM_HEALTHY = "the Elastic IP was taken from a healthy node"
+NAT64_ROUTE_TAKEN = "a node created a NAT64 route, or took one that was not the cluster's"
 NEEDLESS_DOWNTIME = "EC2 errors or a switchover interrupted a working NAT"
 
 
@@ -44,7 +47,7 @@ class Rules:
     def check_end(self):
         for service in self.world.services.values():
             owner = service.owner
-            if owner is None or owner.peer.is_active or set(service.state["routes"].values()) != {owner.node.name}:
+            if owner is None or owner.peer.is_active or service.targets != {owner.node.name}:
                 self._report(NOT_CONVERGED)
 
     def check_takeover(self, owner, taker, sent_at):
@@ -55,6 +58,10 @@ class Rules:
         if owner.is_active and sent_at > max(owner.active_since, owner.node.impaired_until) + grace:
             self._report(TAKEN_FROM_HEALTHY)
 
+    def check_nat64_write(self, previous_target):
+        if previous_target in (None, FOREIGN):
+            self._report(NAT64_ROUTE_TAKEN)
+
     def _outage(self, service):
         """Return why the clients have no NAT, or "". A standby passes their packets on through the tunnel."""
         owner = service.owner
@@ -62,7 +69,7 @@ class Rules:
             return NO_NAT_UNASSOCIATED
         if not (owner.is_active and owner.node.is_running):
             return NO_NAT_INACTIVE
-        is_direct = all(target == owner.node.name for target in service.state["routes"].values())
+        is_direct = service.targets <= {owner.node.name}
         return "" if is_direct or self.world.is_linked(owner.node, owner.peer.node) else NO_NAT_ROUTE
 
     def _report(self, violation):

@@ -7,7 +7,7 @@ from __future__ import annotations
 import random
 from typing import NamedTuple
 
-from .ec2 import FAILURES
+from .ec2 import CLUSTER, FAILURES, FOREIGN, NAT64_PREFIX
 from .sandbox import CURRENT
 
 FOREVER = 1e6
@@ -21,7 +21,8 @@ class Fault(NamedTuple):
     """One fault. `kind` names a method of world.Injector, and `nodes` has one letter for each affected node.
 
     after: the seconds since the previous fault began, or the next call of this EC2 action.
-    failure, share, action, once, latency: for an API fault, what happens to which calls.
+    failure, share, action, once, latency: for an API fault, what happens to which calls. `action` may also be a tag
+        key or the destination of a route.
     """
 
     kind: str
@@ -47,6 +48,7 @@ class Scenario(NamedTuple):
     effect_at: the share of a call's latency that passes before the call takes effect.
     parameters: OCF parameters to override, as pairs.
     duration: the minimum length of the run, in seconds.
+    nat64: the first target of each table's NAT64 route (CLUSTER, FOREIGN or ""), repeated as needed. Empty: no NAT64.
     """
 
     faults: tuple[Fault, ...]
@@ -60,10 +62,23 @@ class Scenario(NamedTuple):
     effect_at: float = 0.5
     parameters: tuple = ()
     duration: float = 0.0
+    nat64: tuple[str, ...] = ()
 
 
 def draw(seed, versions=(CURRENT,)):
-    """Return a seed's scenario: two to four overlapping faults on a single-AZ, two-AZ or three-AZ cluster."""
+    """Return a seed's scenario. Half of the clusters have NAT64, and some of those a fault of its route."""
+    scenario, dice = draw_without_nat64(seed, versions), random.Random(f"nat64 {seed}")
+    if dice.random() < 0.5:
+        return scenario
+    fault = _draw_fault(dice, "api", "b", scenario.nodes)._replace(after=0.0)
+    if dice.random() < 0.5 and fault.failure != "unreachable":
+        fault = fault._replace(action=dice.choice([NAT64_PREFIX, "DescribeRouteTables"]))
+        scenario = scenario._replace(faults=(fault, *scenario.faults))
+    return scenario._replace(nat64=(CLUSTER, dice.choice([CLUSTER, FOREIGN, ""])))
+
+
+def draw_without_nat64(seed, versions=(CURRENT,)):
+    """Return a scenario with two to four overlapping faults on a single-AZ, two-AZ or three-AZ cluster."""
     dice = random.Random(seed)
     nodes, services = dice.choices([("ab", "a"), ("ab", "ab"), ("abc", "abc")], [8, 1, 1])[0]
     faults = [_draw_fault(dice, dice.choice(OPENING_KINDS), "a", nodes)._replace(after=dice.randrange(20) / 10)]

@@ -22,7 +22,7 @@ def shrink(world):
     """Return the simplest run that breaks the same rule."""
     scenario, faults = world.scenario, world.scenario.faults
     fewer = ({"faults": faults[:index] + faults[index + 1 :]} for index in range(len(faults)))
-    for change in (*fewer, {"services": "a"}, {"stale": (0, 0)}, {"tables": 1}):
+    for change in (*fewer, {"services": "a"}, {"stale": (0, 0)}, {"tables": 1}, {"nat64": ()}):
         simpler = scenario._replace(**change)
         if simpler != scenario and (other := World(simpler)).rules.violation == world.rules.violation:
             return shrink(other)

@@ -4,7 +4,7 @@
 
 import pytest
 
-from .scenario import draw
+from .scenario import draw, draw_without_nat64
 from .search import describe, failures, shrink
 from .world import World
 
@@ -27,7 +27,8 @@ def test_random_faults_break_no_rule(first):
 
 @pytest.mark.parametrize("seed", RARE_SEQUENCES.values(), ids=RARE_SEQUENCES)
 def test_a_rare_sequence_breaks_no_rule(seed):
-    assert [describe(world) for world in failures([seed])] == []
+    world = World(draw_without_nat64(seed))
+    assert not world.rules.violation, describe(world)
 
 
 def test_a_seed_always_gives_the_same_run():

@@ -174,6 +174,15 @@ class Injector:
     def route_to(self, node, _fault):
         self._service(node).route(self._service(node).tables[0], node.name)
 
+    def nat64_route_to(self, node, _fault):
+        self._service(node).route(self._service(node).tables[0], node.name, "nat64")
+
+    def operator_moves_nat64_route(self, node, _fault):
+        self._service(node).route(self._service(node).tables[0], FOREIGN, "nat64")
+
+    def operator_deletes_nat64_routes(self, node, _fault):
+        self._service(node).change(nat64={})
+
     def _service(self, node):
         return self.world.services.get(node.name) or self.world.services["a"]
 

@@ -82,6 +82,10 @@ class Mover(ABC):
         """Wait for the service's link to appear in the kernel. Return whether it did so before the deadline."""
 
     @abstractmethod
+    def complete(self) -> None:
+        """Wait briefly for any calls that `take` has left running because IPv4 traffic does not need them."""
+
+    @abstractmethod
     def give_back(self, deadline: Deadline) -> None:
         """Release the service, if it is here, for the peer to take. Raise MoveError, ApiError or Failure."""
 

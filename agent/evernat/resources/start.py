@@ -93,6 +93,7 @@ class _Start:
             self.commit.finish()
         self._forget_failures()
         self._record_move()
+        self.mover.complete()
         return ocf.OCF_SUCCESS
 
     def _prepare_host(self) -> None:

@@ -19,7 +19,13 @@ VALID_SECONDS = 1.0  # seconds for which a prefetched result stays valid
 class Prefetch(Generic[Result]):
     """A query that starts in a thread on construction. Call the object to get the result."""
 
-    def __init__(self, query: Callable[[], Result], now: Callable[[], float] = time.monotonic) -> None:
+    def __init__(
+        self,
+        query: Callable[[], Result],
+        now: Callable[[], float] = time.monotonic,
+        valid_seconds: float = VALID_SECONDS,
+    ) -> None:
+        self._valid_seconds = valid_seconds
         self._query = query
         self._now = now
         self._results: list[Result] = []  # empty until the query succeeds
@@ -32,7 +38,7 @@ class Prefetch(Generic[Result]):
             result = self._query()
         except Exception:  # __call__ repeats the query, so the caller gets any error then
             return
-        self._until = self._now() + VALID_SECONDS
+        self._until = self._now() + self._valid_seconds
         self._results.append(result)
 
     def __call__(self) -> Result:

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 
 DEFAULT_ROUTE_CIDR = "0.0.0.0/0"
+NAT64_PREFIX = "64:ff9b::/96"  # as in _evernat_core.routes, which a failover has no time to import
 # Error text for an Elastic IP that is associated outside the cluster.
 OUTSIDE_CLUSTER_MESSAGE = "it was moved to an address outside this cluster"
 # Results of next_step(): already associated here, take it over, read it again, lost the race.
@@ -109,5 +110,15 @@ def default_route(action: str, table: str, interface_id: str) -> Mapping[str, st
         "Action": action,
         "RouteTableId": table,
         "DestinationCidrBlock": DEFAULT_ROUTE_CIDR,
+        "NetworkInterfaceId": interface_id,
+    }
+
+
+def nat64_route(table: str, interface_id: str) -> Mapping[str, str]:
+    """Build the call that points a table's existing NAT64 route at an ENI."""
+    return {
+        "Action": "ReplaceRoute",
+        "RouteTableId": table,
+        "DestinationIpv6CidrBlock": NAT64_PREFIX,
         "NetworkInterfaceId": interface_id,
     }

@@ -18,7 +18,7 @@ from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import responses
 from evernat.aws.filters import filtered_call
 from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import DEFAULT_ROUTE_CIDR, Association, associate, default_route
+from evernat.resources.eip.association import Association, associate, default_route, nat64_route
 from evernat.state import managed
 from evernat.util.prefetch import Prefetch
 
@@ -151,15 +151,19 @@ class Client:
             for each in map(_association, items)
         )
 
-    def tables_routed_to(self, interface_id: str, tables: Sequence[str]) -> list[str]:
-        """Return those of `tables` whose default route points to this ENI."""
+    def routes_to(
+        self, interface_ids: Sequence[str], tables: Sequence[str], timeout: float = CALL_SECONDS
+    ) -> list[tuple[str, str]]:
+        """Return the table and destination of each route in `tables` that points to one of these ENIs."""
         wanted = filtered_call("DescribeRouteTables", {"route-table-id": tables})
         return [
-            responses.required(table, "routeTableId")
-            for table in self.ask(wanted).findall("./{*}routeTableSet/{*}item")
-            for route in table.findall("./{*}routeSet/{*}item")
-            if route.findtext("{*}destinationCidrBlock") == DEFAULT_ROUTE_CIDR
-            and route.findtext("{*}networkInterfaceId") == interface_id
+            (
+                responses.required(table, "routeTableId"),
+                each.findtext("{*}destinationCidrBlock") or each.findtext("{*}destinationIpv6CidrBlock") or "",
+            )
+            for table in self.ask(wanted, timeout).findall("./{*}routeTableSet/{*}item")
+            for each in table.findall("./{*}routeSet/{*}item")
+            if each.findtext("{*}networkInterfaceId") in interface_ids
         ]
 
     def disassociate(self, association_id: str, timeout: float) -> None:
@@ -180,6 +184,14 @@ class Client:
             if NO_ROUTE_MESSAGE not in error.message.lower() or not managed.may_create_routes():
                 raise
             self.ec2.ask(default_route("CreateRoute", table, interface_id), end - time.monotonic())
+
+    def put_nat64_route(self, table: str, interface_id: str, timeout: float) -> None:
+        """Point a table's NAT64 route at an ENI. A deleted route stays deleted: NAT64 may be about to be turned off."""
+        try:
+            self.ec2.ask(nat64_route(table, interface_id), timeout)
+        except ApiError as error:
+            if NO_ROUTE_MESSAGE not in error.message.lower():
+                raise
 
     def claim(self, instance_id: str, seconds: float) -> None:
         """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""

@@ -8,7 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Callable
 
 from evernat.aws import session
-from evernat.aws.hedging import ApiHealth, HedgedEc2
+from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth, HedgedEc2
 from evernat.pacemaker import membership
 from evernat.replication.commit import Commit
 from evernat.resources import dependencies as common_dependencies
@@ -30,6 +30,10 @@ class Dependencies(common_dependencies.Dependencies):
         self.api_health = ApiHealth()
         hedged = HedgedEc2(self.ec2, partial(session.ec2_client, settings.region, settings.endpoint), self.api_health)
         self.elastic_ip = Client(hedged, settings.allocation_id)
+        # A second client, whose errors and latency do not affect the first.
+        self.connect_separately = partial(
+            connect, settings.region, settings.endpoint, settings.allocation_id, ApiHealth(), HEDGE_SECONDS
+        )
         self.are_members = membership.are_members
         self.count_joins = membership.count_joins
         # A commit loads the peer's replicated connections into the kernel. `link` selects the conntrackd instance,

@@ -11,9 +11,9 @@ import time
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
-from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import associate, default_route
-from evernat.state import managed
+from evernat.resources.eip import claim_tags, nat64_routes
+from evernat.resources.eip.association import NAT64_PREFIX, associate, default_route, nat64_route
+from evernat.state import managed, nat64
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from evernat.aws.ec2 import Ec2
     from evernat.aws.hedging import HedgedEc2
     from evernat.resources.eip.association import Association
+    from evernat.resources.eip.client import Client
 
 # The nodes use tags to communicate during a network partition. A failover works without tags, so a denial of this
 # action is reported separately, with the warning below.
@@ -57,6 +58,22 @@ def refused(ec2: Ec2 | HedgedEc2, wanted: Sequence[Mapping[str, str]], timeout: 
     if _send(ec2, [_merge_tags(tags)], end):
         errors.update(_send(ec2, tags, end))
     return errors
+
+
+def nat64_refusal(client: Client, interface_id: str, tables: Sequence[str], timeout: float) -> str:
+    """Return why a failover would leave the NAT64 routes behind, or "". Raise ApiError like `refused`."""
+    if not (tables and nat64.is_on()):
+        return ""
+    end = time.monotonic() + timeout
+    try:
+        owned = nat64_routes.owned_tables(client, tables, timeout)
+    except ApiError as error:
+        if error.lost or error.busy:
+            raise
+        errors = {"DescribeRouteTables": error}
+    else:
+        errors = _send(client.ec2, [nat64_route(table, interface_id) for table in owned], end)
+    return f"a failover to this node would not move {NAT64_PREFIX}: {format_refusals(errors)}" if errors else ""
 
 
 def _merge_tags(tags: Sequence[Mapping[str, str]]) -> dict[str, str]:

@@ -35,8 +35,9 @@ from evernat.resources.eip.association import (
     next_step,
 )
 from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS, retry_delay
+from evernat.resources.eip.nat64_routes import Nat64Routes
 from evernat.resources.mover import Mover, retry_refused
-from evernat.state import cutover, failed_starts
+from evernat.state import cutover, failed_starts, nat64
 from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, Flag
 
 if TYPE_CHECKING:
@@ -91,6 +92,7 @@ class EipMover(Mover):
         self._held = Flag(self._settings.service_id, HELD)
         self._held_at = self._read_at = self._checked_at = 0.0
         self._seconds: dict[str, float] = {}
+        self._nat64: Nat64Routes | None = None
         self._random = random.Random()
         self._has_read_after_errors = False
         # The nodes' primary addresses, if the peer replies on its own. As a cluster member, it has stopped NAT.
@@ -163,6 +165,7 @@ class EipMover(Mover):
         self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
         take = partial(client.associate, settings.interface_id, settings.private_ip, from_other=True)
         lost_before = health.lost
+        self._read_nat64_routes()
         while True:
             try:
                 self._retry_planned("associate", lambda: take(min(CALL_SECONDS, until.left())), until)
@@ -191,11 +194,19 @@ class EipMover(Mover):
     def wait_until_here(self, until: Deadline) -> bool:
         return netconfig.wait_for_link(self._settings.mac_address, until.part(LINK_SECONDS)) is not None
 
+    def complete(self) -> None:
+        if self._nat64 is not None:
+            self._nat64.finish()
+
     def give_back(self, deadline: Deadline) -> None:
         """Do nothing: the next start removes this association like any other."""
 
     def log_fields(self) -> dict[str, object]:
         return {"public_ip": self._settings.public_ip}
+
+    def _read_nat64_routes(self) -> None:
+        if self._nat64 is None and self._settings.route_tables and nat64.is_on():
+            self._nat64 = Nat64Routes(self._settings, self._deps, self._log)
 
     def _move(self, fenced: bool, until: Deadline) -> Association:
         """Associate the Elastic IP with this node and return the first read. Raise MoveError on failure."""
@@ -216,6 +227,7 @@ class EipMover(Mover):
                 if step == REREAD:
                     self._pause(REREAD_INTERVAL, until, "a second read of the association")
                     continue
+                self._read_nat64_routes()
                 if step != ALREADY_HERE:
                     self._take(seen, fenced, until)
                 return first
@@ -355,6 +367,8 @@ class EipMover(Mover):
         ]
         for thread in threads:
             thread.start()
+        if self._nat64 is not None:
+            self._nat64.begin(threads, self._held_at)
         for thread in threads:
             thread.join(until.left() + 1.0)
         self._seconds["routes"] = self._now() - self._held_at

@@ -29,10 +29,13 @@ def validate(call: Call, deps: Dependencies | None = None) -> int:
         if missing:
             raise Failure("; ".join(missing))
         association = deps.elastic_ip.describe(call.deadline.left())
-        calls = dry_run.calls(association, settings.interface_id, settings.private_ip, settings.route_tables or ())
+        tables = settings.route_tables or ()
+        calls = dry_run.calls(association, settings.interface_id, settings.private_ip, tables)
         refused = dry_run.refused(deps.elastic_ip.ec2, calls, call.deadline.left())
         if refused:
             raise Failure(dry_run.format_refusals(refused))
+        if refusal := dry_run.nat64_refusal(deps.elastic_ip, settings.interface_id, tables, call.deadline.left()):
+            raise Failure(refusal)
     except (ApiError, netconfig.HostError) as error:
         raise Failure(str(error)) from error
     return ocf.OCF_SUCCESS

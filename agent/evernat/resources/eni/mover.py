@@ -102,6 +102,9 @@ class EniMover(Mover):
                 break
         return False
 
+    def complete(self) -> None:
+        """Do nothing: all routes move with the ENI."""
+
     def give_back(self, deadline: Deadline) -> None:
         """Request the detach from this node, without Force and without waiting for it to finish."""
         own_id = self.instance_id or self._deps.instance_id(min(READ_SECONDS, deadline.left()))

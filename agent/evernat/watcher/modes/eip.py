@@ -44,7 +44,7 @@ def has_interface(mac: str) -> bool:
 def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout: float) -> list[Finding]:
     """Test a failover with DryRun. Raise ApiError if EC2 would refuse it or this node's own ENI is not attached.
 
-    A missing permission to write tags does not prevent a failover, so it is returned as a finding.
+    A missing permission for the tags or the NAT64 routes does not prevent a failover, so it is returned as a finding.
     """
     from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
     from _evernat_core.drift import Finding
@@ -58,19 +58,18 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     if settings.elastic_ip in cutover.pending():
         return []
     end = time.monotonic() + timeout
-    association = Client(client, str(settings.elastic_ip)).describe(timeout)
+    elastic_ip, tables = Client(client, str(settings.elastic_ip)), settings.route_tables or ()
+    association = elastic_ip.describe(timeout)
     if association.location(settings.private_ip, settings.ip_elsewhere) == FOREIGN:
         raise ApiError("NotOurs", f"{association}: {OUTSIDE_CLUSTER_MESSAGE}")
-    calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, settings.route_tables or ())
+    calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, tables)
     refused = dry_run.refused(client, calls, end - time.monotonic())
     fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAG_ACTION)]
     if fatal:
         raise ApiError(UNAUTHORIZED_CODE if UNAUTHORIZED_CODE in fatal else "Refused", dry_run.format_refusals(refused))
-    return (
-        [Finding(PERMISSIONS_KIND, f"{dry_run.TAGS_DENIED_WARNING}: {dry_run.format_refusals(refused)}")]
-        if refused
-        else []
-    )
+    problems = [f"{dry_run.TAGS_DENIED_WARNING}: {dry_run.format_refusals(refused)}"] if refused else []
+    problems.append(dry_run.nat64_refusal(elastic_ip, str(settings.interface_id), tables, end - time.monotonic()))
+    return [Finding(PERMISSIONS_KIND, problem) for problem in problems if problem]
 
 
 def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:

@@ -15,10 +15,11 @@ from typing import TYPE_CHECKING, NamedTuple
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth
 from evernat.aws.imds import Metadata, find_instance_id
-from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER
+from evernat.resources.eip.association import DEFAULT_ROUTE_CIDR, FOREIGN, HERE, NAT64_PREFIX, UNASSOCIATED, WITH_PEER
 from evernat.resources.eip.claim_tags import UNMARKED_SECONDS
 from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS
 from evernat.resources.eip.dependencies import connect
+from evernat.state import nat64
 
 if TYPE_CHECKING:
     from evernat.resources.eip.association import Association
@@ -85,15 +86,13 @@ class Witness:
         is_first_pass: no pass has completed since this node became active.
         """
         client, errors, confirmed_at = self._connect(), [], None
-        for table in self._tables_to_repoint(client, is_first_pass):
+        for table, destination in self._routes_to_repoint(client, is_first_pass):
             if confirmed_at is None or time.monotonic() - confirmed_at > ROUTE_SECONDS:
                 if not client.keep(self._interface_id, self._settings.private_ip):
                     return False
                 confirmed_at = time.monotonic()
             try:
-                put = partial(client.put_route, table, self._interface_id)
-                client.call_with_retries(put, self._health.overdue_after(ROUTE_SECONDS))
-                self._log("notice", action="reconcile", step="route", table=table, interface=self._interface_id)
+                self._repoint(client, table, destination)
             except ApiError as error:  # one table must not block the others
                 if error.code != TABLE_GONE_CODE:
                     errors.append(error)
@@ -101,19 +100,28 @@ class Witness:
             raise errors[0]
         return True
 
-    def _tables_to_repoint(self, client: Client, is_first_pass: bool) -> list[str]:
-        """Return the tables whose default route leads to the peer.
+    def _repoint(self, client: Client, table: str, destination: str) -> None:
+        is_nat64 = destination == NAT64_PREFIX
+        put = partial(client.put_nat64_route if is_nat64 else client.put_route, table, self._interface_id)
+        client.call_with_retries(put, self._health.overdue_after(ROUTE_SECONDS))
+        fields = {"destination": destination} if is_nat64 else {}
+        self._log("notice", action="reconcile", step="route", table=table, **fields, interface=self._interface_id)
 
-        The CIB and IAM role of an earlier release may not allow finding them. Then repeat the start's writes once.
+    def _routes_to_repoint(self, client: Client, is_first_pass: bool) -> list[tuple[str, str]]:
+        """Return the table and destination of each client route that leads to the peer, the default routes first.
+
+        The CIB and IAM role of an earlier release may not allow finding them. Then repeat the start's IPv4 writes once.
         """
         tables, peer_interface_id = self._settings.route_tables or [], self._settings.peer_interface_id
+        destinations = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX) if nat64.is_on() else (DEFAULT_ROUTE_CIDR,)
         if tables and peer_interface_id:
             try:
-                return client.tables_routed_to(peer_interface_id, tables)
+                found = client.routes_to([peer_interface_id], tables)
+                return [(table, each) for each in destinations for table in tables if (table, each) in found]
             except ApiError as error:
                 if error.code != UNAUTHORIZED_CODE or self._settings.checks_drift:  # that check needs the same read
                     raise
-        return tables if is_first_pass else []
+        return [(table, DEFAULT_ROUTE_CIDR) for table in tables if is_first_pass]
 
     def _connect(self, delays: tuple[float, float] = HEDGE_SECONDS) -> Client:
         settings = self._settings
