@@ -5,7 +5,7 @@
 
 The NAT instances use this module to detect configuration drift, and the playbooks use it in their checks. No I/O.
 Input may have boto3's CamelCase keys or the snake_case keys of amazon.aws. Network ACLs are stateless, so replies need
-their own rule.
+their own rule. Client networks may be IPv6 (NAT64), but the internet side is always IPv4.
 
 PRIVATE to the collection.
 """
@@ -14,11 +14,12 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple, Optional
+from typing import NamedTuple, Optional, Union
 
 from .routes import AwsObject, field
 
 Cidr = ipaddress.IPv4Network
+AnyCidr = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
 # Address ranges that are not part of the internet.
 PRIVATE = [
     Cidr(cidr)
@@ -145,8 +146,9 @@ def _blocked_reply_ports(outbound: Sequence[AllowedPorts], needed: int) -> int:
 
 def _allows_clients(acl: AwsObject, cidr: str, egress: bool, needed: int) -> bool:
     """Return whether the ACL allows TCP for at least one address in `cidr` on at least one needed port."""
-    entries = [*_entries(acl, TCP, egress)]
-    return any(_open_ports(entries, start) & needed for start, _unused in _split_ranges([entries], [Cidr(cidr)]))
+    network = ipaddress.ip_network(cidr)
+    entries = [*_entries(acl, TCP, egress, network.version)]
+    return any(_open_ports(entries, start) & needed for start, _unused in _split_ranges([entries], [network]))
 
 
 def passing(acl: AwsObject, protocol: str) -> list[AllowedPorts]:
@@ -160,16 +162,16 @@ def passing(acl: AwsObject, protocol: str) -> list[AllowedPorts]:
     ]
 
 
-def _entries(acl: AwsObject, protocol: str, egress: bool) -> Iterator[_Entry]:
-    """Yield the rules for one protocol and direction, in evaluation order."""
+def _entries(acl: AwsObject, protocol: str, egress: bool, version: int = 4) -> Iterator[_Entry]:
+    """Yield the rules for one protocol, direction and IP version, in evaluation order."""
     for entry in sorted(field(acl, "Entries"), key=lambda entry: int(field(entry, "RuleNumber"))):
-        kind, cidr = str(field(entry, "Protocol")), field(entry, "CidrBlock")
-        if (field(entry, "Egress") in (True, "true")) != egress or not cidr:  # IPv6 rules have no CidrBlock
+        kind, cidr = str(field(entry, "Protocol")), field(entry, "CidrBlock" if version == 4 else "Ipv6CidrBlock")
+        if (field(entry, "Egress") in (True, "true")) != egress or not cidr:
             continue
         if kind == EVERY_PROTOCOL or kind in PROTOCOL_NAMES[protocol]:
             span = field(entry, "PortRange")
             allowed = EVERY_PORT if kind == EVERY_PROTOCOL or not span else _span(span, "From", "To")
-            first, last = _ends(Cidr(cidr))
+            first, last = _ends(ipaddress.ip_network(cidr))
             yield _Entry(first, last, allowed, field(entry, "RuleAction") == "allow")
 
 
@@ -179,12 +181,12 @@ def _span(raw: AwsObject, first: str, last: str) -> int:
     return EVERY_PORT if start < 0 else ports(start, end)
 
 
-def _ends(cidr: Cidr) -> tuple[int, int]:
+def _ends(cidr: AnyCidr) -> tuple[int, int]:
     start = int(cidr.network_address)
     return start, start + cidr.num_addresses
 
 
-def _split_ranges(directions: Sequence[Sequence[_Entry]], cidrs: Sequence[Cidr]) -> Iterator[tuple[int, int]]:
+def _split_ranges(directions: Sequence[Sequence[_Entry]], cidrs: Sequence[AnyCidr]) -> Iterator[tuple[int, int]]:
     """Split the first network into ranges at every boundary of a rule or of another network."""
     ends = {end for cidr in cidrs for end in _ends(cidr)}
     ends |= {end for entries in directions for each in entries for end in (each.start, each.end)}
@@ -248,20 +250,21 @@ class Rule(NamedTuple):
 
     protocol: str
     ports: int
-    cidr: Optional[Cidr]
+    cidr: Optional[AnyCidr]
 
     def lets(self, protocol: str) -> bool:
         return self.protocol == EVERY_PROTOCOL or self.protocol in PROTOCOL_NAMES[protocol]
 
 
-def rules(groups: Iterable[AwsObject], egress: bool = False) -> list[Rule]:
-    """Return the combined rules of the groups, as they apply to an ENI that has all of them."""
+def rules(groups: Iterable[AwsObject], egress: bool = False, version: int = 4) -> list[Rule]:
+    """Return the combined rules of the groups for an IP version, as they apply to an ENI that has all of them."""
+    ranges, key = ("IpRanges", "CidrIp") if version == 4 else ("Ipv6Ranges", "CidrIpv6")
     found = []
     for permission in (each for group in groups for each in field(group, _PERMISSIONS[egress]) or ()):
         kind = str(field(permission, "IpProtocol"))
         has_ports = kind in (*PROTOCOL_NAMES[TCP], *PROTOCOL_NAMES[UDP])  # ICMP uses the port fields for type and code
         span = _span(permission, "FromPort", "ToPort") if has_ports else EVERY_PORT
-        found += [Rule(kind, span, Cidr(field(each, "CidrIp"))) for each in field(permission, "IpRanges") or ()]
+        found += [Rule(kind, span, ipaddress.ip_network(field(each, key))) for each in field(permission, ranges) or ()]
         found += [Rule(kind, span, None) for each in field(permission, "UserIdGroupPairs") or ()]
         found += [Rule(kind, span, None) for each in field(permission, "PrefixListIds") or ()]
     return found
@@ -280,14 +283,14 @@ def groups_of_interface(
 
     is_of_site: the groups are known to come from `site`. If False, their tags decide.
     """
-    into, out, name = rules(groups), rules(groups, egress=True), _groups_block(groups)
+    into, out, name = [*rules(groups), *rules(groups, version=6)], rules(groups, egress=True), _groups_block(groups)
     found = []
     if not out and any(field(group, "IpPermissionsEgress") is not None for group in groups):
         found.append(BlockedTraffic(f"{name} all outbound traffic"))
     if any(rule.cidr is None and rule.lets(TCP) for rule in into):
         return found
     allowing = [rule.cidr for rule in into if rule.lets(TCP) and rule.cidr is not None]
-    cut = [cidr for cidr in clients if not any(Cidr(cidr).overlaps(each) for each in allowing)]
+    cut = [cidr for cidr in clients if not any(ipaddress.ip_network(cidr).overlaps(each) for each in allowing)]
     if cut:
         found.append(BlockedTraffic(f"{name} inbound traffic from the clients {', '.join(cut)}"))
     elif is_of_site or all(_has_pair_tag(group) for group in groups):
@@ -315,9 +318,9 @@ def groups_of_hosts(groups: Sequence[AwsObject], others: Sequence[str]) -> list[
 
 
 def non_client_networks(groups: Sequence[AwsObject], clients: Sequence[str]) -> list[str]:
-    """Return the networks that the groups admit for all protocols although they are not clients."""
+    """Return the IPv4 networks that the groups admit for all protocols although they are not clients."""
     allowing = [rule for rule in rules(groups) if rule.protocol == EVERY_PROTOCOL and rule.cidr is not None]
-    own = [Rule(EVERY_PROTOCOL, EVERY_PORT, Cidr(cidr)) for cidr in clients]
+    own = [Rule(EVERY_PROTOCOL, EVERY_PORT, ipaddress.ip_network(cidr)) for cidr in clients]
     return _uncovered([str(rule.cidr) for rule in allowing], own)
 
 
@@ -356,5 +359,14 @@ def _groups_block(groups: Sequence[AwsObject]) -> str:
 
 def _uncovered(cidrs: Sequence[str], allowing: Sequence[Rule]) -> list[str]:
     """Return the networks that the rules do not cover completely."""
-    covered = [*ipaddress.collapse_addresses(rule.cidr for rule in allowing if rule.cidr is not None)]
-    return [cidr for cidr in cidrs if not any(Cidr(cidr).subnet_of(each) for each in covered)]
+    networks = [rule.cidr for rule in allowing if rule.cidr is not None]
+    covered: list[AnyCidr] = [
+        *ipaddress.collapse_addresses(each for each in networks if isinstance(each, ipaddress.IPv4Network)),
+        *ipaddress.collapse_addresses(each for each in networks if isinstance(each, ipaddress.IPv6Network)),
+    ]
+    return [cidr for cidr in cidrs if not is_within(ipaddress.ip_network(cidr), covered)]
+
+
+def is_within(network: AnyCidr, others: Iterable[AnyCidr]) -> bool:
+    """Return whether one of `others` contains the whole network. Unlike `subnet_of`, this accepts mixed IP versions."""
+    return any(network[0] in each and network[-1] in each for each in others)

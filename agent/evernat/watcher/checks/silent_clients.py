@@ -61,6 +61,6 @@ def _may_send(groups: Sequence[AwsObject]) -> bool:
     """Return whether the groups allow traffic to a public address. Assume so if EC2 returned no groups."""
     return not groups or any(
         (rule.lets(firewalls.TCP) or rule.lets(firewalls.UDP))
-        and (rule.cidr is None or not any(rule.cidr.subnet_of(each) for each in firewalls.PRIVATE))
+        and (rule.cidr is None or not firewalls.is_within(rule.cidr, firewalls.PRIVATE))
         for rule in firewalls.rules(groups, egress=True)
     )

@@ -281,3 +281,38 @@ def test_whom_vpc_block_public_access_stops(leads_to: str, state: str, is_stoppe
     made = {"ResourceArn": "arn:subnet/subnet-1", "InternetGatewayExclusionMode": "allow-bidirectional", "State": state}
     another = {**made, "ResourceArn": "arn:subnet/subnet-2"}
     assert bool(firewalls.block_public_access(subnet, leads_to, [another, made])) is is_stopped
+
+
+IPV6_CLIENTS = ["2001:db8:0:2::/64", "2001:db8:0:3::/64"]
+IPV6_CASES = [
+    (["::/0"], []),
+    (["2001:db8::/56"], []),
+    (IPV6_CLIENTS[:1], IPV6_CLIENTS[1:]),
+    ([], IPV6_CLIENTS),
+]
+
+
+@pytest.mark.parametrize(("allowed", "blocked"), IPV6_CASES)
+def test_ipv6_clients_need_ipv6_rules_in_the_acl(allowed: list[str], blocked: list[str]) -> None:
+    sources = [{"CidrBlock": "0.0.0.0/0"}, *({"Ipv6CidrBlock": cidr} for cidr in allowed)]
+    entries = [
+        {"RuleNumber": number, "Protocol": "-1", "RuleAction": "allow", "Egress": egress, **source}
+        for number, source in enumerate(sources)
+        for egress in (False, True)
+    ]
+    acls = [{"NetworkAclId": "acl-1", "Associations": [{"SubnetId": "subnet-1"}], "Entries": entries}]
+    found = firewalls.acl_of_pair("subnet-1", acls, [*CLIENTS, *IPV6_CLIENTS])
+    assert [gap.text.partition("the clients ")[2] for gap in found] == [", ".join(blocked)] * 2 * bool(blocked)
+
+
+@pytest.mark.parametrize(("allowed", "blocked"), IPV6_CASES)
+def test_ipv6_clients_need_ipv6_rules_in_the_security_group(allowed: list[str], blocked: list[str]) -> None:
+    groups = [group({**rule("-1", *CLIENTS), "Ipv6Ranges": [{"CidrIpv6": cidr} for cidr in allowed]})]
+    found = firewalls.groups_of_interface(groups, [*CLIENTS, *IPV6_CLIENTS], is_of_site=True)
+    assert [gap.text.partition("the clients ")[2] for gap in found] == [", ".join(blocked)] * bool(blocked)
+    assert firewalls.non_client_networks(groups, [*CLIENTS, *IPV6_CLIENTS]) == []
+
+
+def test_an_ipv6_rule_admits_no_ipv4_client() -> None:
+    (gap,) = firewalls.groups_of_interface([group({"IpProtocol": "-1", "Ipv6Ranges": [{"CidrIpv6": "::/0"}]})], CLIENTS)
+    assert gap.cuts_off
