@@ -5,7 +5,7 @@
 Each table has an entry for each of these tools (see state/managed.py):
 
 SITE: the playbook `site`, which creates the AWS resources and configures the nodes.
-CONFIGURE: the playbook `configure`, which changes nothing in AWS. No other playbook can discover its clusters.
+CONFIGURE: the playbook `configure`, which changes nothing in AWS. `verify` and `upgrade` accept its inventory.
 TERRAFORM: the Terraform module.
 """
 
@@ -23,7 +23,6 @@ RUN_CONFIGURE = "run ansible-playbook -i INVENTORY evernat.aws.configure"
 RUN_VERIFY = "run ansible-playbook -i INVENTORY evernat.aws.verify"
 RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
 INVENTORY = "INVENTORY is the module's output inventory"  # explains the commands' placeholder to Terraform users
-SWITCH_OVER = "run evernat move --from {host}"
 REVERT_IN_AWS = "revert the change in AWS with the tool that created the resource"
 TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 TOP_HINT = "evernat top --by connections shows which clients use it"
@@ -44,12 +43,12 @@ BY_KIND = {
         "drift": f"{REVERT_IN_AWS}; if the change is intended, update the inventory and {RUN_CONFIGURE}",
         "crowded": f"raise nf_conntrack_max in router_conntrack, then {RUN_CONFIGURE}; {TOP_HINT}",
         "throttled": f"change to a larger instance type, one instance at a time: see {SIZING_GUIDE}",
-        "ec2": f"{RUN_CONFIGURE}: its verification names the missing IAM permission, or why EC2 does not respond",
+        "ec2": f"{RUN_VERIFY}: it names the missing IAM permission, or why EC2 does not respond",
         "rights": "add the permission to the instances' IAM role",
-        "fencing": f"{RUN_CONFIGURE}, which verifies that the nodes may fence each other",
-        "updates": f"{SWITCH_OVER}, then upgrade the packages on {{host}} and reboot it",
-        "reboot": f"{SWITCH_OVER}, then reboot {{host}}; wait until it has rejoined before you reboot another node",
-        "fast-path": f"{SWITCH_OVER}, then upgrade the kernel on {{host}} and reboot it, which retries the fast path",
+        "fencing": f"{RUN_VERIFY}, which checks that the nodes may fence each other",
+        "updates": f"{RUN_UPGRADE}, which installs them with one switchover",
+        "reboot": f"{RUN_UPGRADE}, which reboots the nodes one at a time",
+        "fast-path": f"{RUN_UPGRADE}; the node retries the fast path after its next boot",
     },
     TERRAFORM: {
         "cut-off": TERRAFORM_APPLY,
@@ -102,11 +101,6 @@ CHECK_AWS = {
     SITE: "ansible-playbook evernat.aws.verify -e @pair.yml checks the Elastic IP and the clients' routes",
     CONFIGURE: "evernat status reports drift of the Elastic IP and the clients' routes",
     TERRAFORM: "terraform plan reports drift of the Elastic IP and the clients' routes",
-}
-RESTART_LATER = {
-    SITE: "The playbook upgrade does it.",
-    CONFIGURE: "Restart it after evernat move.",
-    TERRAFORM: "The playbook upgrade does it.",
 }
 # For a node whose installed files were changed or removed.
 RESTORE_FILES = {

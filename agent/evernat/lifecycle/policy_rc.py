@@ -10,8 +10,7 @@ from __future__ import annotations
 
 import sys
 
-from evernat.health import fixes
-from evernat.state import managed, restarts
+from evernat.state import restarts
 from evernat.util.process import run
 
 TYPE_CHECKING = False
@@ -34,8 +33,7 @@ def main(arguments: Sequence[str]) -> int:
         return ALLOWED
     if unit not in restarts.waiting():
         restarts.record(unit, _main_pid(unit))
-    restart_hint = fixes.RESTART_LATER[managed.read_tool()]
-    sys.stderr.write(f"evernat: {unit} is not restarted now, because this node is active. {restart_hint}\n")
+    sys.stderr.write(f"evernat: {unit} is not restarted now, because this node is active. Run the playbook upgrade.\n")
     return FORBIDDEN
 
 

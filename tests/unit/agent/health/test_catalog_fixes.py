@@ -159,7 +159,7 @@ OF_SITE = r"\bsite\b|provision_|pair\.yml|ansible-playbook evernat"
 OF_TERRAFORM = r"[Tt]erraform|instance_types|image_id|untracked_flows|evernat-apply"
 FOREIGN = {
     "site": rf"{OF_TERRAFORM}|INVENTORY|\.configure",
-    "configure": rf"{OF_SITE}|{OF_TERRAFORM}|\.(verify|upgrade)|playbook (verify|upgrade)",
+    "configure": rf"{OF_SITE}|{OF_TERRAFORM}",
     "terraform": rf"{OF_SITE}|\.configure",
 }
 
