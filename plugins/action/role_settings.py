@@ -25,6 +25,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks impor
     check_monitoring,
     check_router,
     check_without_host,
+    gateway_warnings,
     monitoring_warnings,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_types import convert_all, fallback_value
@@ -89,6 +90,7 @@ class ActionModule(ActionBase):
         found = {each: self.settings(task_vars or {}, each, (), is_inside=True) for each in arguments["roles"]}
         warnings = [text for each in found.values() for text in each.pop("warnings")]
         problems = [each["msg"] for each in found.values() if each.get("failed")] or [*check_across_roles(found)]
+        warnings += [] if problems else gateway_warnings(found)
         outcome = failure(problems) if problems else found
         return {**result, **outcome, "warnings": warnings}
 

@@ -18,7 +18,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import webhook
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import gateway_ids, webhook
 from ansible_collections.evernat.aws.plugins.plugin_utils import _router_conntrack
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings as egress_settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import NODE_IDS
@@ -127,6 +127,16 @@ def check_across_roles(settings: Mapping[str, Settings]) -> Iterable[str]:
             f"router_table is {table}, and cluster_route_table is {cluster_table}: both are the number of the"
             " interface's routing table. Set them to the same number."
         )
+
+
+def gateway_warnings(roles: Mapping[str, Settings]) -> list[str]:
+    """Warn about unused keys of monitoring_cloudwatch_gateways. `roles` has a node's validated settings by role."""
+    monitoring = roles.get("monitoring", {})
+    if "cluster" not in roles or not monitoring.get("cloudwatch_namespace"):
+        return []
+    services = [each["name"] for each in roles["cluster"].get("services") or ()] or [""]
+    warning = gateway_ids.unused_keys_warning(monitoring["cloudwatch_gateways"], monitoring["pair"], services)
+    return [warning] if warning else []
 
 
 def monitoring_warnings(settings: Settings) -> list[str]:

@@ -102,7 +102,7 @@ from evernat.cli import cloudwatch
 from evernat.kernel import conntrack
 cloudwatch._seconds_to_next_minute = lambda: 8.0
 with conntrack.Events() as ends:
-    told = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, ends).next()
+    told = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, ends, print).next()
 print(json.dumps({name: value for _gateway, name, value, _unit, _at in told}))
 """
 

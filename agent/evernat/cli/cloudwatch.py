@@ -8,11 +8,14 @@ which is an egress IP with its routes.
 
 from __future__ import annotations
 
+import copy
 import json
 import os
 import sys
 import time
+from typing import NamedTuple
 
+from _evernat_core import gateway_ids
 from evernat.cli import top
 from evernat.egress import condition
 from evernat.health import snapshot
@@ -31,8 +34,6 @@ if TYPE_CHECKING:
     from evernat.kernel.conntrack import Connection
     from evernat.resources.settings import Settings
 
-    MetricRow = tuple[str, str, float, str, float]  # gateway name, metric name, value, unit, Unix time
-
 
 SETTINGS_FILE = "/etc/evernat/cloudwatch.json"  # written by the monitoring role
 CURRENT_RELEASE_LINK = "/usr/lib/ocf/lib/evernat-current"  # symlink to the installed release of this package
@@ -43,85 +44,103 @@ MAX_QUEUED_ROWS = 900  # CloudWatch accepts 1000 rows per call; one service prod
 # Prefixes of the CloudWatch error codes for which a retry cannot succeed.
 PERMANENT_ERRORS = ("InvalidParameter", "ValidationError", "InvalidFormat", "MissingParameter")
 TCP = 6  # IP protocol number
-PROTOCOL_OFFSET = 32  # byte offset of the protocol number in a conntrack key
+PROTOCOL_OFFSETS = {4: 32, 16: 56}  # of the protocol number in a conntrack key, by the length of its addresses
 BYTES, COUNT, NONE = "Bytes", "Count", "None"  # CloudWatch units
 ACTIVE_CONNECTIONS_METRIC = "ActiveConnectionCount"
 
 
+class MetricRow(NamedTuple):
+    """One data point. `gateway` is the value of the dimension NatGatewayId, and `at` a Unix time."""
+
+    gateway: str
+    metric: str
+    value: float
+    unit: str
+    at: float
+
+
+class Totals:
+    """The traffic of a set of connections, from the clients' point of view."""
+
+    def __init__(self) -> None:
+        self.packets_sent = self.bytes_sent = self.packets_received = self.bytes_received = 0
+        self.open_tcp = 0
+
+    def add(self, packets_sent: int, bytes_sent: int, packets_received: int, bytes_received: int) -> None:
+        self.packets_sent += packets_sent
+        self.bytes_sent += bytes_sent
+        self.packets_received += packets_received
+        self.bytes_received += bytes_received
+
+    def by_metric(self) -> dict[str, int]:
+        """Return the totals by metric name. In and out are reported as equal; losses appear in PacketsDropCount."""
+        return {
+            ACTIVE_CONNECTIONS_METRIC: self.open_tcp,
+            "BytesInFromSource": self.bytes_sent,
+            "BytesOutToDestination": self.bytes_sent,
+            "BytesInFromDestination": self.bytes_received,
+            "BytesOutToSource": self.bytes_received,
+            "PacketsInFromSource": self.packets_sent,
+            "PacketsOutToDestination": self.packets_sent,
+            "PacketsInFromDestination": self.packets_received,
+            "PacketsOutToSource": self.packets_received,
+        }
+
+
 class TrafficMeter:
-    """Packet and byte totals per service and direction, since the service became active on this node.
+    """The traffic of each service since it became active on this node.
 
     A total is the sum over open and closed connections, so no per-connection history is needed.
     """
 
     def __init__(self) -> None:
-        self._networks: list[tuple[int, int, str]] = []
-        self._services: dict[bytes, str | None] = {}
-        self._ended: dict[str, list[int]] = {}
-        self._gone: dict[bytes, bytes] = {}
+        self._networks: list[top.Network] = []
+        self._service_cache: dict[bytes, str | None] = {}  # by client address
+        self._closed: dict[str, Totals] = {}  # by service
+        self._just_closed: dict[bytes, bytes] = {}  # conntrack IDs by key, since the last call of `total`
 
-    def serve(self, networks: list[tuple[int, int, str]]) -> None:
+    def set_networks(self, networks: list[top.Network]) -> None:
         """Set the client networks to count. A service that leaves this node restarts at zero when it returns."""
         if networks != self._networks:
-            self._networks, self._services = networks, {}
-        names = {name for _unused, _unused, name in networks}
-        self._ended = {name: self._ended.get(name, [0, 0, 0, 0]) for name in names}
+            self._networks, self._service_cache = networks, {}
+        self._closed = {service: self._closed.get(service, Totals()) for _first, _last, service in networks}
 
-    def end(self, ended: Iterable[Connection]) -> None:
-        for key, entry_id, client, _unused, counts in ended:
-            name = self._service_of(client)
-            if name is not None and counts is not None:
-                self._ended[name] = [totals + more for totals, more in zip(self._ended[name], counts)]
-                self._gone[key] = entry_id
+    def add_closed(self, connections: Iterable[Connection]) -> None:
+        for key, entry_id, client, _server, counters in connections:
+            service = self._service_of(client)
+            if service is not None and counters is not None:
+                self._closed[service].add(*counters)
+                self._just_closed[key] = entry_id
 
     def total(self, table: Iterable[Connection]) -> dict[str, dict[str, int]]:
         """Return the totals by service and metric. A connection that closed during the dump counts once."""
-        sums = {name: list(totals) for name, totals in self._ended.items()}
-        active = dict.fromkeys(sums, 0)
-        for key, entry_id, client, _unused, counts in table:
-            name = self._service_of(client)
-            if name is None or self._gone.get(key) == entry_id:
+        totals = {service: copy.copy(closed) for service, closed in self._closed.items()}
+        for key, entry_id, client, _server, counters in table:
+            service = self._service_of(client)
+            if service is None or self._just_closed.get(key) == entry_id:
                 continue
-            active[name] += key[PROTOCOL_OFFSET] == TCP
-            if counts is not None:
-                mine = sums[name]
-                mine[0] += counts[0]
-                mine[1] += counts[1]
-                mine[2] += counts[2]
-                mine[3] += counts[3]
-        self._gone, self._services = {}, {}
-        return {name: {ACTIVE_CONNECTIONS_METRIC: active[name], **_by_metric(*totals)} for name, totals in sums.items()}
+            totals[service].open_tcp += key[PROTOCOL_OFFSETS[len(client)]] == TCP
+            if counters is not None:
+                totals[service].add(*counters)
+        self._just_closed, self._service_cache = {}, {}
+        return {service: each.by_metric() for service, each in totals.items()}
 
     def _service_of(self, client: bytes) -> str | None:
-        if client not in self._services:
-            self._services[client] = top.service_of(client, self._networks)
-        return self._services[client]
-
-
-def _by_metric(packets_up: int, up: int, packets_down: int, down: int) -> dict[str, int]:
-    """Map totals to metric names. In and out are reported as equal; losses appear in PacketsDropCount."""
-    return {
-        "BytesInFromSource": up,
-        "BytesOutToDestination": up,
-        "BytesInFromDestination": down,
-        "BytesOutToSource": down,
-        "PacketsInFromSource": packets_up,
-        "PacketsOutToDestination": packets_up,
-        "PacketsInFromDestination": packets_down,
-        "PacketsOutToSource": packets_down,
-    }
+        if client not in self._service_cache:
+            self._service_cache[client] = top.service_of(client, self._networks)
+        return self._service_cache[client]
 
 
 def rows(
     gateway: str, before: Mapping[str, int], now: Mapping[str, int], peaks: Mapping[str, float], at: float
 ) -> list[MetricRow]:
     """Return one minute's rows for a service. A counter that was reset, e.g. by a rule reload, reports 0."""
-    found: list[MetricRow] = [(gateway, ACTIVE_CONNECTIONS_METRIC, now[ACTIVE_CONNECTIONS_METRIC], COUNT, at)]
-    for name in now:
-        if name != ACTIVE_CONNECTIONS_METRIC:
-            grown = max(0, now[name] - before.get(name, 0))
-            found.append((gateway, name, grown, BYTES if name.startswith(BYTES) else COUNT, at))
-    return [*found, *((gateway, name, value, NONE, at) for name, value in peaks.items())]
+    found = [MetricRow(gateway, ACTIVE_CONNECTIONS_METRIC, now[ACTIVE_CONNECTIONS_METRIC], COUNT, at)]
+    for metric, value in now.items():
+        if metric != ACTIVE_CONNECTIONS_METRIC:
+            increase = max(0, value - before.get(metric, 0))
+            found.append(MetricRow(gateway, metric, increase, BYTES if metric.startswith(BYTES) else COUNT, at))
+    return [*found, *(MetricRow(gateway, metric, value, NONE, at) for metric, value in peaks.items())]
 
 
 def parameters_of(namespace: str, waiting: Sequence[MetricRow]) -> dict[str, str]:
@@ -235,47 +254,56 @@ def _seconds_to_next_minute() -> float:
 class Sampler:
     """A collector that measures traffic one minute at a time."""
 
-    def __init__(self, settings: Mapping[str, Any], ends: conntrack.Events) -> None:
+    def __init__(self, settings: Mapping[str, Any], closings: conntrack.Events, log: Log) -> None:
         self._settings = settings
-        self._ends = ends
+        self._closings = closings
+        self._log = log
+        self._warning = ""
         self._meter = TrafficMeter()
         self._egress = EgressMeter(None)
         self._before: dict[str, dict[str, int]] | None = None  # None until the first minute has a baseline
-        self._host_before: dict[str, int] | None = None
+        self._node_before: dict[str, int] | None = None
 
     def next(self) -> list[MetricRow]:
         """Measure until the end of the current minute and return its rows. Raises OSError."""
-        served = list(snapshot.settings_here())
-        self._meter.serve(top.networks_of(served))
-        if not served:
+        active = list(snapshot.settings_here())
+        self._meter.set_networks(top.networks_of(active))
+        if not active:
             self._receive_events(_seconds_to_next_minute())
-            self._before, self._host_before = {}, None
+            self._before, self._node_before = {}, None
             return []
-        host = NodeCounters(served[0][1])
-        if self._host_before is None:
-            self._host_before = host.counters()
+        node = NodeCounters(active[0][1])
+        if self._node_before is None:
+            self._node_before = node.counters()
             self._egress = EgressMeter(condition.read())
         if self._before is None:
             self._before = self._total()
-        peaks = self._peaks(host)
-        at = (
-            round(time.time() / PERIOD_SECONDS) * PERIOD_SECONDS - PERIOD_SECONDS / 2
-        )  # the middle of the minute that just ended
-        now, host_now = self._total(), host.counters()
+        peaks = self._peaks(node)
+        minute_end = round(time.time() / PERIOD_SECONDS) * PERIOD_SECONDS
+        at = minute_end - PERIOD_SECONDS / 2
+        now, node_now = self._total(), node.counters()
         egress = self._egress.take(condition.read())
         found = []
-        for service, _unused in served:
-            before = {**self._before.get(service.name, {}), **self._host_before}
-            name = service.name or self._settings["pair"]
-            gateway = self._settings["gateways"].get(name, name)
-            found += rows(
-                gateway, before, {**now.get(service.name, {ACTIVE_CONNECTIONS_METRIC: 0}), **host_now}, peaks, at
-            )
-            found += [(gateway, metric, value, COUNT, at) for metric, value in egress.items()]
-        self._before, self._host_before = now, host_now
+        for service, _settings in active:
+            gateway = self._gateway(service.name)
+            before = {**self._before.get(service.name, {}), **self._node_before}
+            after = {ACTIVE_CONNECTIONS_METRIC: 0, **now.get(service.name, {}), **node_now}
+            found += rows(gateway, before, after, peaks, at)
+            found += [MetricRow(gateway, metric, value, COUNT, at) for metric, value in egress.items()]
+        self._before, self._node_before = now, node_now
         return found
 
-    def _peaks(self, host: NodeCounters) -> dict[str, float]:
+    def _gateway(self, service: str) -> str:
+        """Return a service's NatGatewayId, and log unused keys of the setting once."""
+        given, cluster = self._settings["gateways"], self._settings["pair"]
+        services = [each.name for each in snapshot.saved_services()]
+        warning = gateway_ids.unused_keys_warning(given, cluster, services)
+        if warning and warning != self._warning:
+            self._log("warning", action="cloudwatch", reason=warning)
+        self._warning = warning
+        return gateway_ids.for_service(given, cluster, services, service)
+
+    def _peaks(self, node: NodeCounters) -> dict[str, float]:
         """Sample until the end of the minute, and return the highest rates over windows of about ten seconds.
 
         The receive counters suffice, because each forwarded packet is received exactly once.
@@ -284,18 +312,18 @@ class Sampler:
         rest = _seconds_to_next_minute()
         parts = max(1, round(rest / PEAK_SECONDS))
         for _unused in range(parts):
-            began, before = time.monotonic(), [host.link("rx_bytes"), host.link("rx_packets")]
+            began, before = time.monotonic(), [node.link("rx_bytes"), node.link("rx_packets")]
             self._receive_events(rest / parts)
-            took, after = time.monotonic() - began, [host.link("rx_bytes"), host.link("rx_packets")]
+            took, after = time.monotonic() - began, [node.link("rx_bytes"), node.link("rx_packets")]
             for name, old, new in zip(peaks, before, after):
                 peaks[name] = max(peaks[name], (new - old) / took)
         return peaks
 
     def _receive_events(self, seconds: float = 0.0) -> None:
-        self._ends.receive(seconds)
-        for piece in self._ends.pieces:
-            self._meter.end(conntrack.read(piece))
-        self._ends.pieces.clear()
+        self._closings.receive(seconds)
+        for piece in self._closings.pieces:
+            self._meter.add_closed(conntrack.read(piece))
+        self._closings.pieces.clear()
 
     def _total(self) -> dict[str, dict[str, int]]:
         table = conntrack.dump()
@@ -311,11 +339,11 @@ def main(arguments: Sequence[str]) -> int:
     except (OSError, ValueError) as error:
         sys.stderr.write(f"evernat cloudwatch: monitoring_cloudwatch_namespace is not set: {error}\n")
         return 3
-    log, mine = Log("evernat", os.environ), os.path.realpath(CURRENT_RELEASE_LINK)
+    log, release = Log("evernat", os.environ), os.path.realpath(CURRENT_RELEASE_LINK)
     sender = Sender(settings, log)
-    with conntrack.Events() as ends:
-        sampler = Sampler(settings, ends)
-        while os.path.realpath(CURRENT_RELEASE_LINK) == mine:
+    with conntrack.Events() as closings:
+        sampler = Sampler(settings, closings, log)
+        while os.path.realpath(CURRENT_RELEASE_LINK) == release:
             try:
                 sender.send(sampler.next())
             except OSError as error:

@@ -29,6 +29,8 @@ if TYPE_CHECKING:
     from evernat.pacemaker.names import Service
     from evernat.resources.settings import Settings
 
+    Network = tuple[int, int, str]  # the first and last address, and the name of the service
+
 
 DONE, FAILED = 0, 3  # exit codes, as in `evernat status`
 DEFAULT_SECONDS, SECONDS_MAX = 5, 86400  # sampling time
@@ -223,8 +225,8 @@ def _read(pieces: Iterable[bytes]) -> Iterable[Connection]:
     return (each for piece in pieces for each in conntrack.read(piece))
 
 
-def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[tuple[int, int, str]]:
-    """Return (first address, last address, service name) for each client network. Raises OSError."""
+def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[Network]:
+    """Return the client networks of these services. Raises OSError."""
     found = []
     for service, settings in served:
         lines = data_path.DataPath(settings.data_path, settings.service_id).query("clients")
@@ -238,7 +240,7 @@ def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[tuple[int, i
     return found
 
 
-def service_of(address: bytes, networks: Sequence[tuple[int, int, str]]) -> str | None:
+def service_of(address: bytes, networks: Sequence[Network]) -> str | None:
     """Return a client's service. If two services list the client, the last one wins, as in the firewall rules."""
     value = int.from_bytes(address, "big")
     return next((name for first, last, name in reversed(networks) if first <= value <= last), None)

@@ -119,7 +119,7 @@ class Trouble:
     remedy: the fix; empty selects the default for the kind.
     alone: the services that are left without a standby.
     passes: the problem may clear by itself within moments.
-    service: the affected service in multi-AZ; empty for a problem of the cluster or of a node.
+    service: the affected service with Elastic IP failover; empty for a problem of the cluster or of a node.
     """
 
     def __init__(self, kind: str, host: str, message: str, remedy: str = "", harm: str = "") -> None:

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Render cluster snapshots as Prometheus metrics for the node exporter's textfile collector.
 
-A snapshot is the state of one "service": the floating ENI or, in multi-AZ, one egress IP with its routes.
+A snapshot is the state of one "service": the floating ENI, or one Elastic IP with its routes.
 The callers are `evernat metrics` and the periodic health check, `evernat look`.
 """
 
@@ -52,7 +52,7 @@ def write(snapshots: Sequence[Snapshot], file: str) -> int:
 
 
 def lines(snapshots: Sequence[Snapshot]) -> Iterator[str]:
-    """Yield the text of each metric family. In multi-AZ, the label `home` (the preferred node) identifies a service.
+    """Yield the text of each metric family. The label `home` (the preferred node) identifies an Elastic IP.
 
     The label is not called `service`, because the Prometheus Operator adds that one to every target.
     """
@@ -139,7 +139,7 @@ def _troubles(snapshots: Sequence[Snapshot]) -> Samples:
 
 
 def _homes(snapshots: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Samples]]:
-    """Yield the metrics that exist only in multi-AZ. Those that need Pacemaker are omitted if it does not respond."""
+    """Yield the metrics of Elastic IP failover. Those that need Pacemaker are omitted if it does not respond."""
     known = [(seen, seen.cluster, {"home": seen.service.name}) for seen in snapshots if seen.cluster]
     at_home: Samples = [(service, float(pair.holder == pair.home)) for _unused, pair, service in known]
     yield "at_home", GAUGE, "Whether an egress IP's preferred node is active.", at_home

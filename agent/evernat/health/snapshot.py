@@ -378,6 +378,11 @@ def parse_saved_cib(cib: str, service: Service, macs: Sequence[str]) -> tuple[st
     return stored.name, "", stored.parameters
 
 
+def saved_services() -> list[Service]:
+    """Return all services of the cluster, from the CIB on disk."""
+    return cluster.services(_read_stored())
+
+
 def settings_here() -> Iterator[tuple[Service, Settings]]:
     """Yield the services that are active on this node, each with its agent's settings.
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Prometheus alerting rules for NAT clusters, based on the metrics in each node's node exporter. docs/troubleshooting.md has the runbook.
-# Labels: `pair` is the cluster's name, and `kind` the type of problem ("trouble") as shown by `evernat status`. In multi-AZ, each egress IP
+# Labels: `pair` is the cluster's name, and `kind` the type of problem ("trouble") as shown by `evernat status`. With Elastic IP failover, each egress IP
 # has its own alerts, and `home` names the node that normally has that IP.
 groups:
   - name: evernat

@@ -57,8 +57,9 @@ argument_specs:
         type: dict
         default: {}
         description: >-
-          Values of the dimension C(NatGatewayId), by the name of the cluster, or of an egress IP's preferred instance. By default, these names. With
-          the ID of your former NAT gateway, its alarms need another namespace only.
+          Values of the dimension C(NatGatewayId). The key is the name of an egress IP's preferred instance or, if there is only one egress IP, of the
+          cluster. Other keys cause a warning. The default value is the instance's name, or the cluster's with a floating ENI. If you set the ID of your
+          former NAT gateway, its alarms need only the new namespace.
       monitoring_pair:
         type: str
         description: Name of the cluster in the events. By default, O(evernat.aws.cluster#role:main:cluster_name).

@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
 USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--out FILE]
   Run the command on the active node. Without --interrupt it only checks whether EC2 would allow the move.
-  In multi-AZ it measures each egress IP that is active on this node, or only the named one.
+  With Elastic IP failover, it measures each egress IP that is active on this node, or only the named one.
 """
 DEFAULT_RUNS, MAX_RUNS = 10, 100  # for the option --runs
 PAUSE_SECONDS = 2.0  # seconds of working NAT between two runs
@@ -223,7 +223,7 @@ def summary(
 
 
 def table(result: Mapping[str, Any], steps: Mapping[str, str], name: str = "") -> list[str]:
-    """Format the median, p95 and maximum of each step in seconds. `name` is the service's, empty in single-AZ."""
+    """Format the median, p95 and maximum of each step in seconds. `name` is the service's, empty for a floating ENI."""
     where = f"{result['instance_type']} in {result['region']}"
     lines = [f"{', '.join(filter(None, [name, where]))}, {len(result['runs'])} runs, seconds:"]
     lines.append(f"{'':8}{'median':>8}{'p95':>8}{'worst':>8}")

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat measure` in multi-AZ: disassociate an Elastic IP from this node, associate it again, and time each step."""
+"""`evernat measure` for an Elastic IP: disassociate it from this node, associate it again, and time each step."""
 
 from __future__ import annotations
 

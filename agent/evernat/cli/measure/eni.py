@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat measure` for a single-AZ cluster: time the EC2 steps of a failover.
+"""`evernat measure` for a floating ENI: time the EC2 steps of a failover.
 
 It detaches the floating ENI (the interface that a failover moves) from this node, and attaches it again.
 """

@@ -27,13 +27,13 @@ UP, DOWN, PACKETS = "BytesInFromSource", "BytesOutToSource", "PacketsInFromSourc
 
 def meter(*networks: tuple[int, int, str]) -> TrafficMeter:
     made = TrafficMeter()
-    made.serve(list(networks or NETWORKS))
+    made.set_networks(list(networks or NETWORKS))
     return made
 
 
 def test_open_and_ended_connections_are_summed_for_each_service() -> None:
     made = meter()
-    made.end(table(("10.9.9.9", 2, (9, 9, 9, 9)), (CLIENT, 5, None), (CLIENT, 1, (1, 10, 2, 100))))
+    made.add_closed(table(("10.9.9.9", 2, (9, 9, 9, 9)), (CLIENT, 5, None), (CLIENT, 1, (1, 10, 2, 100))))
     rest = (CLIENT, 3, (3, 30, 4, 400)), (OTHER, 4, (5, 50, 6, 600)), (OTHER, 5, None)
     totals = made.total(table(("10.9.9.9", 6, (9, 9, 9, 9)), *rest))
     assert {name: [had[each] for each in (UP, DOWN, PACKETS)] for name, had in totals.items()} == {
@@ -47,7 +47,7 @@ def test_what_ends_counts_once_and_stays_counted() -> None:
     made = meter()
     old = (CLIENT, 1, (1, 10, 2, 100))
     assert made.total(table(old))["nat-a"][UP] == 10
-    made.end(table(old))
+    made.add_closed(table(old))
     assert made.total(table(old))["nat-a"][UP] == 10  # it was read before it ended
     assert made.total([])["nat-a"][UP] == 10
     assert made.total(table(old))["nat-a"][UP] == 20  # a new one, to which the kernel gave the same number
@@ -55,11 +55,11 @@ def test_what_ends_counts_once_and_stays_counted() -> None:
 
 def test_a_service_that_comes_back_begins_anew() -> None:
     made = meter()
-    made.end(table((CLIENT, 1, (1, 10, 2, 100))))
-    made.serve(NETWORKS[1:])
-    made.end(table((CLIENT, 2, (1, 10, 2, 100))))
+    made.add_closed(table((CLIENT, 1, (1, 10, 2, 100))))
+    made.set_networks(NETWORKS[1:])
+    made.add_closed(table((CLIENT, 2, (1, 10, 2, 100))))
     assert list(made.total([])) == ["nat-b"]
-    made.serve(NETWORKS)
+    made.set_networks(NETWORKS)
     assert made.total([])["nat-a"][UP] == 0
 
 
@@ -125,6 +125,9 @@ class Kernel:
         self.heard = 0.0  # seconds
         monkeypatch.setattr(cloudwatch.snapshot, "settings_here", lambda: iter(self.served))
         monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: [(*NETWORKS[0][:2], "")] if served else [])
+        monkeypatch.setattr(
+            cloudwatch.snapshot, "saved_services", lambda: [service for service, _unused in self.served]
+        )
         monkeypatch.setattr(cloudwatch, "NodeCounters", lambda settings: self)
         monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: [message(CLIENT, 1, (1, self.carried, 0, 0))])
 
@@ -144,7 +147,7 @@ def test_a_minute_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = Kernel(monkeypatch)
     monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
     settings = {"pair": "nat", "gateways": {"nat": "nat-0123456789abcdef0"}}
-    minutes = cloudwatch.Sampler(settings, kernel)  # type: ignore[arg-type]
+    minutes = cloudwatch.Sampler(settings, kernel, Mock())
     kernel.carried = 5000  # before the program began
     told = {name: (gateway, value) for gateway, name, value, _unit, _at in minutes.next()}
     assert told[UP] == ("nat-0123456789abcdef0", 600)
@@ -230,7 +233,7 @@ def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monk
     kernel = Kernel(monkeypatch)
     monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
     monkeypatch.setattr(cloudwatch, "time", Mock(time=lambda: 6000.4, monotonic=itertools.count(100.0, 10.0).__next__))
-    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel, Mock())
     minutes.next()
     kernel.pieces += [message(CLIENT, 2, (1, 3, 0, 0)), message(CLIENT, 3, (1, 4, 0, 0))]
     for sent in (607, 600):
@@ -251,7 +254,7 @@ def test_each_service_is_a_gateway_of_its_own(monkeypatch: pytest.MonkeyPatch) -
     kernel.served = [(SimpleNamespace(name=name), SimpleNamespace()) for name in ("nat-a", "nat-b")]
     monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: NETWORKS)
     monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
-    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {"nat-a": "nat-01"}}, kernel)  # type: ignore[arg-type]
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {"nat-a": "nat-01"}}, kernel, Mock())
     told = {gateway: value for gateway, name, value, _unit, _at in minutes.next() if name == UP}
     assert told == {"nat-01": 600, "nat-b": 0}
 
@@ -260,5 +263,26 @@ def test_a_connection_that_ends_while_the_table_is_read_is_not_missed(monkeypatc
     kernel, readings = Kernel(monkeypatch), [[], [message(CLIENT, 2, (1, 7, 0, 0))]]
     monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: kernel.pieces.extend(readings.pop(0)) or [])
     monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
-    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel)  # type: ignore[arg-type]
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel, Mock())
     assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 7
+
+
+@pytest.mark.parametrize(
+    ("services", "given", "gateways", "warning"),
+    [
+        (["nat-a"], {"nat": "nat-01"}, {"nat-01"}, ""),
+        (["nat-a"], {"nat": "nat-01", "nat-a": "nat-02"}, {"nat-02"}, ""),
+        (["nat-a"], {}, {"nat-a"}, ""),
+        (["nat-a"], {"nat-b": "nat-01"}, {"nat-a"}, "nat-b. Use nat or nat-a."),
+        ([""], {"nat-a": "nat-01"}, {"nat"}, "nat-a. Use nat."),
+        (["nat-a", "nat-b"], {"nat": "nat-01", "nat-b": "nat-02"}, {"nat-a", "nat-02"}, "nat. Use nat-a or nat-b."),
+    ],
+)
+def test_the_cluster_name_is_a_key_for_its_only_egress_ip(
+    monkeypatch: pytest.MonkeyPatch, services: list[str], given: dict[str, str], gateways: set[str], warning: str
+) -> None:
+    kernel, log = Kernel(monkeypatch), Mock()
+    kernel.served = [(SimpleNamespace(name=name), SimpleNamespace()) for name in services]
+    minutes = cloudwatch.Sampler({"pair": "nat", "gateways": given}, kernel, log)
+    assert {row.gateway for row in minutes.next() + minutes.next()} == gateways
+    assert [call.kwargs["reason"].partition("ignored: ")[2] for call in log.call_args_list] == [warning] * bool(warning)

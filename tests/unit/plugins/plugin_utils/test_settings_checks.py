@@ -13,6 +13,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks impor
     check_monitoring,
     check_router,
     check_without_host,
+    gateway_warnings,
     monitoring_warnings,
 )
 
@@ -286,3 +287,10 @@ def test_an_exposed_or_unused_password_is_a_warning(scheme: str, token: str, tex
     (warning,) = monitoring_warnings({"webhook": f"{scheme}://user:SECRET@hooks.example", "webhook_token": token})
     assert text in warning
     assert "SECRET" not in warning
+
+
+@pytest.mark.parametrize(("names", "is_ignored"), [(["nat-a"], False), ([], False), (["nat-a", "nat-b"], True)])
+def test_an_ignored_cloudwatch_key_causes_a_warning(names: list[str], is_ignored: bool) -> None:
+    monitoring = {"pair": "nat", "cloudwatch_namespace": "NAT", "cloudwatch_gateways": {"nat": "nat-01"}}
+    found = gateway_warnings({"monitoring": monitoring, "cluster": {"services": [{"name": name} for name in names]}})
+    assert [each.partition("ignored: ")[2] for each in found] == ["nat. Use nat-a or nat-b."] * is_ignored
