@@ -45,7 +45,8 @@ from lab.hosts.errors import HostError
 from lab.hosts.host import File, Host
 from lab.hosts.wait import wait_until
 from lab.network_mapping import interface_of, network_of
-from lab.operator import Operator, furnish, unfurnish
+from lab.operator import Operator, furnish, set_resolver, unfurnish
+from lab.vpc import dns64
 from lab.vpc.fabric import API_ADDRESS, METADATA_ADDRESS, SERVER_ADDRESSES, Fabric
 from lab.vpc.latency import DEFAULT_SECONDS
 
@@ -128,6 +129,7 @@ class LabSettings:
     dead_detach: str = "completes"  # a polite detach from a dead guest: "completes", or "stuck" until Force
     zones: int = 1  # availability zones in which the account has its subnets, and a client
     zone_latency: float = DEFAULT_SECONDS  # from one availability zone to another, one way
+    ipv6: bool = False  # a dual-stack VPC, with an IPv6-only subnet and client in each availability zone
 
 
 class Lab:
@@ -152,7 +154,7 @@ class Lab:
             hooks=_Realiser(self),
         )
         self.state = RUN / settings.name
-        self.fabric = Fabric(settings.name, settings.zone_latency)
+        self.fabric = Fabric(settings.name, settings.zone_latency, settings.ipv6)
         self.hosts = Hosts()
         self._releases = dict(RELEASES)  # the Debian of each image, also of those that the account has made
         self.frozen: set[str] = set()
@@ -193,7 +195,8 @@ class Lab:
         key = make_key(self.state / ".ssh")
         aws = self.aws.settings
         further_zones = [f"{aws.region}{letter}" for letter in "bc"[: self.settings.zones - 1]]
-        self.account = make_account(self.ec2, aws.zone, key.with_suffix(".pub").read_text(), further_zones)
+        public_key = key.with_suffix(".pub").read_text()
+        self.account = make_account(self.ec2, aws.zone, public_key, further_zones, self.settings.ipv6)
         self._make_client()
         self.operator_netns = self._make_office() if self.settings.private else self.fabric.operator_netns
         self.operator = Operator(
@@ -234,6 +237,7 @@ class Lab:
         finally:
             self.hosts.clear()
             purge(self.settings.name)
+            self.fabric.down()  # ends the router's threads
             (RUN / f"{self.settings.name}.lock").unlink()
             self._lock.close()
             self._lock = None
@@ -295,6 +299,10 @@ class Lab:
         self.fabric.apply(network_of(self.aws.snapshot(), self.account.vpc_id))
         for zone in self.account.zones:
             self.fabric.add_client(zone.private_subnet_id, zone.client_address, zone.client)
+            if zone.ipv6:
+                namespace = self.fabric.add_client(zone.ipv6.subnet_id, zone.ipv6.client_address, zone.ipv6.client)
+                set_resolver(namespace, dns64.ADDRESS)
+        self.fabric.names[CHECK_IP_NAME] = CHECK_IP_ADDRESS
 
     def _make_office(self) -> str:
         """The namespace of an operator in the VPC. The endpoint's address is taken, so that no host gets it."""

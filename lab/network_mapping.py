@@ -6,10 +6,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from lab.aws.snapshot import AclEntryRecord, IngressRecord, InterfaceRecord, RouteRecord, Snapshot
+from lab.aws.snapshot import AclEntryRecord, IngressRecord, InterfaceRecord, RouteRecord, Snapshot, SubnetRecord
 from lab.vpc.network import AclRule, Ingress, Interface, NatGateway, Network, Route, RouteTable, SecurityGroup, Subnet
 
-PROTOCOLS = {"-1": "all", "1": "icmp", "6": "tcp", "17": "udp"}  # as network ACLs have them
+PROTOCOLS = {"-1": "all", "1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6"}
 GATEWAY_WORKS = ("available", "deleting")  # the states of a NAT gateway that forwards
 
 
@@ -21,19 +21,15 @@ def network_of(snapshot: Snapshot, vpc_id: str) -> Network:
         if gateway.vpc_id == vpc_id and gateway.state in GATEWAY_WORKS
     }
     return Network(
-        cidrs=(snapshot.vpcs[vpc_id].cidr,),
-        subnets=tuple(
-            Subnet(subnet.id, subnet.cidr, subnet.route_table_id, subnet.zone, tuple(map(acl_rule_of, subnet.acl)))
-            for subnet in snapshot.subnets.values()
-            if subnet.vpc_id == vpc_id
-        ),
+        cidrs=(snapshot.vpcs[vpc_id].cidr, *snapshot.vpcs[vpc_id].ipv6_cidrs),
+        subnets=tuple(subnet_of(subnet) for subnet in snapshot.subnets.values() if subnet.vpc_id == vpc_id),
         route_tables=tuple(
             RouteTable(table.id, tuple(route_of(route, nat_gateways) for route in table.routes))
             for table in snapshot.route_tables.values()
             if table.vpc_id == vpc_id
         ),
         security_groups=tuple(
-            SecurityGroup(group.id, tuple(ingress_of(rule) for rule in group.ingress))
+            SecurityGroup(group.id, tuple(map(ingress_of, group.ingress)), tuple(map(ingress_of, group.egress)))
             for group in snapshot.security_groups.values()
             if group.vpc_id == vpc_id
         ),
@@ -42,6 +38,11 @@ def network_of(snapshot: Snapshot, vpc_id: str) -> Network:
         ),
         nat_gateways=tuple(nat_gateways.values()),
     )
+
+
+def subnet_of(record: SubnetRecord) -> Subnet:
+    acl = tuple(map(acl_rule_of, record.acl))
+    return Subnet(record.id, record.cidr, record.route_table_id, record.zone, acl, record.ipv6_cidr, record.dns64)
 
 
 def interface_of(record: InterfaceRecord) -> Interface:
@@ -53,6 +54,7 @@ def interface_of(record: InterfaceRecord) -> Interface:
         public_ips=tuple(sorted(record.public_ips.items())),
         source_dest_check=record.source_dest_check,
         security_group_ids=record.security_group_ids,
+        ipv6_addresses=record.ipv6_addresses,
     )
 
 
@@ -74,7 +76,7 @@ def route_of(record: RouteRecord, nat_gateways: Mapping[str, NatGateway]) -> Rou
 
 def ingress_of(record: IngressRecord) -> Ingress:
     return Ingress(
-        protocol="all" if record.protocol == "-1" else record.protocol,
+        protocol=PROTOCOLS.get(record.protocol, record.protocol),
         from_port=-1 if record.from_port is None else record.from_port,
         to_port=-1 if record.to_port is None else record.to_port,
         cidrs=record.cidrs,

@@ -204,8 +204,14 @@ def furnish(netns: str, home: Path, names: Mapping[str, str]) -> None:
     (home / ".ssh" / "config").write_text("StrictHostKeyChecking accept-new\n")
 
 
+def set_resolver(netns: str, address: str) -> None:
+    """Set the name server of the programs that `ip netns exec` starts in a namespace."""
+    (SHOWN / netns).mkdir(parents=True)
+    (SHOWN / netns / "resolv.conf").write_text(f"nameserver {address}\n")
+
+
 def unfurnish(prefix: str) -> None:
-    """Remove what `furnish` made for the namespaces whose names begin so."""
+    """Remove the files of `furnish` and `set_resolver` for the namespaces with this prefix."""
     for shown in SHOWN.glob(f"{prefix}*"):
         shutil.rmtree(shown)
     with contextlib.suppress(OSError):  # there was none before, or it is in use

@@ -8,7 +8,7 @@ import contextlib
 import json
 import time
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from lab.account import Zone
@@ -106,14 +106,16 @@ class Services:
             if service["holder"] != service["home"]:
                 self.move(service["name"], service["home"])
 
-    def play(self, fault: Callable[[], object], zones: Sequence[Zone] = ()) -> Mapping[str, Seen]:
+    def play(
+        self, fault: Callable[[], object], zones: Sequence[Zone] = (), load: TrafficSettings | None = None
+    ) -> Mapping[str, Seen]:
         """Traffic of all zones' clients through a fault, until all are served again. Raises TrafficError."""
-        names = [zone.client for zone in zones or self.lab.account.zones]
+        names = [client for zone in zones or self.lab.account.zones for client in zone.clients]
         with contextlib.ExitStack() as stack:
             traffics = {}
             for name in names:
                 record = self.lab.state / f"{name}-{time.monotonic_ns()}.jsonl"
-                settings = TrafficSettings(serve=name == names[0])
+                settings = replace(load or TrafficSettings(), serve=name == names[0])
                 traffics[name] = stack.enter_context(Traffic(self.lab.fabric, record, name, settings))
             for traffic in traffics.values():
                 traffic.start(time.monotonic() + START_LIMIT)

@@ -41,7 +41,7 @@ ENABLED = ("systemd-networkd.service", "systemd-resolved.service")  # Debian's i
 OFFERED = """
     corosync pacemaker pacemaker-cli-utils resource-agents conntrackd conntrack nftables libxml2-utils tcpdump
     curl awscli git keepalived python3-venv logrotate prometheus-node-exporter prometheus-hacluster-exporter
-    ansible-core
+    ansible-core tayga
 """
 # The same under another name: Debian 12 has all fence agents in one package.
 OFFERED_ON = {"trixie": "fence-agents-aws", "bookworm": "fence-agents"}

@@ -21,11 +21,11 @@ import socket
 import threading
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Network, ip_address
 from types import TracebackType
 
 from lab import netns
-from lab.vpc import conntrack, dhcp, latency, namespaces, nat_gateway, rules
+from lab.vpc import conntrack, dhcp, ipv6_router, latency, namespaces, nat_gateway, rules
 from lab.vpc.faults import PARTNERS, Cut, Fault, Isolation, LinkKind, Links, ZoneCut, ZoneLoss, faults_ruleset
 from lab.vpc.network import Ingress, Interface, NatGateway, Network, SecurityGroup
 
@@ -39,7 +39,7 @@ BRIDGE_MAC = "02:00:c0:00:02:01"  # fixed: a bridge's own choice changes with it
 PLAIN_QUEUE = 1000  # packets: the length of a link's queue if nobody sets it
 
 # Of clients and NAT gateways.
-_OPEN_GROUP = SecurityGroup("open", (Ingress("all", cidrs=("0.0.0.0/0",)),))
+_OPEN_GROUP = SecurityGroup("open", (Ingress("all", cidrs=("0.0.0.0/0", "::/0")),))
 
 # A new namespace copies these from the machine's own, so each is said. The defaults hold for devices made later.
 _ROUTER_SWITCHES = {
@@ -84,7 +84,7 @@ _HOST_SWITCHES = {
             ("ipv4", "arp_filter", 0),
             ("ipv4", "proxy_arp", 0),
             ("ipv4", "log_martians", 0),
-            ("ipv6", "disable_ipv6", 1),  # no IPv6 in this VPC
+            ("ipv6", "disable_ipv6", 1),  # unless the fabric has IPv6
         )
     },
 }
@@ -110,10 +110,11 @@ class Plug:
 class Fabric:
     """The network of one lab. Its methods may be called from several threads. Errors: FabricError, NamespaceError."""
 
-    def __init__(self, name: str, zone_latency: float = latency.DEFAULT_SECONDS) -> None:
+    def __init__(self, name: str, zone_latency: float = latency.DEFAULT_SECONDS, ipv6: bool = False) -> None:
         """`name`: lower case letters and digits. Without a dash, so that no lab's namespaces begin like another's.
 
         `zone_latency`: seconds that packets take from one availability zone to another, one way.
+        `ipv6`: whether the router and the hosts have IPv6. Otherwise the network's IPv6 addresses are ignored.
         """
         if not re.fullmatch(r"[a-z0-9]{1,24}", name):
             raise FabricError(f"a fabric's name is 1-24 lower case letters and digits, not {name!r}")
@@ -121,6 +122,9 @@ class Fabric:
         self.vpc_netns = self._namespace("vpc")
         self.internet_netns = self._namespace("inet")
         self.operator_netns = self._namespace("oper")
+        self.names: dict[str, str] = {}  # what the IPv6 resolver serves: the IPv4 address of each name
+        self._has_ipv6 = ipv6
+        self._ipv6: ipv6_router.Ipv6Router | None = None
         self._lock = threading.RLock()
         self._dhcp: dhcp.Server | None = None
         self._latency = latency.ZoneLatency(self.vpc_netns, zone_latency)
@@ -150,6 +154,8 @@ class Fabric:
             namespaces.sysctl(self.vpc_netns, {f"ipv4/conf/{rules.INTERNET_DEVICE}/proxy_arp": 0})
             namespaces.ip(self.internet_netns, _outside_lines((*SERVER_ADDRESSES, API_ADDRESS)))
             namespaces.ip(self.operator_netns, _outside_lines((OPERATOR_ADDRESS,)))
+            if self._has_ipv6:
+                self._ipv6 = ipv6_router.Ipv6Router(self.vpc_netns, self.names)
             self._realise()
             namespaces.sysctl(self.vpc_netns, _TRACKING_SWITCHES)
             self._load_faults()
@@ -161,6 +167,9 @@ class Fabric:
             if self._dhcp is not None:
                 self._dhcp.close()
                 self._dhcp = None
+            if self._ipv6 is not None:
+                self._ipv6.close()
+                self._ipv6 = None
             self._latency.close()
             mine = namespaces.names(self._namespace(""))
             namespaces.kill_processes(mine)
@@ -196,18 +205,18 @@ class Fabric:
             namespaces.delete([space])
 
     def add_client(self, subnet_id: str, address: str, name: str = "client") -> str:
-        """Make a client in a subnet of the applied network, which follows its route table. Returns its namespace."""
+        """Create an IPv4-only or IPv6-only client in a subnet of the applied network, and return its namespace."""
         with self._lock:
             if self._network.subnet(subnet_id) is None:
                 raise FabricError(f"no subnet {subnet_id} in the applied network, so no client can be put into it")
             space = self._add_space(name, name)
-            mac = "02:ff:" + ":".join(f"{byte:02x}" for byte in IPv4Address(address).packed)
-            interface = Interface(
-                f"eni-{name}", mac, subnet_id, (address,), security_group_ids=(_OPEN_GROUP.id,), metadata=False
-            )
+            interface = _client_interface(name, subnet_id, address)
             self._clients[name] = interface
             self.plug(interface, name, "ens5", configure=True)
             return space
+
+    def is_ipv6_client(self, key: str) -> bool:
+        return key in self._clients and not self._clients[key].private_ips
 
     def add_internet_network(self, name: str, cidr: str) -> str:
         """Create a namespace on the internet in which a whole network is local, and return it."""
@@ -428,6 +437,8 @@ class Fabric:
     def _make_space(self, space: str) -> None:
         namespaces.create([space])
         namespaces.sysctl(space, _HOST_SWITCHES)
+        if self._has_ipv6:
+            namespaces.sysctl(space, ipv6_router.ENABLED)
         namespaces.ip(space, ["link set lo up"])
 
     def _router_lines(self) -> list[str]:
@@ -447,8 +458,7 @@ class Fabric:
             f"link set {rules.VOID_DEVICE} up",
             f"address add {rules.METADATA_ADDRESS}/32 dev lo",
             f"address add {rules.RESOLVER_ADDRESS}/32 dev lo",
-            f"rule add lookup main pref {rules.PREFERENCE_LOCAL}",
-            f"rule add blackhole pref {rules.PREFERENCE_END}",
+            *rules.FIXED_RULES,
         ]
 
     def _forget_flows(self, interface: Interface) -> None:
@@ -503,7 +513,8 @@ class Fabric:
 
     def _realise(self) -> None:
         """Bring rules and routes to what network, plugs and power say."""
-        network = self._complete()
+        complete = self._complete()
+        network = complete.only(4)
         ruleset, addresses = rules.vpc_ruleset(network), rules.public_addresses(network)
         if (ruleset, addresses) != (self._ruleset, self._addresses):
             new_rules = "" if ruleset == self._ruleset else rules.emptying(self._ruleset) + ruleset
@@ -512,6 +523,8 @@ class Fabric:
         routing = rules.routing(network, self._live())
         namespaces.ip(self.vpc_netns, rules.routing_batch(self._routing, routing))
         self._routing = routing
+        if self._ipv6 is not None:
+            self._ipv6.apply(complete, self._live())
 
     def _connect(self, plugs: Iterable[Plug]) -> None:
         """Make the links of plugs, with their routes, and configure the primary ones inside the host."""
@@ -531,17 +544,21 @@ class Fabric:
         peer = f"name {plug.link} address {interface.mac} txqueuelen {PLAIN_QUEUE + plug.slot} netns {space}"
         return [
             f"link add {device} type veth peer {peer}",
+            *(ipv6_router.device_lines(interface) if self._has_ipv6 else ()),
             f"ntable change name arp_cache dev {device} proxy_delay 0",  # a new device has 0.8 s
             f"link set {device} {'down' if interface.id in self.carrierless else 'up'}",
             # The VPC knows who has which address: it never asks, and believes no announcement.
-            f"neighbour replace {interface.private_ips[0]} lladdr {interface.mac} dev {device} nud permanent",
+            *(
+                f"neighbour replace {primary} lladdr {interface.mac} dev {device} nud permanent"
+                for primary in interface.private_ips[:1]
+            ),
         ]
 
     def _lease(self, mac: str) -> dhcp.Lease | None:
         """What DHCP tells a plugged interface. Takes no lock: who holds it may wait for the server to end."""
         for interface in [plug.interface for plug in list(self._plugs.values())]:
             subnet = self._network.subnet(interface.subnet_id)
-            if interface.mac == mac and subnet is not None:
+            if interface.mac == mac and interface.private_ips and subnet is not None:
                 router = rules.gateway_address(subnet)
                 return dhcp.Lease(interface.private_ips[0], subnet.cidr, router, rules.RESOLVER_ADDRESS)
         return None
@@ -551,9 +568,13 @@ class Fabric:
         subnet = self._network.subnet(plug.interface.subnet_id)
         if subnet is None:
             raise FabricError(f"{plug.interface.id} is in the subnet {plug.interface.subnet_id}, which was not applied")
-        link, address = plug.link, plug.interface.private_ips[0]
-        gateway = rules.gateway_address(subnet)
+        interface, link = plug.interface, plug.link
+        ipv6 = ipv6_router.static_lines(interface, link) if self._has_ipv6 and interface.ipv6_addresses else []
+        if not interface.private_ips:
+            return ipv6
+        address, gateway = interface.private_ips[0], rules.gateway_address(subnet)
         return [
+            *ipv6,
             f"address add {address}/{rules.prefix_length(subnet)} dev {link}",
             f"link set {link} up",
             f"route add default via {gateway} dev {link} proto dhcp src {address} metric 100",
@@ -563,6 +584,15 @@ class Fabric:
         # A link that is gone already went with its host's namespace.
         present = netns.enter(self.vpc_netns, _device_names)
         namespaces.ip(self.vpc_netns, [f"link del {_device(plug)}" for plug in plugs if _device(plug) in present])
+
+
+def _client_interface(name: str, subnet_id: str, address: str) -> Interface:
+    parsed = ip_address(address)
+    interface = Interface(f"eni-{name}", "", subnet_id, (), security_group_ids=(_OPEN_GROUP.id,), metadata=False)
+    if parsed.version == 4:
+        return replace(interface, mac=f"02:ff:{parsed.packed.hex(':')}", private_ips=(address,))
+    subnet_and_host = parsed.packed[6:8] + parsed.packed[14:]
+    return replace(interface, mac=f"02:fe:{subnet_and_host.hex(':')}", ipv6_addresses=(str(parsed),))
 
 
 def _device(plug: Plug) -> str:

@@ -84,7 +84,7 @@ class Links:
 
 
 def faults_ruleset(faults: Iterable[Fault], links: Links) -> str:
-    """The table `ip faults`, for nft -f."""
+    """The table `inet faults`, for nft -f."""
     crossing: list[str] = []
     to_router: list[str] = []
     for fault in faults:
@@ -103,9 +103,9 @@ def faults_ruleset(faults: Iterable[Fault], links: Links) -> str:
                 to_router.append(f"iifname {_names(devices)} ip daddr {METADATA_ADDRESS} {_loss(fault.percent)}")
     return "\n".join(
         [
-            "table ip faults",
-            "delete table ip faults",
-            "table ip faults {",
+            "table inet faults",
+            "delete table inet faults",
+            "table inet faults {",
             _chain("crossing", "forward", crossing),
             _chain("to_router", "input", to_router),
             "}",

@@ -29,10 +29,11 @@ MARK = 90
 ENTRY, EXIT = "zones", "zones-end"  # the link to the relay
 START_SECONDS = 30.0
 NICE = -10  # it has to be on time when the hosts are busy
-ETH_P_IP, PACKET_OUTGOING = 0x0800, 4
+ETH_P_ALL, PACKET_OUTGOING = 0x0003, 4
 SOL_PACKET, PACKET_VNET_HDR = 263, 15  # linux/if_packet.h
 VNET_HEADER = 10  # bytes before each frame
-LARGEST = VNET_HEADER + 14 + 65535
+ETHERTYPE = slice(VNET_HEADER + 12, VNET_HEADER + 14)
+LARGEST = VNET_HEADER + 14 + 40 + 65535
 SO_RCVBUFFORCE = 33
 BUFFER = 64 << 20  # for bursts that a link between zones carries: a host may send all its connections at once
 AT_ONCE = 64  # frames that are taken before others are sent
@@ -48,9 +49,9 @@ def ruleset(zones: Mapping[str, Links]) -> str:
     )
     devices = _names(device for links in zones.values() for device in links)
     return f"""\
-table ip {ENTRY}
-delete table ip {ENTRY}
-table ip {ENTRY} {{
+table inet {ENTRY}
+delete table inet {ENTRY}
+table inet {ENTRY} {{
   chain crossing {{
     type filter hook forward priority filter + 10; policy accept;
 {marks}  }}
@@ -113,9 +114,9 @@ class ZoneLatency:
 
 def relay(seconds: float) -> None:
     """Keep each frame for so long; until standard input ends, which tells the device for each MAC."""
-    entry, out = _open(ETH_P_IP), _open(0)
+    entry, out = _open(ETH_P_ALL), _open(0)
     entry.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, BUFFER)
-    entry.bind((EXIT, ETH_P_IP))
+    entry.bind((EXIT, ETH_P_ALL))
     entry.setblocking(False)
     devices: dict[bytes, str] = {}
     waiting: deque[tuple[float, bytes]] = deque()
@@ -135,7 +136,7 @@ def relay(seconds: float) -> None:
             device = devices.get(frame[VNET_HEADER : VNET_HEADER + 6])
             if device is not None:
                 with contextlib.suppress(OSError):  # the link is gone, or down: so is the frame
-                    out.sendto(frame, (device, ETH_P_IP))
+                    out.sendto(frame, (device, int.from_bytes(frame[ETHERTYPE], "big")))
 
 
 def _take(entry: socket.socket, waiting: deque[tuple[float, bytes]], seconds: float) -> None:

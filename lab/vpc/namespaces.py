@@ -44,11 +44,11 @@ def delete(namespaces: Iterable[str]) -> None:
         _run(["ip", "-batch", "-"], lines)
 
 
-def ip(namespace: str, lines: Iterable[str]) -> None:
+def ip(namespace: str, lines: Iterable[str], *options: str) -> None:
     """Carry out ip(8) commands in order, in one process. Raises NamespaceError at the first that fails."""
     text = "".join(f"{line}\n" for line in lines)
     if text:
-        _run(["ip", "-n", namespace, "-batch", "-"], text)
+        _run(["ip", "-n", namespace, *options, "-batch", "-"], text)
 
 
 def nft(namespace: str, ruleset: str) -> None:

@@ -3,6 +3,7 @@
 """The immutable data model of the VPC that the fabric implements.
 
 Addresses, CIDR blocks and MACs are strings in EC2's format ("10.0.1.5", "10.0.1.0/24", "02:00:0a:00:01:64").
+Routes, rules and `Network.cidrs` mix both IP versions. `Network.only()` separates them.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ class Subnet:
     """`route_table_id` is the table that holds for the subnet: its own, or the VPC's main table. `zone`: its place.
 
     `acl`: the first rule that matches decides what may cross the subnet's border; none of them: nothing. Without any
-    rules, all may.
+    rules, all may. `cidr` is empty in an IPv6-only subnet.
     """
 
     id: str
@@ -53,6 +54,8 @@ class Subnet:
     route_table_id: str
     zone: str = ""
     acl: tuple[AclRule, ...] = ()
+    ipv6_cidr: str = ""
+    dns64: bool = False
 
 
 @dataclass(frozen=True)
@@ -72,10 +75,11 @@ class Ingress:
 
 @dataclass(frozen=True)
 class SecurityGroup:
-    """Stateful, as in EC2 (see rules.py for what is not tracked). Outgoing connections are all allowed."""
+    """Stateful, as in EC2 (see rules.py for what is not tracked). `egress` is enforced only for IPv6."""
 
     id: str
     ingress: tuple[Ingress, ...] = ()
+    egress: tuple[Ingress, ...] = (Ingress(cidrs=("::/0",)),)
 
 
 @dataclass(frozen=True)
@@ -93,6 +97,7 @@ class Interface:
     source_dest_check: bool = True
     security_group_ids: tuple[str, ...] = ()
     metadata: bool = True
+    ipv6_addresses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -125,3 +130,34 @@ class Network:
         """The same picture with this interface added, or in the place of the one with its id."""
         others = tuple(other for other in self.interfaces if other.id != interface.id)
         return replace(self, interfaces=(*others, interface))
+
+    def only(self, version: Literal[4, 6]) -> Network:
+        """Return the network of one IP version, with its addresses in `Subnet.cidr` and `Interface.private_ips`."""
+
+        def matches(cidr: str) -> bool:
+            return (":" in cidr) == (version == 6)
+
+        def rules(mixed: tuple[Ingress, ...]) -> tuple[Ingress, ...]:
+            return tuple(replace(rule, cidrs=tuple(filter(matches, rule.cidrs))) for rule in mixed)
+
+        def acl(mixed: tuple[AclRule, ...]) -> tuple[AclRule, ...]:
+            deny_all = AclRule(egress=True, allows=False, cidr="::/0" if version == 6 else "0.0.0.0/0")
+            return mixed and (tuple(rule for rule in mixed if matches(rule.cidr)) or (deny_all,))
+
+        subnets, interfaces = self.subnets, self.interfaces
+        if version == 6:
+            subnets = tuple(replace(each, cidr=each.ipv6_cidr) for each in subnets)
+            interfaces = tuple(replace(each, private_ips=each.ipv6_addresses, public_ips=()) for each in interfaces)
+        return replace(
+            self,
+            cidrs=tuple(filter(matches, self.cidrs)),
+            subnets=tuple(replace(each, acl=acl(each.acl)) for each in subnets if each.cidr),
+            route_tables=tuple(
+                RouteTable(table.id, tuple(route for route in table.routes if matches(route.cidr)))
+                for table in self.route_tables
+            ),
+            security_groups=tuple(
+                SecurityGroup(group.id, rules(group.ingress), rules(group.egress)) for group in self.security_groups
+            ),
+            interfaces=tuple(each for each in interfaces if each.private_ips),
+        )

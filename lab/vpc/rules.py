@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Translate a Network into kernel configuration: routes and rules for ip(8), and rulesets for nft(8). No I/O.
+"""Translate `Network.only(4)` into routes and rules for ip(8), and rulesets for nft(8). No I/O.
 
 As on AWS, the VPC is a router without layer 2: each ENI is a router device, with a /32 route to each of its private
 IPs. Unassigned addresses are blackholed, so nothing answers for them. For an ENI without a link, the VPC answers ARP,
@@ -36,6 +36,7 @@ RESOLVER_ADDRESS = "169.254.169.253"
 
 # Order of the ip rules: the VPC's own addresses win over every route table (AWS's "local" route); then nothing.
 PREFERENCE_LOCAL, PREFERENCE_TABLES, PREFERENCE_END = 100, 200, 300
+FIXED_RULES = (f"rule add lookup main pref {PREFERENCE_LOCAL}", f"rule add blackhole pref {PREFERENCE_END}")
 
 EVERYWHERE = "0.0.0.0/0"
 INTERNET_ROUTER = "192.0.2.10"  # turns round what one public address of the VPC sends to another
@@ -79,7 +80,7 @@ def routing(network: Network, live: frozenset[str]) -> Routing:
         state.update(_interface_routes(interface, interface.id in live))
     for table in network.route_tables:
         state.update(_table_routes(table, network, live))
-    state.update(_table_rules(network))
+    state.update(table_rules(network))
     return state
 
 
@@ -125,7 +126,8 @@ def _target(route: Route, network: Network, live: frozenset[str]) -> str:
     return f"blackhole {route.cidr}"
 
 
-def _table_rules(network: Network) -> Routing:
+def table_rules(network: Network) -> Routing:
+    """Return the policy rules that select each ENI's route table."""
     state: dict[tuple[str, ...], str] = {}
     for interface in network.interfaces:
         subnet = network.subnet(interface.subnet_id)
@@ -185,7 +187,7 @@ def vpc_ruleset(network: Network) -> str:
             *(_group(group, network) for group in network.security_groups),
             *(_admission(interface, network) for interface in interfaces),
             _crossing(interfaces),
-            *_acls(network),
+            *acl_chains(network),
             "}",
             "",
         ]
@@ -287,13 +289,13 @@ def _admission(interface: Interface, network: Network) -> str:
 
 
 def _group(group: SecurityGroup, network: Network) -> str:
-    lines = [f"    {match} accept" for rule in group.ingress for match in _matches(rule, network)]
+    lines = [f"    {match} accept" for rule in group.ingress for match in rule_matches(rule, network)]
     return "\n".join([f"  chain {_group_name(group.id)} {{", *lines, "  }"])
 
 
-def _matches(rule: Ingress, network: Network) -> list[str]:
-    """The nft matches of one ingress rule: one for each source."""
-    sources = ["" if cidr == EVERYWHERE else f"ip saddr {cidr} " for cidr in rule.cidrs]
+def rule_matches(rule: Ingress, network: Network, peer: str = "ip saddr") -> list[str]:
+    """Return an nft match for each peer of a security group rule. `peer` is the header field with its address."""
+    sources = ["" if cidr == EVERYWHERE else f"{peer} {cidr} " for cidr in rule.cidrs]
     for group_id in rule.group_ids:
         members = sorted(
             address
@@ -302,7 +304,7 @@ def _matches(rule: Ingress, network: Network) -> list[str]:
             for address in interface.private_ips
         )
         if members:
-            sources.append(f"ip saddr {{ {', '.join(members)} }} ")
+            sources.append(f"{peer} {{ {', '.join(members)} }} ")
     return [source + _service(rule) for source in sources]
 
 
@@ -312,13 +314,13 @@ def _service(rule: Ingress) -> str:
     if rule.protocol in ("tcp", "udp"):
         ports = "0-65535" if rule.from_port < 0 else f"{rule.from_port}-{rule.to_port}"
         return f"{rule.protocol} dport {ports}"
-    if rule.protocol == "icmp" and rule.from_port >= 0:
-        code = f" icmp code {rule.to_port}" if rule.to_port >= 0 else ""
-        return f"icmp type {rule.from_port}{code}"
+    if rule.protocol in ("icmp", "icmpv6") and rule.from_port >= 0:
+        code = f" {rule.protocol} code {rule.to_port}" if rule.to_port >= 0 else ""
+        return f"{rule.protocol} type {rule.from_port}{code}"
     return f"meta l4proto {rule.protocol}"
 
 
-def _acls(network: Network) -> Iterable[str]:
+def acl_chains(network: Network, family: str = "ip") -> Iterable[str]:
     """What crosses the border of a subnet that does not let all pass."""
     crossings = []
     for subnet in network.subnets:
@@ -326,13 +328,13 @@ def _acls(network: Network) -> Iterable[str]:
             continue
         name = subnet.id.replace("-", "_")
         for egress in (True, False):
-            end = "daddr" if egress else "saddr"
+            end = f"{family} daddr" if egress else f"{family} saddr"
             lines = [f"    {_acl_match(rule, end)}" for rule in subnet.acl if rule.egress == egress]
             way = "out" if egress else "in"
             yield "\n".join([f"  chain acl_{way}_{name} {{", *lines, "    drop", "  }"])
             for device in (device_name(each.id) for each in network.interfaces if each.subnet_id == subnet.id):
                 link = "iifname" if egress else "oifname"
-                crossings.append(f'    {link} "{device}" ip {end} != {subnet.cidr} jump acl_{way}_{name}')
+                crossings.append(f'    {link} "{device}" {end} != {subnet.cidr} jump acl_{way}_{name}')
     if crossings:
         head = "    type filter hook forward priority filter - 10; policy accept;"
         yield "\n".join(["  chain borders {", head, *crossings, "  }"])
@@ -344,7 +346,7 @@ def _lets_all_pass(subnet: Subnet) -> bool:
 
 
 def _acl_match(rule: AclRule, end: str) -> str:
-    where = "" if rule.cidr == EVERYWHERE else f"ip {end} {rule.cidr} "
+    where = "" if rule.cidr == EVERYWHERE else f"{end} {rule.cidr} "
     service = _service(Ingress(rule.protocol, rule.from_port, rule.to_port))
     return f"{where}{service} {'return' if rule.allows else 'drop'}"
 

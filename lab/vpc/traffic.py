@@ -21,6 +21,7 @@ from types import TracebackType
 from typing import Any, NamedTuple
 
 from lab.child import Child, ChildError, module_in
+from lab.vpc import dns64
 from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
 from plugins.module_utils._traffic.record import MIN_OUTAGE_SECONDS, Record, read
 from plugins.module_utils._traffic.server import BULK_RATE
@@ -96,7 +97,7 @@ class Traffic:
         self._started = time.monotonic()
         self._path.parent.mkdir(parents=True, exist_ok=True)
         self._path.write_text("")
-        settings = self._settings
+        settings, is_ipv6 = self._settings, self._fabric.is_ipv6_client(self._client_key)
         if settings.serve:
             self._start_servers(deadline)
         self._spawn(
@@ -109,7 +110,7 @@ class Traffic:
             "--bulk" if settings.bulk else "--no-bulk",
             f"--seconds={settings.maximum}",
             str(self._path),
-            *SERVER_ADDRESSES,
+            *(map(dns64.synthesize, SERVER_ADDRESSES) if is_ipv6 else SERVER_ADDRESSES),
         )
         while not self._last_line:
             self._check(deadline, "the client to start")

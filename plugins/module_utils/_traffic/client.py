@@ -255,7 +255,7 @@ class Client:
 
     async def _connect_once(self, server: str) -> None:
         start = time.monotonic()
-        with socket.socket() as connection:
+        with socket.socket(_family(server)) as connection:
             connection.setblocking(False)
             try:
                 seen = await asyncio.wait_for(_fetch(connection, server), CONNECT_TIMEOUT_SECONDS)
@@ -279,7 +279,7 @@ class Client:
         loop = asyncio.get_running_loop()
         came = False
         while not came:
-            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+            with socket.socket(_family(server), socket.SOCK_DGRAM) as probe:
                 probe.setblocking(False)
                 probe.connect((server, CLOSED_PORT))
                 try:
@@ -322,6 +322,10 @@ async def _fetch(connection: socket.socket, server: str) -> str:
     while chunk := await loop.sock_recv(connection, 4096):
         answer += chunk
     return answer.partition(b"\r\n\r\n")[2].decode().strip()
+
+
+def _family(address: str) -> socket.AddressFamily:
+    return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
 def _turns(flows: list[Flow], count: int) -> list[list[Flow]]:
