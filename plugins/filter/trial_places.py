@@ -34,7 +34,7 @@ options:
   clients:
     description:
       - Maps each node's name to the IDs of the route tables whose traffic that node normally carries.
-      - In a single-AZ cluster, the only key is an empty string.
+      - With a floating ENI, the only key is an empty string.
     type: dict
     required: true
   subnet_id:

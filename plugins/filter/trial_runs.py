@@ -31,7 +31,7 @@ options:
     elements: dict
     required: true
   services:
-    description: The egress IPs of a multi-AZ cluster, each with C(name) and C(public_ip).
+    description: With Elastic IP failover, the egress IPs, each with C(name) and C(public_ip).
     type: list
     elements: dict
     required: true

@@ -132,7 +132,7 @@ pairs:
       sample: nat-20261201030405000000000001
       version_added: 0.4.0
     eni_id:
-      description: The ID of the floating ENI. V(null) in a multi-AZ cluster, where each node has its own ENI.
+      description: The ID of the floating ENI. V(null) with Elastic IP failover, where each node has its own ENI.
       type: str
       sample: eni-0123456789abcdef0
     availability_zone:
@@ -185,8 +185,8 @@ pairs:
       sample:
         - {destination_cidr_block: 0.0.0.0/0, route_table_id: rtb-0123456789abcdef0}
     services:
-      description: The Elastic IPs of a multi-AZ cluster, each with the instance that holds it.
-      returned: for a multi-AZ cluster
+      description: The egress IPs, each with the instance that holds it.
+      returned: with Elastic IP failover
       type: list
       elements: dict
       sample:

@@ -32,8 +32,8 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
 
     A fourth key, `harm`, lists the failures that clients saw in addition to a short outage.
 
-    runs: each has the fault, the old and new active nodes, the failover phases and the client's measurements. In a
-    multi-AZ cluster, it also has the client's preferred node and Elastic IP, and whether the fault hit another node.
+    runs: each has the fault, the old and new active nodes, the failover phases and the client's measurements. With
+    Elastic IP failover, it also has the client's preferred node and egress IP, and whether the fault hit another node.
     pair: the cluster's name, Elastic IPs and known problems (`causes`). It also has the durations of EC2 calls (`ec2`),
     the observed EC2 behavior (`answers`) and the read lag (`ages`).
     """

@@ -4,8 +4,8 @@
 """Place the test clients of a failover trial and collect their measurements. No I/O. PRIVATE to the collection.
 
 This implements the filters trial_places and trial_runs. A "trial" is a test that injects faults into a cluster.
-A "run" is one test client's measurement of one fault. In a multi-AZ cluster, a client's `home` is the node that
-normally carries its traffic. In a single-AZ cluster, `home` is an empty string.
+A "run" is one test client's measurement of one fault. With Elastic IP failover, a client's `home` is the node that
+normally carries its traffic. With a floating ENI, `home` is an empty string.
 """
 
 from __future__ import annotations

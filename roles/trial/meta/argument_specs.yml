@@ -28,7 +28,7 @@ argument_specs:
         default: [planned_move, reboot, crash, stop]
         description:
           - Faults to inject into the active instance, in this order.
-          - V(planned_move) moves the NAT ENI, as the playbook C(switchover) does. V(reboot) shuts the instance down and boots it. V(crash) resets it
+          - V(planned_move) moves the traffic, as the playbook C(switchover) does. V(reboot) shuts the instance down and boots it. V(crash) resets it
             without a shutdown. V(stop) has EC2 stop the instance, and start it again.
           - V(stop) is left out if the cluster has a Spot Instance, because EC2 does not stop those.
           - V(hang) causes a kernel panic, so the instance stays dead while EC2 reports it as running. With kdump, it reboots early. Where a panic is not

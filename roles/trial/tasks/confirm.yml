@@ -6,7 +6,7 @@
 # __trial_wanted: the validated role variables. `pair` is the cluster's name, and `runs` is how often each fault is injected.
 # __trial_places: the subnets in which test clients are launched.
 # __trial_type: the instance type of the test clients and the server.
-# __trial_homes: the nodes of a multi-AZ cluster that normally carry traffic. Empty for a single-AZ cluster.
+# __trial_homes: the nodes that normally carry traffic. Empty with a floating ENI.
 - name: Show the test plan
   ansible.builtin.debug:
     msg:

@@ -5,8 +5,8 @@
 # In names, "pair" means the cluster. The inputs are:
 #   __trial_wanted    the validated role variables
 #   __trial_owner     the cluster's unique ID, if Terraform built it (from the `trial` playbook)
-#   __trial_services  multi-AZ only: the Elastic IPs that have clients, with their route tables (from vars/main.yml)
-#   __trial_homes     multi-AZ only: the node that normally holds each of those Elastic IPs (from vars/main.yml)
+#   __trial_services  Elastic IP failover only: the Elastic IPs that have clients, with their route tables (from vars/main.yml)
+#   __trial_homes     Elastic IP failover only: the node that normally holds each of those Elastic IPs (from vars/main.yml)
 - name: Find the cluster
   ansible.builtin.import_tasks: describe.yml
 

@@ -14,6 +14,6 @@
   register: __trial_measured
   changed_when: true
   failed_when: false
-  # Run on an active node. In a multi-AZ cluster, use the first of __trial_homes, the nodes that have clients.
-  # In a single-AZ cluster, use the node that the cluster status (__trial_cluster_report) reports as active (`holder`).
+  # Run on an active node. With Elastic IP failover, use the first of __trial_homes, the nodes that have clients.
+  # With a floating ENI, use the node that the cluster status (__trial_cluster_report) reports as active (`holder`).
   delegate_to: "{{ __trial_homes | first | default(__trial_cluster_report.holder) }}"

@@ -20,7 +20,7 @@
       {{ __trial_cluster_report.served | default(false, true) and __trial_troubles | length == 0
          and __trial_cluster_report.hosts | rejectattr('ready') | length == 0 }}
 
-# In multi-AZ, all nodes must be active before the next fault is injected.
+# With Elastic IP failover, the preferred nodes must be active before the next fault is injected.
 - name: Fail back to the preferred nodes
   ansible.builtin.include_role:
     name: evernat.aws.cluster

@@ -31,7 +31,7 @@ __trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.ru
 # Estimated durations, for the confirmation prompt.
 __trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3, hang: "{{ 2 + __trial_wanted.hang_seconds // 60 }}"}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | map('int') | sum + 1) }}"
-# Multi-AZ: a "service" is an egress IP with its routes. It is named after its "home", the node that normally has it.
+# Elastic IP failover: a "service" is an egress IP with its routes. It is named after its "home", the node that normally has it.
 # The rounds take turns among the services that have client route tables. __provision_result is the provision role's description of the cluster.
 __trial_services: "{{ __trial_all_services | selectattr('route_table_ids') | list }}"
 __trial_all_services: >-

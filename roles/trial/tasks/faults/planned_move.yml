@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Fault `planned_move` of the failover test, included by fault.yml: move client traffic to the standby, as the `switchover` playbook does.
-# __trial_active_node is the active node, __trial_standby_node its standby, and __trial_service the egress IP under test (empty in single-AZ).
+# __trial_active_node is the active node, __trial_standby_node its standby, and __trial_service the egress IP under test (empty with a floating ENI).
 # __trial_wanted holds the validated role variables.
 - name: Switch over to the standby
   ansible.builtin.include_role:
