@@ -8,13 +8,13 @@ provision_name: nat                                  # prefix of all resource na
 provision_subnet_id: subnet-0123456789abcdef0        # public subnet for the instances
 provision_route_table_ids: [rtb-0123456789abcdef0]   # client route tables; their 0.0.0.0/0 will point to the cluster
 
-# Recommended for a new cluster, because it fails over faster than the default, floating_eni. It cannot be changed later.
-# Keep the default if you need a fixed private IP, several Elastic IPs or a shared VPC.
-# provision_failover: elastic_ip
+# The failover method cannot be changed later. elastic_ip is the faster one. Use floating_eni, the default, if you need
+# a fixed private IP, several Elastic IPs or a shared VPC, or if your cluster was created without this setting.
+provision_failover: elastic_ip
 
 # Optional settings, with their defaults in brackets.
 # provision_region: eu-west-1              # [from your AWS profile or AWS_REGION]
-# provision_eni_ip: 10.0.1.100             # private IP of the floating ENI [chosen by EC2]
+# provision_eni_ip: 10.0.1.100             # only with floating_eni: its private IP [chosen by EC2]
 # provision_elastic_ips: [203.0.113.7]     # an existing Elastic IP, which teardown keeps [a new one]
 # provision_client_cidrs: [10.0.2.0/24]    # CIDRs that may use the NAT [the whole VPC]
 # provision_admin_cidrs: [192.0.2.50/32]   # CIDRs that may connect over SSH [this control node]

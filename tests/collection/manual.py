@@ -27,9 +27,19 @@ PLACES = (
 
 
 def commands() -> Iterator[tuple[str, str, str]]:
-    """The page, the place and the command of each line that begins with `$`."""
+    """Yield the page, the place and the command of each line that begins with `$`."""
     for page in sorted(DOCS.glob("*.md")):
-        for block in BLOCK.finditer(page.read_text()):
-            for line in block["lines"].splitlines():
-                if line.strip().startswith("$ "):
-                    yield page.stem, block["place"], line.strip()[2:]
+        for place, command in _commands_in(page.read_text()):
+            yield page.stem, place, command
+
+
+def runbook(kind: str) -> list[str]:
+    """Return the commands in the runbook's section for a kind of problem."""
+    section = (DOCS / "troubleshooting.md").read_text().partition(f"\n### `{kind}`\n")[2].partition("\n##")[0]
+    return [command for _place, command in _commands_in(section)]
+
+
+def _commands_in(text: str) -> Iterator[tuple[str, str]]:
+    for block in BLOCK.finditer(text):
+        for command in re.findall(r"^ *\$ (.+)$", block["lines"], re.M):
+            yield block["place"], command

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compare the resources that the module's examples create with the expected files made-*.txt."""
+"""Compare the resources that an example creates with the module's defaults (a floating ENI) with made-*.txt."""
 
 from __future__ import annotations
 
@@ -46,9 +46,11 @@ OF_PROVIDER = (
 @pytest.mark.parametrize("name", ["vpc"])
 def test_what_an_example_makes(name: str, tmp_path: Path) -> None:
     file = HERE / f"made-{name}.txt"
+    main = copy_example(tmp_path / "user", name) / "main.tf"
+    main.write_text(re.sub(r"(?m)^  failover .*\n", "", main.read_text()))
     with Aws() as aws:
         endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
-        with tofu(copy_example(tmp_path / "user", name), endpoint, aws.settings.region) as run:
+        with tofu(main.parent, endpoint, aws.settings.region) as run:
             run("init", "-no-color")
             run.apply()
             state = json.loads(run("show", "-json"))

@@ -48,6 +48,8 @@ def test_two_instances_share_one_subnet_and_one_egress_ip(root, net, label, subn
 def test_neither_a_failover_nor_naming_the_default_changes_the_plan(root: Deployment, net: Network) -> None:
     for label in ("listed", "keyed"):
         root.activate("nat-a", on="nat-b", label=label)
+    floating, standby = root.routes()[net.tables[0]], root.instances("floating")["nat-b"]
+    root.ec2.attach_network_interface(NetworkInterfaceId=floating, InstanceId=standby.id, DeviceIndex=1)
     write(root, net, floating={"failover": "floating_eni"})
     plan = root.plan(refresh=True)
     assert (plan.errors, plan.warnings, plan.actions) == ([], [], {})

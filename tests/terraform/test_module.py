@@ -67,7 +67,7 @@ def endpoint(aws: Aws) -> str:
 
 @pytest.fixture(scope="module")
 def example(aws: Aws, endpoint: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tofu]:
-    """The one with a VPC, by the words of the project's README."""
+    """The example `vpc`, with the module block of the project's README."""
     folder = copy_example(tmp_path_factory.mktemp("user"), "vpc")
     take_readmes_block(folder)
     with tofu(folder, endpoint, aws.settings.region) as run:
@@ -81,18 +81,18 @@ def hosts(aws: Aws) -> dict[str, Any]:
     return {each.tags["Name"]: each for each in aws.snapshot().instances.values() if each.state == "running"}
 
 
-def shared_interface(aws: Aws) -> InterfaceRecord:
-    """The one to which the clients' route leads."""
+def routed_interface(aws: Aws) -> InterfaceRecord:
+    """Return the target of the clients' route."""
     found = aws.snapshot()
     targets = {route.target_id for table in found.route_tables.values() for route in table.routes}
-    [shared] = [each for each in found.interfaces.values() if each.id in targets]
-    return shared
+    [routed] = [each for each in found.interfaces.values() if each.id in targets]
+    return routed
 
 
-def test_the_clients_are_led_to_an_interface_with_the_address_that_is_told(aws: Aws, example: Tofu) -> None:
-    shared = shared_interface(aws)
-    assert [*shared.public_ips.values()] == [example.outputs()["public_ip"]]
-    assert not shared.source_dest_check
+def test_the_clients_are_routed_to_the_preferred_instance(aws: Aws, example: Tofu) -> None:
+    routed = routed_interface(aws)
+    assert routed.tags["Name"] == "nat-a"
+    assert not routed.source_dest_check
 
 
 def test_each_host_can_reach_its_bucket_at_its_first_boot(aws: Aws, example: Tofu) -> None:
@@ -108,9 +108,14 @@ def test_a_second_run_changes_nothing(example: Tofu) -> None:
 
 def test_a_failover_and_a_replaced_host_are_no_changes(aws: Aws, endpoint: str, example: Tofu) -> None:
     ec2 = client("ec2", endpoint, aws.settings.region)
-    shared = shared_interface(aws)
     lost, other = hosts(aws)["nat-a"], hosts(aws)["nat-b"]
-    ec2.attach_network_interface(NetworkInterfaceId=shared.id, InstanceId=other.id, DeviceIndex=1)
+    routed, found = routed_interface(aws), aws.snapshot()
+    [target] = [each for each in found.interfaces.values() if len(each.private_ips) == 2 and each.id != routed.id]
+    [table] = [each.id for each in found.route_tables.values() for route in each.routes if route.target_id == routed.id]
+    [address] = ec2.describe_addresses(PublicIps=[example.outputs()["public_ip"]])["Addresses"]
+    ec2.attach_network_interface(NetworkInterfaceId=target.id, InstanceId=other.id, DeviceIndex=1)
+    ec2.associate_address(AllocationId=address["AllocationId"], NetworkInterfaceId=target.id)
+    ec2.replace_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=target.id)
     ec2.terminate_instances(InstanceIds=[lost.id])
     deadline = time.monotonic() + 60
     while hosts(aws).get("nat-a", lost).id == lost.id:

@@ -45,7 +45,8 @@ module "vpc" {
 }
 
 module "nat" {
-  source = "../.."
+  source   = "../.."
+  failover = "elastic_ip" # cannot be changed later: omit it for a cluster that was created without it
   zones = {
     a = {
       subnet_id    = module.vpc.public_subnets[0]

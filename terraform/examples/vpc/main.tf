@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Example: a new VPC in one AZ with two NAT instances. The private subnet is routed to one ENI, which a failover moves
-# from one instance to the other.
+# Example: a new VPC in one AZ with two NAT instances. A failover moves the Elastic IP and the private subnet's
+# default route from one instance to the other.
 
 terraform {
   required_version = ">= 1.4"
@@ -32,6 +32,7 @@ module "vpc" {
 
 module "nat" {
   source          = "../.."
+  failover        = "elastic_ip" # cannot be changed later: omit it for a cluster that was created without it
   subnet_ids      = [module.vpc.public_subnets[0]]
   route_table_ids = module.vpc.private_route_table_ids
 }

@@ -29,7 +29,9 @@ COMMAND = re.compile(rf"(?:^|(?<=run )|(?<=see )|(?<=after )|(?<=, )|(?<=; ))(?:
 
 # Commands that may be typed in any state. They only look, or put right what is missing, or end what somebody has left.
 HARMLESS = (
-    r"crm_mon -1rf",
+    r"crm_mon -1rfL?",
+    r"ss --tcp --udp --numeric --processes",
+    r"touch /run/evernat-subnets\.accepted",
     r"crm_simulate --live-check --show-scores",
     r"journalctl .*",
     r"evernat (status|trace|top).*",
@@ -46,16 +48,17 @@ HARMLESS = (
     r"crm_resource --resource \S+ --meta --delete-parameter (target-role|is-managed)",
     r"crm_resource --resource \S+ --clear",
     r"crm_resource --resource watch\S*-clone --(cleanup|refresh)",
-    r"crm_standby --node \S+( \S+)? --delete",
+    r"crm_standby( --node \S+)? --delete",
     r"crm_attribute --type crm_config --name maintenance-mode --delete",
     r"cibadmin --delete --xpath .*rsc_location.*",
+    r"cibadmin --delete-all --force --xpath \S+'(cli-|is-managed)'\S+",
 )
 # Those that may not, each with what the page must say beside it.
 RISKY = {
     # It empties the replica, and that may be all that is left of the connections.
     r"systemctl restart conntrackd": "both instances are in the cluster",
     # The next changed setting restarts what the cluster has forgotten.
-    r"crm_resource --resource eni --cleanup": "neither instance is active",
+    r"crm_resource --cleanup": "neither instance is active",
     r"crm_resource --resource DEVICE --cleanup": "a fence device does not run",
     # These take it from whoever has it.
     r"aws ec2 attach-network-interface .*": "neither instance is active",
