@@ -16,7 +16,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from lab.aws import emulation
+from lab.aws import backends
 from lab.aws.settings import ACCOUNT_ID, OPERATOR_ACCESS_KEY, AwsSettings
 
 AUTHORIZATION = re.compile(
@@ -90,7 +90,7 @@ def authenticate(
 def _role_session(
     signed: Signed, method: str, url: str, headers: Mapping[str, str], body: bytes, settings: AwsSettings
 ) -> Caller:
-    session = emulation.sts(ACCOUNT_ID).get_assumed_role_from_access_key(signed.key)
+    session = backends.sts(ACCOUNT_ID).get_assumed_role_from_access_key(signed.key)
     token = headers.get("x-amz-security-token", "")
     if session is None or not hmac.compare_digest(token, session.session_token):
         raise _unknown(signed.service)

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timezone
 from typing import Any
 
-from lab.aws import emulation, placement, policy, s3, scaling, stacks
+from lab.aws import backends, placement, policy, s3, scaling, stacks
 from lab.aws.authentication import Caller, Denied
 from lab.aws.settings import ACCOUNT_ID, AwsSettings
 from lab.aws.validation import request_tags
@@ -50,7 +50,7 @@ class Policies:
 
     def learn(self) -> None:
         """A write of IAM's is over: note how things are now."""
-        roles = emulation.iam(ACCOUNT_ID).roles.values()
+        roles = backends.iam(ACCOUNT_ID).roles.values()
         self._history.append((time.monotonic(), {role.arn: role_policies(role.arn) for role in roles}))
         del self._history[:-KEPT]
 
@@ -95,7 +95,7 @@ def _denial(service: str, arn: str, action: str, resource: str) -> Denied:
 
 def role_policies(role_arn: str) -> list[dict[str, Any]]:
     """The documents of a role: its inline policies and those attached to it."""
-    iam = emulation.iam(ACCOUNT_ID)
+    iam = backends.iam(ACCOUNT_ID)
     role = iam.get_role(role_arn.rsplit("/", 1)[-1])
     documents = [iam.get_role_policy(role.name, name)[1] for name in iam.list_role_policies(role.name)]
     attached, _ = iam.list_attached_role_policies(role.name)
@@ -106,7 +106,7 @@ def role_policies(role_arn: str) -> list[dict[str, Any]]:
 
 def role_boundary(role_arn: str) -> list[dict[str, Any]]:
     """The permissions boundary of a role: what it may do at most, whatever its policies say. Empty without one."""
-    iam = emulation.iam(ACCOUNT_ID)
+    iam = backends.iam(ACCOUNT_ID)
     arn = iam.get_role(role_arn.rsplit("/", 1)[-1]).permissions_boundary_arn
     if not arn:
         return []
@@ -155,7 +155,7 @@ def _tag_keys(tags: Mapping[str, str]) -> dict[str, list[str]]:
 
 
 def _role_tags(role_arn: str) -> dict[str, str]:
-    role = emulation.iam(ACCOUNT_ID).get_role(role_arn.rsplit("/", 1)[-1])
+    role = backends.iam(ACCOUNT_ID).get_role(role_arn.rsplit("/", 1)[-1])
     return {tag["Key"]: tag["Value"] for tag in role.tags}
 
 
@@ -221,7 +221,7 @@ def _launches(parameters: Parameters, backend: Any) -> Iterator[tuple[str, Resou
 
 def _passed_roles(parameters: Parameters, action: str) -> Iterator[str]:
     """The roles that EC2 gets by a call. Without its role, an instance profile hands over none."""
-    iam = emulation.iam(ACCOUNT_ID)
+    iam = backends.iam(ACCOUNT_ID)
     if action == "AddRoleToInstanceProfile":
         yield iam.get_role(parameters["RoleName"]).arn
     for key in ("IamInstanceProfile.Name", "IamInstanceProfile.Arn"):
@@ -249,7 +249,7 @@ def resources(service: str, action: str, parameters: Parameters, backend: Any) -
 
 def iam_resources(action: str, parameters: Parameters) -> list[Resource]:
     """The role or the instance profile that a call of IAM's names, with the keys of both."""
-    iam, path = emulation.iam(ACCOUNT_ID), parameters.get("Path", "/")
+    iam, path = backends.iam(ACCOUNT_ID), parameters.get("Path", "/")
     if "InstanceProfileName" in parameters:  # AddRoleToInstanceProfile names a role, too, and asks for PassRole on it
         name = parameters["InstanceProfileName"]
         found = next((each for each in iam.instance_profiles.values() if each.name == name), None)

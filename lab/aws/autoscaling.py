@@ -21,7 +21,7 @@ from moto.core.errors import COMMON_ERROR_CODES
 from moto.core.exceptions import ServiceException
 from moto.core.responses import ActionResult, EmptyResult
 
-from lab.aws import emulation, lifecycle, scaling
+from lab.aws import backends, lifecycle, scaling
 from lab.aws.errors import invalid, refusal
 from lab.aws.scaling import NAME_TAG, PROCESSES, Group, Member, Template
 from lab.aws.world import world
@@ -45,7 +45,7 @@ class Call:
 
     def __init__(self, response: Any) -> None:
         self.asked: dict[str, Any] = {key: value for key, value in response._get_params().items() if value is not None}
-        self.ec2 = emulation.ec2(response.region, response.current_account)
+        self.ec2 = backends.ec2(response.region, response.current_account)
         self.groups = scaling.groups_of(self.ec2)
 
     def group(self, name: str | None = None, include_deleting: bool = False) -> Group:

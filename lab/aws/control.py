@@ -7,14 +7,25 @@ from __future__ import annotations
 import dataclasses
 import json
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 from urllib.parse import parse_qs
 
-from lab.aws.faults import Fault
+from lab.aws.calls import CallLog
+from lab.aws.faults import Fault, Faults
 from lab.aws.gateway import STATUS_LINES, Reply, json_reply
+from lab.aws.settings import AwsSettings
 
-if TYPE_CHECKING:
-    from lab.aws.server import Aws
+
+class Emulator(Protocol):
+    """The part of `server.Aws` that the endpoints expose."""
+
+    calls: CallLog
+    faults: Faults
+    settings: AwsSettings
+
+    def reset(self) -> None: ...
+
+    def credentials(self, instance_id: str) -> dict[str, str]: ...
 
 
 class Control:
@@ -27,7 +38,7 @@ class Control:
     GET /_lab/credentials?instance=ID  role credentials, as IMDS has them
     """
 
-    def __init__(self, aws: Aws, api: Callable[..., Iterable[bytes]]) -> None:
+    def __init__(self, aws: Emulator, api: Callable[..., Iterable[bytes]]) -> None:
         self._aws = aws
         self._api = api
 

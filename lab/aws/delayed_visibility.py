@@ -14,7 +14,7 @@ from typing import Any
 
 from moto.core.exceptions import ServiceException
 
-from lab.aws import emulation
+from lab.aws import backends
 from lab.aws.settings import ACCOUNT_ID, AwsSettings
 
 # Where moto keeps the objects of a kind: in dictionaries by id.
@@ -84,7 +84,7 @@ class Unseen:
 
     def _shelves(self) -> Iterator[tuple[str, MutableMapping[str, Any]]]:
         """moto's dictionaries, each with the kind of what is in it."""
-        for kinds, backend in ((EC2_KINDS, self._ec2()), (IAM_KINDS, emulation.iam(ACCOUNT_ID))):
+        for kinds, backend in ((EC2_KINDS, self._ec2()), (IAM_KINDS, backends.iam(ACCOUNT_ID))):
             for kind, find in kinds.items():
                 for shelf in find(backend):
                     yield kind, shelf
@@ -95,7 +95,7 @@ class Unseen:
         return found | {key: kind for kind, shelf in self._shelves() for key in shelf}
 
     def _ec2(self) -> Any:
-        return emulation.ec2(self._settings.region, ACCOUNT_ID)
+        return backends.ec2(self._settings.region, ACCOUNT_ID)
 
     @contextmanager
     def _away(self) -> Iterator[None]:

@@ -8,7 +8,6 @@ import functools
 import importlib.metadata
 import os
 import sys
-from typing import Any
 
 from lab.aws import patching
 
@@ -89,33 +88,3 @@ def reset() -> None:
 
     BackendDict.reset()
     addresses.reset()
-
-
-def application() -> Any:
-    """moto's WSGI application, whose errors come through as exceptions."""
-    from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
-
-    def create(service: Any) -> Any:
-        app = create_backend_app(service)
-        app.config["PROPAGATE_EXCEPTIONS"] = True
-        return app
-
-    return DomainDispatcherApplication(create)
-
-
-def ec2(region: str, account: str) -> Any:
-    from moto.ec2.models import ec2_backends
-
-    return ec2_backends[account][region]
-
-
-def iam(account: str) -> Any:
-    from moto.iam.models import iam_backends
-
-    return iam_backends[account]["aws"]
-
-
-def sts(account: str) -> Any:
-    from moto.sts.models import sts_backends
-
-    return sts_backends[account]["aws"]

@@ -21,7 +21,7 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import cloudformation, emulation, guards, iam_limits, s3, signals, validation
+from lab.aws import backends, cloudformation, guards, iam_limits, s3, signals, validation
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Origin, Policies, authorize
@@ -147,7 +147,7 @@ class Gateway:
         self._world = world
         self._calls = calls
         self._faults = faults
-        self._moto = emulation.application()
+        self._moto = backends.application()
         self._memory = Memory(world)
         self._unseen = Unseen(world.settings)
         self._policies = Policies(world.settings)
@@ -221,7 +221,7 @@ class Gateway:
         return Reply(200, b"", headers=[])
 
     def _backend(self, request: Request) -> Any:
-        return emulation.ec2(request.signed.region if request.signed else self._world.settings.region, ACCOUNT_ID)
+        return backends.ec2(request.signed.region if request.signed else self._world.settings.region, ACCOUNT_ID)
 
     def _carry_out(self, request: Request, caller: Caller) -> Reply:
         reading = request.action.startswith(READING) and request.service != "s3"  # which is always up to date

@@ -12,7 +12,7 @@ from typing import Any
 
 from moto.iam.models import IAMBackend
 
-from lab.aws import emulation
+from lab.aws import backends
 from lab.aws.authentication import Denied
 from lab.aws.patching import replace
 from lab.aws.settings import ACCOUNT_ID
@@ -34,7 +34,7 @@ def check(action: str, parameters: Mapping[str, str]) -> None:
         if _size(parameters.get(parameter, "")) > limit:
             raise Denied("LimitExceeded", f"Cannot exceed quota for {quota}: {limit}", 409)
     if action == "PutRolePolicy":
-        name, roles = parameters.get("RoleName"), emulation.iam(ACCOUNT_ID).roles.values()
+        name, roles = parameters.get("RoleName"), backends.iam(ACCOUNT_ID).roles.values()
         existing: dict[str, str] = next((role.policies for role in roles if role.name == name), {})
         policies = {**existing, parameters.get("PolicyName", ""): parameters.get("PolicyDocument", "")}
         if sum(map(_size, policies.values())) > INLINE_MAX:

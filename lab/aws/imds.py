@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
-from lab.aws import emulation, scaling, snapshot, spot
+from lab.aws import backends, scaling, snapshot, spot
 from lab.aws.addresses import association
 from lab.aws.settings import ACCOUNT_ID, ROOT_DEVICE, AwsSettings
 
@@ -193,7 +193,7 @@ class Metadata:
         session = self._credentials.get(instance.id)
         margin = min(timedelta(minutes=5), timedelta(seconds=self._settings.credentials_lifetime / 4))
         if session is None or session.role_arn != role.arn or _expiry(session) - margin <= now:
-            session = emulation.sts(ACCOUNT_ID).assume_role(
+            session = backends.sts(ACCOUNT_ID).assume_role(
                 region_name=instance.ec2_backend.region_name,
                 role_session_name=instance.id,
                 role_arn=role.arn,

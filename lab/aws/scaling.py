@@ -28,7 +28,7 @@ from moto.core.exceptions import ServiceException
 from moto.core.utils import utcnow
 from werkzeug.test import EnvironBuilder, run_wsgi_app
 
-from lab.aws import emulation, encryption, lifecycle, snapshot
+from lab.aws import backends, encryption, lifecycle, snapshot
 from lab.aws.errors import refusal
 from lab.aws.settings import OPERATOR_ACCESS_KEY
 from lab.aws.spot import SPOT
@@ -475,4 +475,4 @@ def _launch_model() -> Any:
 
 @functools.cache
 def _application() -> Any:
-    return emulation.application()
+    return backends.application()

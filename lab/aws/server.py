@@ -15,7 +15,7 @@ from lab.aws import emulation
 
 emulation.prepare()  # before anything imports moto
 
-from lab.aws import images, scaling, snapshot, spot, stacks, world  # noqa: E402
+from lab.aws import backends, images, scaling, snapshot, spot, stacks, world  # noqa: E402
 from lab.aws.calls import CallLog  # noqa: E402
 from lab.aws.control import Control  # noqa: E402
 from lab.aws.faults import Faults  # noqa: E402
@@ -213,4 +213,4 @@ class Aws:
         return self._metadata.credentials_of(instance_id)
 
     def _backend(self) -> Any:
-        return emulation.ec2(self.settings.region, ACCOUNT_ID)
+        return backends.ec2(self.settings.region, ACCOUNT_ID)
