@@ -75,6 +75,8 @@ class Facts:
         self.injections = self.of("inject")
         self.zero: float = min(event["t"] for event in self.injections)
         self.end: float = self.phases["over"]
+        # The values of the field "ipv6" that events must have, and the prefix for their violations.
+        self.families = {None: "", True: "IPv6: "} if self.run.get("nat64") else {None: ""}
 
     def of(self, kind: str, **fields: Any) -> list[Event]:
         return [
@@ -210,7 +212,7 @@ def whole(facts: Facts) -> Iterator[str]:
         yield f"the holder {facts.hosts[0]} did not serve before the fault"
     yield from sources(facts)
     if facts.run["traffic"]:
-        yield from client_is_whole(facts, next(iter(facts.of("client")), None))
+        yield from clients_are_whole(facts)
 
 
 def sources(facts: Facts) -> Iterator[str]:
@@ -231,8 +233,14 @@ def sources(facts: Facts) -> Iterator[str]:
         yield "no secret was looked for in journals, command lines and files"
 
 
-def client_is_whole(facts: Facts, client: Event | None) -> Iterator[str]:
-    """What a client's record lacks."""
+def clients_are_whole(facts: Facts, **of: str) -> Iterator[str]:
+    """Report gaps in the records of the clients whose events have the fields `of`."""
+    for ipv6, prefix in facts.families.items():
+        client = next(iter(facts.of("client", ipv6=ipv6, **of)), None)
+        yield from (prefix + text for text in _client_is_whole(facts, client))
+
+
+def _client_is_whole(facts: Facts, client: Event | None) -> Iterator[str]:
     if client is None or not client["sent"]:
         yield "the client sent nothing, so nothing is known of outages"
         return
@@ -289,9 +297,8 @@ def outage_bound(facts: Facts, of: str = "outage") -> float:
 def outages(facts: Facts) -> Iterator[str]:
     """I2: the client was without the internet for no longer than the case says, and its connections live on."""
     if facts.run["traffic"]:
-        (client,) = facts.of("client")
         owed = owes_connections(facts.expect["flows"], bool(facts.moves()))
-        yield from client_outages(facts, client, facts.of("outage"), outage_bound(facts), owed)
+        yield from client_outages(facts, outage_bound(facts), owed)
 
 
 def owes_connections(flows: str, is_moved: bool) -> bool:
@@ -299,7 +306,14 @@ def owes_connections(flows: str, is_moved: bool) -> bool:
     return flows == "all" or (flows == "moved" and is_moved)
 
 
-def client_outages(facts: Facts, client: Event, outages: Sequence[Event], bound: float, owed: bool) -> Iterator[str]:
+def client_outages(facts: Facts, bound: float, owed: bool, **of: str) -> Iterator[str]:
+    """Apply the same limits to the IPv4 and the IPv6 client whose events have the fields `of`."""
+    for ipv6, prefix in facts.families.items():
+        (client,) = facts.of("client", ipv6=ipv6, **of)
+        yield from (prefix + text for text in _losses(facts, client, facts.of("outage", ipv6=ipv6, **of), bound, owed))
+
+
+def _losses(facts: Facts, client: Event, outages: Sequence[Event], bound: float, owed: bool) -> Iterator[str]:
     """What one client lost beyond the bound: time, packets, connections if these are owed, its public address."""
     found = [
         Span(event["began"], event["ended"] if event["ended"] is not None else client["ended"]) for event in outages

@@ -112,6 +112,7 @@ def whole(events: list[Event]) -> list[Event]:
     for event in events:
         if event["kind"] == "client":
             own = [each for each in events if each["kind"] == "outage" and each.get("service") == event.get("service")]
+            own = [each for each in own if each.get("ipv6") == event.get("ipv6")]
             event["lost"] = sum(each["lost"] for each in own)
     return closed(sorted(events, key=lambda event: (event["kind"] != "run", event["t"])))
 

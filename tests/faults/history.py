@@ -4,7 +4,8 @@
 
 The first line describes the run. The last line counts the preceding lines, so truncation is detectable. With Elastic IP
 failover, "run" has "services", and attachment, path, outage and client events have a "service"; an attachment then
-means that the Elastic IP is associated with the instance. Each line has "t", "kind", and:
+means that the Elastic IP is associated with the instance. If "run" has "nat64", the outage, client and route events
+also exist for IPv6, with "ipv6": true. Each line has "t", "kind", and:
 
     run          "case", "title", "row", "fencing" (off, on), "traffic", "forget" (the operator cleans up failed
                  actions), "holder", "standby" (instances), "spans" (seconds for each outage keyword), "timeouts"

@@ -9,7 +9,7 @@ The rest is read at the end: the client's record, the EC2 call log and the hosts
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import asdict
 from types import TracebackType
@@ -93,9 +93,12 @@ class Observer(Hooks):
         spaces = {instance: self.scene.lab.fabric.namespace(instance) for instance in self.scene.both}
         yield Watch(spaces, self._interface.mac, FLOATING_ADDRESS, self._path, self._blind)
 
-    def read_clients(self, record: Any) -> None:
-        """Note what the client saw."""
-        self.read_client(record, self._interface.public_ips.get(FLOATING_ADDRESS))
+    def read_clients(self, records: Mapping[str, Record]) -> None:
+        """Add each client's results to the history."""
+        zone, elastic_ip = self.scene.zone, self._interface.public_ips.get(FLOATING_ADDRESS)
+        self.read_client(records[zone.client], elastic_ip)
+        if zone.ipv6:
+            self.read_client(records[zone.ipv6.client], elastic_ip, ipv6=True)
 
     def state(self, instance: str) -> Event:
         """What a host says at the end. Raises HostError."""
@@ -144,7 +147,7 @@ class Observer(Hooks):
             self._read_state(instance)
         leaks.search(self.scene, self.history, self._began)
 
-    def read_client(self, record: Record, elastic_ip: str | None, **of: str) -> None:
+    def read_client(self, record: Record, elastic_ip: str | None, **of: object) -> None:
         """`of`: what tells this client from another one."""
         for outage in record.outages:
             self.history.add("outage", outage.start, began=outage.start, ended=outage.end, lost=outage.lost, **of)

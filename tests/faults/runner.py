@@ -31,7 +31,7 @@ import results
 import services.stage
 from case import ELASTIC_IP, ENI, MULTI_AZ, Case, CaseError, Table
 from results import Result
-from stage import CONNECTIONS, Stage, StageError, build
+from stage import CONNECTIONS, NAT64_ON, Stage, StageError, build
 
 from lab.hosts.errors import HostError
 from lab.lab import OUT, LabError
@@ -355,6 +355,10 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument(
         "-e", dest="extra_vars", action="append", default=[], metavar="NAME=VALUE",
         help="a variable of the collection's for the pair, as for ansible-playbook",
+    )  # fmt: skip
+    parser.add_argument(
+        "--nat64", dest="extra_vars", action="append_const", const=NAT64_ON,
+        help="enable NAT64, and apply each case's limits to IPv6-only clients too",
     )  # fmt: skip
     parser.add_argument("--name", default="faults", help="the lab's, for runs side by side; default: %(default)s")
     parser.add_argument(

@@ -11,7 +11,7 @@ import time
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +28,7 @@ from lab.hosts.errors import HostError, HostTimeout
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import SOUND_FOR, Pair
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
+from plugins.module_utils._traffic.record import Record
 from plugins.module_utils._traffic.waiting import RESUME_MARGIN_SECONDS, recovery_timeout
 
 START_SECONDS = 30.0
@@ -44,6 +45,7 @@ REPAIRS = "/run/evernat-e*-*.path"  # what the agents remember of them
 # The collection's variables: with fencing; and what only EC2 shows is looked at within a case.
 FENCING_ON = "cluster_fencing=aws"
 CHECKS_OFTEN = "cluster_check_interval=10"
+NAT64_ON = "provision_nat64=true"  # the lab then has an IPv6-only client beside each IPv4 client
 
 
 class StageError(Exception):
@@ -56,6 +58,24 @@ class Timing:
 
     spans: dict[str, float]
     timeouts: dict[str, float]
+
+
+class Clients:
+    """The traffic of all clients, by their names."""
+
+    def __init__(self) -> None:
+        self.traffics: dict[str, Traffic] = {}
+
+    def wait_until_flowing(self, deadline: float, since: float) -> float:
+        return max(traffic.wait_until_flowing(deadline, since) for traffic in self.traffics.values())
+
+    def wait_for_flows(self, deadline: float, since: float) -> None:
+        for traffic in self.traffics.values():
+            traffic.wait_for_flows(deadline, since)
+
+    def stop(self, minimum_gap: float) -> dict[str, Record]:
+        """Stop the first client last, because it runs the servers."""
+        return {name: self.traffics[name].stop(minimum_gap) for name in reversed(self.traffics)}
 
 
 class Stage:
@@ -90,7 +110,7 @@ class Stage:
             "run", time.monotonic(), case=case.id, title=case.title, row=case.row, fencing=self.fencing,
             traffic=case.traffic, forget=forget, holder=scene.holder, standby=scene.standby,
             spans=self.timing.spans, timeouts=self.timing.timeouts, expect=asdict(expect), **scene.told(),
-            definition=repr(case), settings=self.settings,
+            definition=repr(case), settings=self.settings, nat64=NAT64_ON in self.extra_vars,
         )  # fmt: skip
         try:
             flowing = self.traffic(case) if case.traffic else contextlib.nullcontext()
@@ -139,15 +159,25 @@ class Stage:
     @contextmanager
     def traffic(self, case: Case) -> Iterator[Any]:
         """The client's traffic, flowing and old enough to be replicated when the block begins."""
-        lab = self.pair.lab
         talking, listening = self.connections // 2, self.connections - self.connections // 2
         settings = TrafficSettings(
             echo_flows=talking, download_flows=listening, bulk=False, maximum=TRAFFIC_SECONDS + case.seconds
         )
-        with Traffic(lab.fabric, lab.state / "faults.jsonl", settings=settings) as traffic:
-            traffic.start(time.monotonic() + START_SECONDS)
-            traffic.wait_until_established(time.monotonic() + START_SECONDS)
-            yield traffic
+        with self.clients(settings) as clients:
+            for traffic in clients.traffics.values():
+                traffic.wait_until_established(time.monotonic() + START_SECONDS)
+            yield clients
+
+    @contextmanager
+    def clients(self, settings: TrafficSettings) -> Iterator[Clients]:
+        """Start the traffic of every client in the lab."""
+        lab, clients = self.pair.lab, Clients()
+        with contextlib.ExitStack() as stack:
+            for name in (client for zone in lab.account.zones for client in zone.clients):
+                record, own = lab.state / f"faults-{name}.jsonl", replace(settings, serve=not clients.traffics)
+                clients.traffics[name] = stack.enter_context(Traffic(lab.fabric, record, name, own))
+                clients.traffics[name].start(time.monotonic() + START_SECONDS)
+            yield clients
 
     def is_sound(self) -> bool:
         """The connections are replicated too; failed actions may still be told of."""
@@ -242,7 +272,7 @@ class Stage:
 @contextmanager
 def build(name: str, fencing: str, release: str, extra_vars: Sequence[str] = ()) -> Iterator[Stage]:
     """A lab with a pair on it, built by the installed collection. Everything is removed at the end."""
-    with Lab(LabSettings(name=name, release=release, delays=QUICK_DELAYS)) as lab:
+    with Lab(LabSettings(name=name, release=release, delays=QUICK_DELAYS, ipv6=NAT64_ON in extra_vars)) as lab:
         pair = Pair(lab)
         pair.install()
         pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # cases name it, in rules and in packets

@@ -88,6 +88,7 @@ class PretendedLab:
         self.taps: list[object] = []
         self.started: list[str] = []
         self.state = folder
+        self.account = SimpleNamespace(zones=[SimpleNamespace(client="client", clients=["client"], ipv6=None)])
         self.settings = SimpleNamespace(delays=QUICK_DELAYS)
         self.aws = SimpleNamespace(
             settings=SimpleNamespace(stale_reads=0.0),

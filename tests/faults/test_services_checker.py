@@ -103,6 +103,17 @@ def test_a_history_that_lacks_something_is_a_violation(kind: str) -> None:
     assert set(broken(without(keep(), kind))) == {"I0"}
 
 
+def test_nat64_has_the_same_invariants() -> None:
+    events = changed(takeover(), "run", nat64=True)
+    assert broken(events)["I0"].startswith("IPv6: the client sent nothing")
+    ipv6 = [{**event, "ipv6": True} for event in events if event["kind"] in ("client", "outage", "route")]
+    events = whole([*events, *ipv6])
+    assert broken(events) == {}
+    assert broken(without(events, "route", ipv6=True, t=11.92))["I1"].startswith("IPv6: at the end nat-a")
+    outage = {**histories.outage(12.0, 12.01, 1), "service": "nat-b", "ipv6": True}
+    assert broken(whole([*events, outage]))["I2"].startswith("nat-b: IPv6: 1 of")
+
+
 def test_a_packet_that_reaches_the_internet_twice() -> None:
     events = whole([*keep(), {"t": 12.0, "kind": "doubled", "service": "nat-a", "number": 7}])
     assert broken(events) == {"I1": "packet 7 of nat-a reached the internet twice, at +2.00 s"}

@@ -98,7 +98,8 @@ class Facts(checker.Facts):
 
     def _was_routed(self, event: Event) -> bool:
         """Return whether the route had the call's target before the call and throughout it."""
-        targets = self.of("route", table=event["params"].get("RouteTableId"))
+        ipv6 = "DestinationIpv6CidrBlock" in event["params"] or None
+        targets = self.of("route", table=event["params"].get("RouteTableId"), ipv6=ipv6)
         last = [each for each in targets if each["t"] <= event["t"] + event["duration"] + OBSERVED][-1:]
         wanted = event["params"].get("NetworkInterfaceId")
         return any(each["t"] < event["t"] and each["target"] == wanted for each in last)
@@ -148,7 +149,7 @@ def whole(facts: Facts) -> Iterator[str]:
             if not facts.of("path", host=host, service=name):
                 yield f"nothing is known of {name} in the kernel of {host}"
         if facts.run["traffic"]:
-            yield from checker.client_is_whole(facts, next(iter(facts.of("client", service=name)), None))
+            yield from checker.clients_are_whole(facts, service=name)
             if not any(event["count"] for event in facts.of("arrived", service=name)):
                 yield f"no packet of {name} was seen on the internet"
     yield from checker.sources(facts)
@@ -178,10 +179,10 @@ def one_host(facts: Facts) -> Iterator[str]:
             serves = bool(served) and served[-1].end >= facts.end
             if serves != (host == holder):
                 yield f"at the end {name} leads to {holder}, and {host} {'serves' if serves else 'does not serve'} it"
-        for table in service["tables"]:
-            target = facts.of("route", table=table)[-1]["target"]
+        for table, (ipv6, prefix) in itertools.product(service["tables"], facts.families.items()):
+            target = facts.of("route", table=table, ipv6=ipv6)[-1]["target"]
             if target != places[holder]["interface"]:
-                yield f"at the end {name} leads to {holder}, and the route of {table} to {target or 'nowhere'}"
+                yield f"{prefix}at the end {name} leads to {holder}, and the route of {table} to {target or 'nowhere'}"
         for event in facts.of("state"):
             if "error" not in event and len(event["served"][name]) != 1:
                 yield f"at the end {event['host']} says that {name} is active on {event['served'][name] or 'no host'}"
@@ -190,10 +191,8 @@ def one_host(facts: Facts) -> Iterator[str]:
 def outages(facts: Facts) -> Iterator[str]:
     """I2: each zone's clients are without the internet for no longer than the case says, and keep connections."""
     for service in facts.services if facts.run["traffic"] else ():
-        (client,) = facts.of("client", service=service["name"])
         bound = outage_bound(facts, facts.word_of(service))
-        outages = facts.of("outage", service=service["name"])
-        for text in checker.client_outages(facts, client, outages, bound, owes_connections(facts, service)):
+        for text in checker.client_outages(facts, bound, owes_connections(facts, service), service=service["name"]):
             yield f"{service['name']}: {text}"
 
 

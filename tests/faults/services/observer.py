@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import socket
 import struct
 import threading
@@ -42,7 +43,7 @@ class ServicesObserver(Observer):
     def begin(self) -> None:
         self._lock = threading.Lock()
         self._places: dict[str, str | None] = {}
-        self._routes: dict[str, str] = {}
+        self._routes: dict[tuple[str, str], str] = {}
         self._look(self._began)
 
     def watches(self) -> Iterator[AbstractContextManager[Any]]:
@@ -78,12 +79,13 @@ class ServicesObserver(Observer):
                 if service.name not in self._places or self._places[service.name] != host:
                     self._places[service.name] = host
                     self.history.add("attachment", moment, instance=host, service=service.name)
-                for table in service.tables:
+                for table, cidr in itertools.product(service.tables, service.destinations):
                     routes = snapshot.route_tables[table].routes
-                    target = next((route.target_id for route in routes if route.cidr == DEFAULT_ROUTE), "")
-                    if self._routes.get(table) != target:
-                        self._routes[table] = target
-                        self.history.add("route", moment, service=service.name, table=table, target=target)
+                    target = next((route.target_id for route in routes if route.cidr == cidr), "")
+                    if self._routes.get((table, cidr)) != target:
+                        self._routes[table, cidr] = target
+                        family = {} if cidr == DEFAULT_ROUTE else {"ipv6": True}
+                        self.history.add("route", moment, service=service.name, table=table, target=target, **family)
 
     @contextmanager
     def _arrivals(self) -> Iterator[None]:
@@ -115,9 +117,11 @@ class ServicesObserver(Observer):
                 for service, count in counts.items():
                     self.history.add("arrived", time.monotonic(), service=service, count=count)
 
-    def read_clients(self, record: Mapping[str, Record]) -> None:
+    def read_clients(self, records: Mapping[str, Record]) -> None:
         for service in self.scene.services:
-            self.read_client(record[service.client], service.elastic_ip, service=service.name)
+            self.read_client(records[service.client], service.elastic_ip, service=service.name)
+            if service.ipv6_client:
+                self.read_client(records[service.ipv6_client], service.elastic_ip, service=service.name, ipv6=True)
 
     def state(self, instance: str) -> Event:
         said = self._said(instance)

@@ -15,6 +15,7 @@ from lab.account import Zone
 from lab.aws.snapshot import InterfaceRecord, Snapshot
 from lab.lab import LabError
 from lab.pair import Pair
+from lab.vpc import dns64
 
 PREFIX = "eip-"  # of a service's resource
 DEFAULT_ROUTE = "0.0.0.0/0"
@@ -40,6 +41,12 @@ class Service:
     allocation: str
     tables: tuple[str, ...]
     places: Mapping[str, Place]
+    ipv6_client: str = ""  # only with NAT64
+
+    @property
+    def destinations(self) -> tuple[str, ...]:
+        """The routes that each of its tables has."""
+        return (DEFAULT_ROUTE, dns64.PREFIX) if self.ipv6_client else (DEFAULT_ROUTE,)
 
     def host_of(self, interface: str) -> str | None:
         """The instance whose interface this is; None if it is neither's."""
@@ -61,10 +68,14 @@ class Service:
         )
 
     def route(self, ec2: Any, instance: str) -> None:
-        """Point the clients' default routes at a node."""
+        """Point the clients' routes at a node."""
         interface = self.places[instance].interface
         for table in self.tables:
             ec2.replace_route(RouteTableId=table, DestinationCidrBlock=DEFAULT_ROUTE, NetworkInterfaceId=interface)
+            if self.ipv6_client:
+                ec2.replace_route(
+                    RouteTableId=table, DestinationIpv6CidrBlock=dns64.PREFIX, NetworkInterfaceId=interface
+                )
 
     @property
     def stand_in(self) -> str:

@@ -4,9 +4,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
@@ -18,6 +17,7 @@ from scene import Scene
 from stage import (
     BOOT_SECONDS,
     CHECKS_OFTEN,
+    NAT64_ON,
     START_SECONDS,
     STEADY_SECONDS,
     TRAFFIC_SECONDS,
@@ -33,8 +33,7 @@ from lab.cluster import crm_mon, parse, wait_for
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import SETTLED_LIMIT, Services
-from lab.vpc.traffic import Traffic, TrafficSettings
-from plugins.module_utils._traffic.record import Record
+from lab.vpc.traffic import TrafficSettings
 from plugins.module_utils._traffic.waiting import ESTABLISHED_SECONDS
 from services.observer import ServicesObserver, active_on
 from services.scene import PREFIX, Service, ServicesScene, services_of
@@ -44,24 +43,6 @@ CALLS = 4  # of a takeover, one after the other
 LIGHT = {"udp_interval": 0.02, "tcp_interval": 0.25, "echo_flows": 5, "download_flows": 5}  # there are several clients
 STAYS_AWAY = "cluster_home_after=0"  # a service goes home where the case says so
 FINDINGS = "/run/evernat-eipalloc-*.drift"
-
-
-class Clients:
-    """The traffic of all zones' clients, as one."""
-
-    def __init__(self, traffics: Mapping[str, Traffic]) -> None:
-        self._traffics = traffics
-
-    def wait_until_flowing(self, deadline: float, since: float) -> float:
-        return max(traffic.wait_until_flowing(deadline, since) for traffic in self._traffics.values())
-
-    def wait_for_flows(self, deadline: float, since: float) -> None:
-        for traffic in self._traffics.values():
-            traffic.wait_for_flows(deadline, since)
-
-    def stop(self, minimum_gap: float) -> dict[str, Record]:
-        """The one with the servers is the last."""
-        return {name: self._traffics[name].stop(minimum_gap) for name in reversed(list(self._traffics))}
 
 
 class ServicesStage(Stage):
@@ -76,7 +57,9 @@ class ServicesStage(Stage):
 
     def read_timing(self) -> Timing:
         totem, cib = files(self.pair, self.pair.lab.pair()[0])
-        self._kept = services_of(cib, self._instances, [zone.client for zone in self.pair.lab.account.zones])
+        clients = {zone.client: zone.ipv6.client if zone.ipv6 else "" for zone in self.pair.lab.account.zones}
+        services = services_of(cib, self._instances, list(clients))
+        self._kept = tuple(replace(each, ipv6_client=clients[each.client]) for each in services)
         spans, timeouts = timing_of(totem, cib, f"{PREFIX}{self._kept[0].name}")
         delays = self.pair.lab.settings.delays
         effect = max(delays.association or delays.reassign, delays.route or delays.reassign)
@@ -107,20 +90,13 @@ class ServicesStage(Stage):
 
     @contextmanager
     def traffic(self, case: Case) -> Iterator[Any]:
-        lab = self.pair.lab
-        with contextlib.ExitStack() as stack:
-            traffics: dict[str, Traffic] = {}
-            for zone in lab.account.zones:
-                ends = TRAFFIC_SECONDS + case.seconds
-                settings = TrafficSettings(**LIGHT, bulk=False, maximum=ends, serve=not traffics)
-                record = lab.state / f"faults-{zone.client}.jsonl"
-                traffics[zone.client] = stack.enter_context(Traffic(lab.fabric, record, zone.client, settings))
-                traffics[zone.client].start(time.monotonic() + START_SECONDS)
-            for traffic in traffics.values():
+        settings = TrafficSettings(**LIGHT, bulk=False, maximum=TRAFFIC_SECONDS + case.seconds)
+        with self.clients(settings) as clients:
+            for traffic in clients.traffics.values():
                 traffic.wait_until_open(time.monotonic() + START_SECONDS)
                 traffic.wait_until_flowing(time.monotonic() + START_SECONDS, since=0.0)
             time.sleep(ESTABLISHED_SECONDS - STEADY_SECONDS)  # the flows also age during the steady phase
-            yield Clients(traffics)
+            yield clients
 
     def is_sound(self) -> bool:
         """All hosts are members, and each service leads to the host where it is active.
@@ -173,7 +149,7 @@ def build(name: str, variant: str, release: str, extra_vars: Sequence[str] = (),
     """Deploy a cluster with Elastic IP failover in a new lab, and remove everything at the end."""
     if variant != "off":
         raise StageError("the cases with services are played without fencing")
-    with Lab(LabSettings(name=name, release=release, delays=DELAYS, zones=zones)) as lab:
+    with Lab(LabSettings(name=name, release=release, delays=DELAYS, zones=zones, ipv6=NAT64_ON in extra_vars)) as lab:
         pair = Pair(lab)
         pair.install()
         if zones == 1:
