@@ -106,16 +106,18 @@ class Services:
             if service["holder"] != service["home"]:
                 self.move(service["name"], service["home"])
 
-    def play(
-        self, fault: Callable[[], object], zones: Sequence[Zone] = (), load: TrafficSettings | None = None
-    ) -> Mapping[str, Seen]:
-        """Traffic of all zones' clients through a fault, until all are served again. Raises TrafficError."""
+    def play(self, fault: Callable[[], object], zones: Sequence[Zone] = ()) -> Mapping[str, Seen]:
+        """Run the default traffic of these AZs' clients, or of all, through a fault. See `observe`."""
         names = [client for zone in zones or self.lab.account.zones for client in zone.clients]
+        return self.observe(fault, names, TrafficSettings())
+
+    def observe(self, fault: Callable[[], object], names: Sequence[str], load: TrafficSettings) -> Mapping[str, Seen]:
+        """Run traffic from these clients through a fault, until all have NAT again. Raises TrafficError."""
         with contextlib.ExitStack() as stack:
             traffics = {}
             for name in names:
                 record = self.lab.state / f"{name}-{time.monotonic_ns()}.jsonl"
-                settings = replace(load or TrafficSettings(), serve=name == names[0])
+                settings = replace(load, serve=load.serve and name == names[0])
                 traffics[name] = stack.enter_context(Traffic(self.lab.fabric, record, name, settings))
             for traffic in traffics.values():
                 traffic.start(time.monotonic() + START_LIMIT)

@@ -1,0 +1,45 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that NAT64 connections survive a switchover and a power failure in every topology."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+from names import lab_name
+
+from lab.benchmark.nat64_failover import LOAD
+from lab.lab import QUICK_DELAYS, LabSettings
+from lab.topologies import ELASTIC_IP, ENI, MULTI_AZ, Cluster, deploy
+from lab.vpc import dns64
+from lab.vpc.rules import EVERYWHERE
+
+# The routes move later than the Elastic IP, so the clients' packets also take the tunnel.
+DELAYS = replace(QUICK_DELAYS, association=1.0, route=2.0)
+FLOWS = 101  # 100 TCP connections and the UDP exchange
+
+
+@pytest.fixture(scope="module", params=[ELASTIC_IP, ENI, pytest.param(MULTI_AZ, marks=pytest.mark.zones)])
+def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    settings = LabSettings(lab_name("move64"), delays=DELAYS, ipv6=True)
+    with deploy(request.param, settings, provision_nat64=True) as deployed:
+        yield deployed
+
+
+@pytest.mark.parametrize("fault", ["power_cut", "switchover"])
+def test_100_connections_survive(cluster: Cluster, fault: str) -> None:
+    """The switchover comes second, so it involves a node that has booted with NAT64."""
+    cluster.restore()
+    standby, (ipv4, ipv6) = cluster.standby, cluster.zone.clients
+    others = [zone.ipv6.client for zone in cluster.lab.account.zones[1:]]
+    seen = cluster.observe(getattr(cluster, fault), [ipv4, ipv6, *others], replace(LOAD, bulk_rate=2.0))
+    print(cluster.topology, fault, seen)
+    assert cluster.active == standby
+    assert cluster.routes()[dns64.PREFIX] == cluster.routes()[EVERYWHERE]
+    assert {(each.flows_survived, len(each.addresses)) for each in seen.values()} == {(FLOWS, 1)}
+    assert seen[ipv6].addresses == seen[ipv4].addresses
+    for client in others:
+        assert seen[client].is_unharmed()
+        assert seen[client].addresses != seen[ipv6].addresses
