@@ -15,8 +15,8 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parent.parent
-END_SECONDS = 120.0  # for the process to end once all tests are done
-# Of tests/run: no test begins later (seconds since the epoch), and the name of each that did not is written there.
+END_SECONDS = 120.0  # time for the process to exit after the last test
+# Set by tests/run: the Unix time after which no test starts, and the file that lists the omitted tests.
 TESTS_END, TESTS_LEFT_OUT = float(os.environ.get("TESTS_END") or "inf"), os.environ.get("TESTS_LEFT_OUT")
 
 
@@ -28,7 +28,7 @@ def _is_importable() -> bool:
 
 
 def _link_collections() -> tempfile.TemporaryDirectory[str]:
-    """A folder `ansible_collections` of links: this checkout, and the amazon.aws that the virtualenv holds."""
+    """Create a directory `ansible_collections` with symlinks to this checkout and the virtualenv's amazon.aws."""
     tree = tempfile.TemporaryDirectory(prefix="evernat-collections-")
     collections = Path(tree.name) / "ansible_collections"
     (collections / "evernat").mkdir(parents=True)
@@ -42,7 +42,7 @@ def _link_collections() -> tempfile.TemporaryDirectory[str]:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Before any fixture, as some of them take minutes."""
+    """Check a test's preconditions before its fixtures run, because some take minutes."""
     if item.get_closest_marker("root") and os.geteuid() != 0:
         pytest.fail("it makes namespaces or hosts: run it as root (sudo ./tests/run FILE)", pytrace=False)
     if TESTS_LEFT_OUT and time.time() >= TESTS_END:
@@ -53,14 +53,14 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish(exitstatus: int) -> None:
-    """A thread that a test has left would keep the process, and whoever waits for it, for ever."""
+    """Force an exit after END_SECONDS, because a leaked thread would keep the process alive forever."""
     timer = threading.Timer(END_SECONDS, _end, [int(exitstatus)])
     timer.daemon = True
     timer.start()
 
 
 def pytest_unconfigure() -> None:
-    """A worker of pytest-xdist ends without what Python does at its end."""
+    """Clean up explicitly, because pytest-xdist's workers skip Python's exit handlers."""
     if _TREE:
         _TREE.cleanup()
 

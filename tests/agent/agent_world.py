@@ -40,7 +40,7 @@ ACTIONS = (
     "DescribeNetworkInterfaces",
     "AttachNetworkInterface",
     "DetachNetworkInterface",
-    "DescribeRouteTables",  # the slow check; what it may put right, too
+    "DescribeRouteTables",  # from here on: for the drift check and its repairs
     "DescribeNetworkAcls",
     "DescribeSecurityGroups",
     "DescribeSubnets",
@@ -50,7 +50,7 @@ IMDS_ADDRESS = "169.254.169.254"
 
 
 def run(*argv: str, check: bool = True, **options: Any) -> subprocess.CompletedProcess[str]:
-    """A command that ends within 20 s. Raises CalledProcessError with its output as a note."""
+    """Run a command for at most 20 s. Raise CalledProcessError with its output as a note."""
     options = {"capture_output": True, "text": True, "timeout": 20, **options}
     try:
         return subprocess.run(argv, check=check, **options)
@@ -63,7 +63,7 @@ def policy(statement: dict[str, Any]) -> str:
 
 
 def install_agent(into: Path) -> Path:
-    """The agents as on a host, readable for all; returns the folder of the starters."""
+    """Install the agents as on a node, readable by all users. Return the directory of their launchers."""
     for source, target in (
         ("roles/cluster/files/ocf", "."),
         ("agent", "lib/evernat"),
@@ -77,12 +77,12 @@ def install_agent(into: Path) -> Path:
 
 
 class Wires(Hooks):
-    """Moves the ENI's link as EC2 would."""
+    """Emulator hooks that move the ENI's link between namespaces."""
 
     def __init__(self, namespaces: dict[str, str], limbo: str) -> None:
         self.namespaces = namespaces
         self.limbo = limbo
-        self.instances: dict[str, str] = {}  # instance id: host
+        self.instances: dict[str, str] = {}  # node by instance ID
         self.dead: set[str] = set()
         self.plugs = True
         self._lock = threading.Lock()
@@ -95,7 +95,7 @@ class Wires(Hooks):
     def interface_unplug(self, interface_id: str, instance_id: str) -> None:
         with self._lock:
             if instance_id in self.instances:
-                # May be in limbo already, if it was never plugged.
+                # A link that was never plugged in is already in the namespace `limbo`.
                 where = self.namespaces[self.instances[instance_id]]
                 run("ip", "-n", where, "link", "set", LINK, "netns", self.limbo, check=False)
 
@@ -104,7 +104,7 @@ class Wires(Hooks):
 
 
 class World:
-    """Two hosts a and b, one ENI. `up()` and `down()`; everything is named after this process."""
+    """Two nodes, a and b, and one ENI, from `up()` until `down()`. All names contain this process's ID."""
 
     def __init__(self) -> None:
         name = f"evt-agent-{os.getpid()}"
@@ -120,7 +120,7 @@ class World:
         self.mac = ""
         self.instance_ids: dict[str, str] = {}
 
-    # the world
+    # Setup and teardown
 
     def up(self) -> World:
         self._make_network()
@@ -143,13 +143,13 @@ class World:
         shutil.rmtree(self.folder)
 
     def _forget(self) -> None:
-        """What the agent keeps in /run, which all namespaces share."""
+        """Delete the agent's state in /run, which all namespaces share."""
         for name in (f"evernat-eni-{self.interface_id}.lock", f"evernat-{self.interface_id}.path"):
             Path("/run", name).unlink(missing_ok=True)
 
     @staticmethod
     def snat_rule(operation: str) -> list[str]:
-        """As the role `router` installs it."""
+        """Return the iptables arguments for the SNAT rule of the role `router`."""
         rule = "POSTROUTING -s 10.0.2.0/24 -m mark --mark 0x45 -j SNAT --to-source 10.0.1.100 --random-fully"
         return [operation, *rule.split()]
 
@@ -181,7 +181,7 @@ class World:
             run("ip", "-n", namespace, "addr", "add", f"{PRIMARY[host]}/24", "dev", "ens5")
             run("ip", "-n", namespace, "link", "set", "ens5", "up")
             run("ip", "-n", namespace, "route", "add", "default", "via", GATEWAY)
-            # A VPC is no Ethernet: a host is asked only for the addresses of the interface itself.
+            # In a VPC, an interface gets ARP requests only for its own addresses.
             self.in_host(host, "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv4.conf.all.arp_ignore=1")
         run("ip", "-n", self.vpc, "link", "add", "port-eni", "type", "veth", "peer", "name", LINK)
         self._bridge("port-eni")
@@ -226,13 +226,13 @@ class World:
             NetworkInterfaceId=self.interface_id, SourceDestCheck={"Value": False}
         )
 
-    # looking and acting
+    # Queries and actions
 
     def in_host(self, host: str, *argv: str, check: bool = True, **options: Any) -> subprocess.CompletedProcess[str]:
         return run("ip", "netns", "exec", self.hosts[host], *argv, check=check, **options)
 
     def environ(self, **changes: str) -> dict[str, str]:
-        """As Pacemaker sets it; `changes` are parameters, or variables if in capitals."""
+        """Return Pacemaker's environment. `changes` overrides parameters or, in capitals, variables."""
         parameters = {
             "interface_id": self.interface_id,
             "mac_address": self.mac,
@@ -256,7 +256,7 @@ class World:
         return environ
 
     def agent(self, host: str, action: str, agent: str = "eni", **changes: str) -> subprocess.CompletedProcess[str]:
-        """One run of an agent on a host, to its end."""
+        """Run an agent's action on a node, and wait for it."""
         argv = self.agent_argv(host, action, agent)
         return run(*argv, check=False, env=self.environ(**changes), timeout=60, stdin=subprocess.DEVNULL)
 
@@ -267,17 +267,17 @@ class World:
         return self.aws.snapshot().interfaces[self.interface_id]
 
     def holder(self) -> str | None:
-        """The host that EC2 shows as the holder."""
+        """Return the node to which EC2 has attached the ENI."""
         attachment = self.interface().attachment
         return None if attachment is None else self.wires.instances[attachment.instance_id]
 
     def is_up(self, host: str) -> bool:
-        """Whether anything of the ENI is in service there: its link up, or its address on any link."""
+        """Return whether the ENI's link is up on a node, or any link there has its address."""
         links = self.in_host(host, "ip", "-br", "link", "show", "up").stdout
         return LINK in links or PRIVATE_IP in self.in_host(host, "ip", "-br", "addr").stdout
 
     def actions(self, since: int) -> list[str]:
-        """EC2 calls of the hosts."""
+        """Return the nodes' EC2 calls since a mark."""
         return [
             call.action for call in self.aws.calls.since(since) if call.host != "operator" and call.service == "ec2"
         ]
@@ -286,7 +286,7 @@ class World:
         return len(self.aws.calls.since(0))
 
     def reset(self) -> None:
-        """Back to: nobody holds it, both hosts well, no faults."""
+        """Restore the initial state: a detached ENI, healthy nodes and no faults."""
         self.aws.faults.clear()
         self.aws.settings.dead_detach = "completes"
         self.aws.settings.attach_delay = self.aws.settings.detach_delay = 0.0
@@ -319,7 +319,7 @@ def world() -> Iterator[World]:
 
 
 def wait_for(condition: Callable[[], bool], seconds: float, what: str) -> float:
-    """Poll until it holds; returns the seconds it took. Raises AssertionError."""
+    """Poll until the condition holds, and return the elapsed seconds. Raise AssertionError on timeout."""
     began = time.monotonic()
     while not condition():
         if time.monotonic() - began > seconds:

@@ -31,7 +31,7 @@ done
 
 
 def install_attrd(world: World) -> Path:
-    """Puts them first in the PATH of the world's agents; returns the folder of the attributes."""
+    """Put the fakes first in the agents' PATH. Return the directory of the attributes."""
     folder = world.folder / "attributes"
     folder.mkdir(exist_ok=True)
     binaries = world.folder / "bin"

@@ -17,13 +17,13 @@ import time
 COUNT = 50
 CPU_MS_MAX, RSS_MIB_MAX = 60.0, 20.0
 PYTHON_CPU_MS = 10.0
-PYTHON = "/usr/bin/python3"  # the one that the agent's starters use
+PYTHON = "/usr/bin/python3"  # the interpreter of the agents' launchers
 
 
 def measure(commands: list[tuple[list[str], int]]) -> list[list[list[float]]]:
-    """Of each command, for COUNT runs in turns: wall time, CPU time (ms) and largest resident size (MiB).
+    """Run the commands COUNT times in turns. Return each run's wall time, CPU time (ms) and peak RSS (MiB).
 
-    Runs in a process that imports next to nothing: what its child's size starts from is its own.
+    Call this in a process with few imports, because a child's peak RSS starts from its parent's.
     """
     runs: list[list[list[float]]] = [[] for _ in commands]
     for _ in range(COUNT):
@@ -43,7 +43,7 @@ def measure_once(argv: list[str], expected: int) -> list[float]:
 
 
 def bench() -> dict[str, dict[str, float]]:
-    """Medians for a monitor on the holder, a probe on the other host, and Python alone."""
+    """Return the medians for a monitor on the active node, a probe on the standby, and bare Python."""
     import json
     import statistics
     from pathlib import Path
@@ -65,7 +65,7 @@ def bench() -> dict[str, dict[str, float]]:
         for host, commands in cases.items():
             inner = [PYTHON, "-I", "-S", __file__, "--measure"]
             inner += [text for argv, code in commands.values() for text in (" ".join(argv), str(code))]
-            environ = world.environ(data_path="/bin/true")  # it is asked once: the rules do not change
+            environ = world.environ(data_path="/bin/true")  # runs once, because the rules do not change
             measured = json.loads(world.in_host(host, *inner, env=environ, timeout=120).stdout)
             for name, runs in zip(commands, measured):
                 results[name] = dict(zip(("wall_ms", "cpu_ms", "rss_mib"), map(statistics.median, zip(*runs))))

@@ -10,7 +10,7 @@ from pathlib import Path
 
 
 def unpacked(package: str) -> Path:
-    """The root of an unpacked Debian package, fetched with apt where it is not yet in the cache."""
+    """Return the root of an extracted Debian package. Download it with apt unless it is cached."""
     cache = Path(os.environ.get("EVERNAT_CACHE", "/var/cache/evernat-lab")) / "packages"
     root = cache / package
     if not (root / "complete").exists():

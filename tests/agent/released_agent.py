@@ -14,7 +14,7 @@ from lab.released import unpack
 
 
 def install_released(commit: str, into: Path) -> Path:
-    """Its library in a folder of its own, the link that its starters follow, and these, whose folder is returned."""
+    """Install a release's library, the symlink to it and the launchers. Return the launchers' directory."""
     library = into / f"lib/evernat-{commit}"
     with tempfile.TemporaryDirectory() as folder:
         unpack(commit, Path(folder))
@@ -25,7 +25,7 @@ def install_released(commit: str, into: Path) -> Path:
             shutil.copytree(Path(folder, "plugins/module_utils/_evernat_core"), library / "_evernat_core")
         else:
             shutil.copytree(files / "lib/evernat", library)
-            for where in (library, library / "module_utils"):  # the first releases had no folders
+            for where in (library, library / "module_utils"):  # the first releases had a flat layout
                 where.mkdir(exist_ok=True)
                 for module in Path(folder).glob("plugins/module_utils/_*.py"):
                     shutil.copy(module, where)

@@ -10,9 +10,10 @@ from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 BLOCK = re.compile(r"^(?P<indent> *)```console ?(?P<place>[\w-]*)\n(?P<lines>.*?)^(?P=indent)```$", re.M | re.S)
-# Where each is run: on-host and on-holder by tests/e2e/test_manual.py, on-controller and on-controller-alone (a host is
-# gone) by tests/controller/test_manual.py, in-clone by test_controllers.py beside it, on-host-alone by the fault
-# H10-override, in-migration by tests/e2e/test_documented_migrations.py. The others need AWS.
+# tests/e2e/test_manual.py runs on-host (any node) and on-holder (the active node).
+# tests/controller/test_manual.py runs on-controller and on-controller-alone (an instance is terminated).
+# tests/controller/test_controllers.py runs in-clone, and tests/e2e/test_documented_migrations.py in-migration.
+# The fault H10-override covers on-host-alone. The others need AWS or a special state.
 PLACES = (
     "on-host",
     "on-holder",

@@ -20,7 +20,7 @@ END = "<!-- end of the variables -->"
 
 
 def options(role: str) -> dict[str, dict[str, Any]]:
-    """The options of all entry points of a role, main's first."""
+    """Return the options of all entry points of a role, starting with `main`."""
     specs = yaml.safe_load((ROLES / role / "meta" / "argument_specs.yml").read_text())["argument_specs"]
     found: dict[str, dict[str, Any]] = {}
     for entry in sorted(specs, key=lambda name: name != "main"):
@@ -42,7 +42,7 @@ def table(role: str) -> str:
 
 
 def written(role: str) -> str:
-    """The table as the README has it."""
+    """Return the table that the README currently has."""
     text = (ROLES / role / "README.md").read_text()
     return text[text.index(BEGIN) + len(BEGIN) : text.index(END)].strip()
 
@@ -71,7 +71,7 @@ def _row(name: str, option: dict[str, Any], default: str) -> str:
 
 
 def _markdown(text: str) -> str:
-    """Ansible's marks, such as O(name) and C(code), as Markdown's."""
+    """Convert Ansible's markup, such as O(name) and C(code), to Markdown."""
     text = re.sub(r"\bO\([\w.]+#role:\w+:([\w=]+)\)", r"`\1`", text)
     return re.sub(r"\b[BCEIMOPV]\(([^()]+)\)", r"`\1`", text)
 

@@ -26,7 +26,7 @@ FILES = "/files/"
 
 
 class Registries:
-    """A WSGI application. wheels: a folder of them. collections: tarballs. repository: a bare one."""
+    """A WSGI application that serves a directory of wheels, collection tarballs and a bare Git repository."""
 
     def __init__(self, wheels: Path, collections: list[Path], repository: Path) -> None:
         self._wheels = wheels
@@ -52,12 +52,12 @@ class Registries:
         return [body]
 
     def _links(self, package: str) -> str:
-        """The simple index's page of a package."""
+        """Return a package's page in the simple index."""
         found = [path.name for path in self._wheels.iterdir() if _normal(path.name.split("-")[0]) == package]
         return "<!DOCTYPE html>" + "".join(f'<a href="{FILES}{name}">{name}</a>\n' for name in found)
 
     def _galaxy(self, path: str) -> dict[str, object]:
-        """What version 3 of the API tells of the one version that there is of a collection."""
+        """Return a response of the Galaxy API, version 3. Each collection has one version."""
         asked = re.search(r"/collections/\w+/(\w+)/(versions/)?([\d.]+)?", path)
         if asked is None:
             return {"available_versions": {"v3": "v3/"}}

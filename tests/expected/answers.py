@@ -14,8 +14,8 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "plugin_
 
 from sample_pair import ACCOUNT, FOUND
 
-OPEN = {"IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}]}  # of a new group
-# A pair that is there already.
+OPEN = {"IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}]}  # the default rule
+# Responses for an existing cluster.
 MADE = {
     **{key: FOUND[key] for key in ("addresses", "tables", "groups")},
     "instances": [{**each, "PublicIpAddress": "203.0.113.10"} for each in FOUND["instances"]],
@@ -24,7 +24,7 @@ MADE = {
 
 
 class Answers:
-    """What AWS would answer, with ids by number."""
+    """Fake AWS responses with sequential IDs."""
 
     def __init__(self) -> None:
         self._count = 0
@@ -34,7 +34,7 @@ class Answers:
         if not step.operation.startswith(("describe", "create", "allocate", "run")):
             return {}
         if step.operation == "describe_instances":
-            # At first there is no host of this name.
+            # Initially, no instance has this name.
             is_for_one = any(each["Name"] == "tag:Name" for each in step.parameters["Filters"])
             return {"Reservations": [] if is_for_one else [{"Instances": self._instances}]}
         self._count += 1

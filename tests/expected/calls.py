@@ -43,20 +43,20 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"
 from role_variables import LOADER, inside
 
 ACTIONS = "ansible_collections.evernat.aws.plugins.action"
-CONTROLLER = "192.0.2.50"  # as the internet sees it
-PAUSE = 0.02  # seconds, however long an action wants to wait for AWS
-MOST_PAUSES = 250  # of one action. Its own deadlines would have a test ask the emulator for minutes
+CONTROLLER = "192.0.2.50"  # the control node's public address
+PAUSE = 0.02  # seconds; replaces each wait for AWS
+MOST_PAUSES = 250  # per action, whose own deadlines would let a test poll the emulator for minutes
 # One garbage collection in the emulator takes 0.4 s of CPU time. On a busy machine, that exceeds the actions' 7 s.
 TIMEOUTS = Config(connect_timeout=600, read_timeout=600)
 READS = ("describe_", "get_", "list_")
-# What AWS chooses at random gets a number, by when it is seen first.
+# Random values from AWS. They are numbered in order of appearance.
 CHOSEN = re.compile(
     r"\b(?!ami-0d1)([a-z]+(?:-[a-z]+)?)-[0-9a-f]{8,17}\b|\b(?:[0-9a-f]{2}:){5}[0-9a-f]{2}\b|\b\d{8}-?T?\d{6}Z?\b"
 )
 
 
 class Account:
-    """Runs actions as their tasks would, with the variables of one pair. `text` is what came of all of them."""
+    """An emulated account on which action plugins run with one cluster's variables. `text` is the transcript."""
 
     def __init__(self, aws: Aws, patch: pytest.MonkeyPatch) -> None:
         self.aws = aws
@@ -69,8 +69,8 @@ class Account:
             for name in ("ec2", "iam", "autoscaling")
         )
         self._lines: list[str] = []
-        self._known: set[str] = set()  # reads and results that the text has already
-        self._patience: set[str] = set()  # of steps: what only a slow or busy AWS would show
+        self._known: set[str] = set()  # reads and results that are already in the transcript
+        self._patience: set[str] = set()  # the steps' retry rules, which only a slow AWS would trigger
         self._numbers: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
         self._pauses = 0
@@ -78,7 +78,7 @@ class Account:
         self._apis = client.services(self, 24 * 3600.0)
 
     def client(self, service: str, config: Any = None, **more: Any) -> Any:
-        """For `services`."""
+        """Return a boto3 client for the collection's `services`."""
         config = config.merge(TIMEOUTS) if config else TIMEOUTS
         return access.client(service, self._endpoint, self.aws.settings.region, config=config, is_observer=False)
 
@@ -106,8 +106,8 @@ class Account:
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
         patch.setattr(f"{ACTIONS}.nat_pair.controller_public_ip", lambda url: "" if "silent" in url else CONTROLLER)
-        patch.setattr(_regions, "validate", functools.cache(_regions.validate))  # the same each time, and slow
-        # What is sorted by its id then stands in the order in which it was made.
+        patch.setattr(_regions, "validate", functools.cache(_regions.validate))  # deterministic and slow
+        # With sequential IDs, sorting by ID gives the order of creation.
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
         patch.delenv("SSH_AUTH_SOCK", raising=False)
@@ -123,7 +123,7 @@ class Account:
         return self._once(api, operation, timeout, **parameters)
 
     def begin(self) -> None:
-        """With an empty account, and an empty text."""
+        """Reset the account and the transcript."""
         self.aws.reset()
         for each in (self.variables, self._lines, self._known, self._patience, self._numbers, self._counts):
             each.clear()
@@ -133,7 +133,7 @@ class Account:
 
     @contextmanager
     def untold(self) -> Iterator[None]:
-        """What happens in the block is not in the text, because another text has it."""
+        """Omit the block's calls from the transcript, because another transcript covers them."""
         before = len(self._lines)
         yield
         del self._lines[before:]
@@ -142,7 +142,7 @@ class Account:
         self._lines += ["", f"== {text}"]
 
     def run(self, name: str, is_check: bool = False, hostvars: Any = None, /, **options: Any) -> dict[str, Any]:
-        """Returns the action's result. options: of its task."""
+        """Run an action plugin with the given task options, and return its result."""
         self._lines.append(f"{name}{' in check mode' * is_check}")
         self._pauses = 0
         task = Task()
@@ -160,7 +160,7 @@ class Account:
         return result
 
     def _tell(self, key: str, value: Any) -> None:
-        """A part of a result. The steps were said already."""
+        """Record one key of a result. Skip the steps, which are already recorded."""
         if key != "steps" and (value or key == "changed"):
             plain = json.loads(self._numbered(json.dumps(value)))
             if key == "hosts":
@@ -171,13 +171,13 @@ class Account:
                 )
 
     def _news(self, host: dict[str, Any]) -> list[str]:
-        """What is handed over of a host, as far as the text doesn't have it yet."""
+        """Return the lines for a node's variables that are not in the transcript yet."""
         told = {**host.pop("variables"), **host}
         new = {key: value for key, value in told.items() if self._is_new(f"{host['name']} {key} {value}")}
         return as_yaml({f"host {host['name']}": new}, "  ") if new else []
 
     def _note(self, operation: str, parameters: Mapping[str, Any], outcome: str) -> None:
-        """A read stands once in the text. A call that is repeated does, too."""
+        """Record a call. Identical reads and retries appear only once."""
         plain = self._plain(parameters)
         call = {f"{operation}{outcome}": plain}
         is_read = operation.startswith(READS)
@@ -206,7 +206,7 @@ class Account:
 
 
 def _patience(step: executor.Step) -> str:
-    """What a step tolerates and waits for. Empty where it makes one plain call."""
+    """Describe what a step tolerates and waits for. Return "" for a plain call."""
     told = [f"{name} {', '.join(getattr(step, name))}" for name in ("tolerates", "awaits") if getattr(step, name)]
     if step.unless:
         filters = sorted(each["Name"] for each in step.unless.parameters.get("Filters", ()))
@@ -222,7 +222,7 @@ def in_one_line(parameters: Any) -> str:
 
 
 def _readable(given: dict[str, Any]) -> Any:
-    """Tags and filters take few words, and a policy, which is a text, is shown as what it says."""
+    """Abbreviate tags and filters, and decode JSON policies."""
     if given.keys() == {"Key", "Value"}:
         return f"{given['Key']}={given['Value']}"
     if given.keys() == {"Name", "Values"}:

@@ -25,5 +25,5 @@ def compare(name: str, text: str) -> None:
 
 
 def files(pattern: str) -> set[str]:
-    """Their names, as `compare` takes them."""
+    """Return the names of the matching expected files, in the form that `compare` takes."""
     return {file.stem for file in HERE.glob(f"{pattern}.txt")}

@@ -28,7 +28,7 @@ from ansible.errors import AnsibleUndefinedVariable, AnsibleValueOmittedError
 from ansible.plugins.loader import init_plugin_loader
 from ansible.template import Templar, trust_as_template
 
-init_plugin_loader()  # before anybody imports the collection
+init_plugin_loader()  # must precede any import of the collection
 sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing  # noqa: E402
@@ -41,105 +41,141 @@ CONDITIONS = ("when", "until", "failed_when", "changed_when", "that")
 BRANCH = re.compile(r"\{\{.*(\bif\b|\bor\b|\bdefault\()", re.DOTALL)
 
 
-def variables(role: str, has_zones: bool, more: Raw, peer: Raw) -> dict[str, Any]:
+def node_variables(role: str, is_multi_az: bool, overrides: Raw, peer_overrides: Raw) -> dict[str, Any]:
+    """Return the variables that a task of the role sees on nat-a."""
     magic = {
         "ansible_play_hosts": ["nat-a", "nat-b"],
         "ansible_check_mode": False,
         "ansible_facts": {name.removeprefix("ansible_"): value for name, value in FACTS.items()},
         "ansible_search_path": [str(ROOT / "roles" / role)],
     }
-    told = _of_host(has_zones) if role in ("router", "cluster", "monitoring") else PAIR
-    found = inside(role, {**told, **magic, **_with_lines(more)}, "nat-a")
-    settings = module().validate_role(found, role, (), is_inside=True)
-    assert not settings.problems, settings.problems
-    hostvars = {"nat-a": _with_lines(more), "nat-b": _with_lines({**more, **peer})}
-    return {"hostvars": hostvars, f"__{role}_wanted": settings.settings, **found, **_with_lines(more)}
+    own = {name: complete_result(value) for name, value in overrides.items()}
+    peer = {name: complete_result(value) for name, value in peer_overrides.items()}
+    inventory = inventory_variables(is_multi_az) if role in ("router", "cluster", "monitoring") else PAIR
+    variables = inside(role, {**inventory, **magic, **own}, "nat-a")
+    validated = module().validate_role(variables, role, (), is_inside=True)
+    assert not validated.problems, validated.problems
+    hostvars = {"nat-a": own, "nat-b": {**own, **peer}}
+    return {"hostvars": hostvars, f"__{role}_wanted": validated.settings, **variables, **own}
 
 
 @functools.cache
-def _of_host(has_zones: bool) -> Raw:
-    inventory = ROOT / "playbooks" / "inventory" / f"existing{'-zones' * has_zones}.yml"
+def inventory_variables(is_multi_az: bool) -> Raw:
+    """Return the role variables of an example inventory, and those that `configure` derives from them."""
+    inventory = ROOT / "playbooks" / "inventory" / ("existing-zones.yml" if is_multi_az else "existing.yml")
     given = yaml.safe_load(inventory.read_text())["evernat_hosts"]["vars"]
-    told = existing.variables({name.removeprefix("cluster_"): value for name, value in given.items()}, "nat-a")
-    return {**{name: value for name, value in given.items() if not name.startswith("ansible_")}, **told}
+    derived = existing.variables({name.removeprefix("cluster_"): value for name, value in given.items()}, "nat-a")
+    return {name: value for name, value in given.items() if not name.startswith("ansible_")} | derived
 
 
-def _with_lines(given: Raw) -> dict[str, Any]:
-    def whole(value: Any) -> Any:
-        if not (isinstance(value, dict) and "stdout" in value):
-            return value
-        text = value["stdout"] if isinstance(value["stdout"], str) else json.dumps(value["stdout"])
-        return {**value, "stdout": text, "stdout_lines": text.splitlines()}
-
-    return {name: whole(value) for name, value in given.items()}
+def complete_result(value: Any) -> Any:
+    """Add `stdout_lines` to a command result, and encode a structured `stdout` as JSON. Keep other values."""
+    if not (isinstance(value, dict) and "stdout" in value):
+        return value
+    text = value["stdout"] if isinstance(value["stdout"], str) else json.dumps(value["stdout"])
+    return {**value, "stdout": text, "stdout_lines": text.splitlines()}
 
 
-def value_of(expression: Any, known: Raw) -> Any:
+def evaluate(value: Any, variables: Raw) -> Any:
+    """Expand the templates in a value."""
     try:
-        return Templar(LOADER, variables=dict(known)).template(expression)
+        return Templar(LOADER, variables=dict(variables)).template(value)
     except AnsibleValueOmittedError:
         return "(omitted)"
     except AnsibleUndefinedVariable:
         return "(undefined)"
 
 
-def shown(case: Raw) -> Iterator[str]:
-    role, has_zones = case["role"], case.get("zones", False)
-    known = variables(role, has_zones, case.get("with", {}), case.get("peer", {}))
-    for each in case["shows"]:
-        if isinstance(each, dict):
-            ((file, name),) = each.items()
-            yield name
-            yield from (f"    {line}" for line in _of_task(_task(role, file, name), known))
-        elif each.endswith(".j2"):
-            yield each
-            lines = (_rendered(each, of) for of in (variables(role, has_zones, {}, {}), known))
-            yield from (
-                f"    {line}" for line in [*difflib.unified_diff(*lines, n=0, lineterm="")][2:] if line[0] != "@"
-            )
+def as_template(expression: str) -> str:
+    return trust_as_template("{{ " + expression + " }}")
+
+
+def value_line(label: str, value: Any, variables: Raw) -> str:
+    return f"{label}: {json.dumps(evaluate(value, variables))}"
+
+
+def case_lines(case: Raw) -> list[str]:
+    """Return the output for the items in a case's `shows`."""
+    role, is_multi_az = case["role"], case.get("zones", False)
+    variables = node_variables(role, is_multi_az, case.get("with", {}), case.get("peer", {}))
+    lines = []
+    for item in case["shows"]:
+        if isinstance(item, dict):
+            ((file, name),) = item.items()
+            lines += section(name, task_lines(find_task(role, file, name), variables))
+        elif item.endswith(".j2"):
+            baseline = node_variables(role, is_multi_az, {}, {})
+            lines += section(item, template_changes(item, baseline, variables))
         else:
-            yield f"{each}: {json.dumps(value_of(known[each], known))}"
+            lines.append(value_line(item, variables[item], variables))
+    return lines
 
 
-def _rendered(template: str, known: Raw) -> list[str]:
-    return value_of(
-        trust_as_template(f"{{{{ lookup('ansible.builtin.template', '{template}') }}}}"), known
-    ).splitlines()
+def section(heading: str, lines: list[str]) -> list[str]:
+    return [heading] + [f"    {line}" for line in lines]
 
 
-def _task(role: str, file: str, name: str) -> Raw:
-    def all_in(tasks: Any) -> Iterator[Raw]:
-        for task in tasks:
-            yield task
-            yield from (each for part in ("tasks", "block", "rescue", "always") for each in all_in(task.get(part, ())))
+def template_changes(template: str, baseline: Raw, variables: Raw) -> list[str]:
+    """Return the lines that the variables add to or remove from a rendered template."""
+    lookup = as_template(f"lookup('ansible.builtin.template', '{template}')")
+    before, after = evaluate(lookup, baseline).splitlines(), evaluate(lookup, variables).splitlines()
+    diff = list(difflib.unified_diff(before, after, n=0, lineterm=""))
+    return [line for line in diff[2:] if not line.startswith("@@")]  # without the file and hunk headers
 
+
+def find_task(role: str, file: str, name: str) -> Raw:
     folder = ROOT if file.startswith("playbooks/") else ROOT / "roles" / role / "tasks"
-    return next(each for each in all_in(loaded(folder / file)) if each["name"] == name)
+    return next(task for task in walk_tasks(loaded(folder / file)) if task["name"] == name)
 
 
-def _of_task(task: Raw, around: Raw) -> Iterator[str]:
-    known = {**task.get("vars", {}), **around}
-    switches = {name: value_of(value, known) for name, value in task.get("vars", {}).items() if isinstance(value, str)}
-    yield from (f"{name}: {json.dumps(value)}" for name, value in switches.items() if isinstance(value, bool))
-    mappings = {name: value for name, value in task.get("vars", {}).items() if isinstance(value, dict)}
-    yield from (f"{name}: {json.dumps(value_of(value, known))}" for name, value in mappings.items())
+def walk_tasks(tasks: Any) -> Iterator[Raw]:
+    """Yield all plays, blocks and tasks, at any depth."""
+    for task in tasks:
+        yield task
+        for key in ("tasks", "block", "rescue", "always"):
+            yield from walk_tasks(task.get(key, ()))
+
+
+def task_lines(task: Raw, outer_variables: Raw) -> list[str]:
+    """Return the evaluated parts of a task that depend on a branch."""
+    variables = {**task.get("vars", {}), **outer_variables}
+    # The only key with a dot is the module's fully qualified name.
     arguments = next((value for key, value in task.items() if "." in key and isinstance(value, dict)), {})
-    yield from _of_host_state(arguments, known)
+    lines = task_variable_lines(task.get("vars", {}), variables) + host_state_lines(arguments, variables)
     for key, value in {**task, **arguments}.items():
         if key in CONDITIONS and isinstance(value, str):
-            yield f"{key}: {json.dumps(value_of(trust_as_template(f'{{{{ {value} }}}}'), known))}"
+            lines.append(value_line(key, as_template(value), variables))
         elif key == "loop" or ("." not in key and isinstance(value, str) and BRANCH.search(value)):
-            yield f"{key}: {json.dumps(value_of(value, known))}"
+            lines.append(value_line(key, value, variables))
+    return lines
 
 
-def _of_host_state(arguments: Raw, known: Raw) -> Iterator[str]:
-    """Whether each file and service is to be there, where that depends on something."""
-    for each in (each for kind in ("files", "services") for each in arguments.get(kind, ())):
-        chosen = {key: each[key] for key in ("state", "started", "when", "if_exists") if "{{" in str(each.get(key))}
-        if chosen:
-            yield f"{value_of(each.get('path') or each['name'], known)}: {json.dumps(value_of(chosen, known))}"
+def task_variable_lines(task_variables: Raw, variables: Raw) -> list[str]:
+    """Return the lines for a task's boolean expressions, and then for its mappings."""
+    booleans, mappings = [], []
+    for name, value in task_variables.items():
+        if isinstance(value, dict):
+            mappings.append(value_line(name, value, variables))
+        elif isinstance(value, str) and isinstance(evaluate(value, variables), bool):
+            booleans.append(value_line(name, value, variables))
+    return booleans + mappings
+
+
+def host_state_lines(arguments: Raw, variables: Raw) -> list[str]:
+    """Return a line for each file or service of a host_state task whose state is conditional."""
+    lines = []
+    for item in (*arguments.get("files", ()), *arguments.get("services", ())):
+        state = {key: item[key] for key in ("state", "started", "when", "if_exists") if "{{" in str(item.get(key))}
+        if state:
+            name = evaluate(item.get("path") or item["name"], variables)
+            lines.append(value_line(name, state, variables))
+    return lines
+
+
+def main() -> None:
+    for heading, case in yaml.safe_load(Path(__file__).with_name("what-if-roles.yml").read_text()).items():
+        print(f"== {heading}", *case_lines(case), sep="\n", end="\n\n")
 
 
 if __name__ == "__main__":
-    for heading, one in yaml.safe_load(Path(__file__).with_name("what-if-roles.yml").read_text()).items():
-        print(f"== {heading}", *shown(one), sep="\n", end="\n\n")
+    main()

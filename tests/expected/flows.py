@@ -23,14 +23,14 @@ import yaml
 from lab.hosts.wait import wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
-SECONDS = 1500.0  # a minute of CPU time, of which a busy machine leaves little to the suites without hosts
-# Arguments that host-*.txt shows, and parts of a trial's report that have a test of their own or change each day.
+SECONDS = 1500.0  # for a minute of CPU time: on a busy machine, the suites without hosts get a small share
+# Arguments that host-*.txt covers, and parts of a trial's report that are tested elsewhere or contain the date.
 LEFT_OUT = {
     "host_state": ("files", "services", "packages"),
     "nat_cluster": ("patch",),
     "copy": ("faults", "harm", "traffic", "measured"),
 }
-# What a user may have set. Each play has to say what it needs.
+# Unusual settings in a user's ansible.cfg. Each play must override those that affect it.
 OF_ANSIBLE_CFG = {
     "STRATEGY": "free",
     "TASK_TIMEOUT": "3600",
@@ -39,7 +39,7 @@ OF_ANSIBLE_CFG = {
     "BECOME_USER": "deploy",
     "BECOME_METHOD": "su",
 }
-# The user has two keys, and an ssh with the scene's settings.
+# The user's home directory: two keys, and an ssh command with the scene's settings.
 HOME = {
     ".ssh/id_ed25519.pub": "ssh-ed25519 AAAAC3 user\n",
     ".ssh/id_rsa.pub": "ssh-rsa AAAAB3 user\n",
@@ -54,9 +54,9 @@ LIBRARY, ARCHIVE = re.compile("lib/evernat-[0-9a-f]{12}"), re.compile(r"UEsDB[\w
 
 @contextmanager
 def playing(work: Path, names: Iterable[str]) -> Iterator[Callable[[str], list[Any]]]:
-    """These scenes, one after the other. So the first one is judged while the others are yet to come.
+    """Play the scenes in order in a background process, so that tests can check one while the next runs.
 
-    Yields who tells a scene's notes, and in the end what went wrong and the exit code.
+    Yield a function that returns a scene's notes, followed by its errors and exit code.
     """
     command = _command("player.py", str(work), *names)
     # The working directory appears in the output, so it must be the same on every machine. Nothing is written there.
@@ -86,7 +86,7 @@ def _command(program: str, *arguments: str) -> list[str]:
 
 
 def _environment(work: Path) -> dict[str, str]:
-    """Of an Ansible that has the collection, and nothing of this user's."""
+    """Return an environment in which Ansible finds the collection, and none of the current user's settings."""
     collections = work / "ansible_collections"
     (collections / "evernat").mkdir(parents=True)
     (collections / "evernat" / "aws").symlink_to(ROOT)
@@ -146,14 +146,14 @@ def _how(note: Mapping[str, Any]) -> str:
 
 
 def _told(note: Mapping[str, Any]) -> str:
-    """What is alike on several hosts is so but for the host's name."""
+    """Format a note. Replace the node's name with HOST, so that equal notes of several nodes match."""
     lines = []
     for asked in note["asked"]:
         ((name, arguments),) = asked.items()
         lines += as_yaml({name: _shown(name, arguments)} if name else _shown(name, arguments), "    ")
     lines += as_yaml({"says": note["said"]}, "    ") if note["said"] else []
     text = LIBRARY.sub("lib/evernat-HASH", ARCHIVE.sub("(packed)", "\n".join(lines)))
-    return text.replace(note["host"], "HOST") if "-" in note["host"] else text  # the others stand for a pair
+    return text.replace(note["host"], "HOST") if "-" in note["host"] else text  # other names denote a cluster
 
 
 def _shown(name: str, arguments: Any) -> Any:
@@ -171,7 +171,7 @@ def _shown(name: str, arguments: Any) -> Any:
 
 
 class Dumper(yaml.SafeDumper):
-    """Texts of several lines as such."""
+    """A YAML dumper that writes multiline strings as blocks."""
 
 
 Dumper.add_representer(

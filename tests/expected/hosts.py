@@ -9,21 +9,21 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
-# Files that are written as they stand in the repository.
+# Files that are copied unchanged from the repository.
 COPIED = {path.read_text(): f"(as {path.relative_to(ROOT)})" for path in (ROOT / "roles").glob("router/files/*")}
 
-AGENTS = "/library.json"  # all of their code
+AGENTS = "/library.json"  # the packed node library
 
 
 def written(notes: Iterable[Mapping[str, Any]], host: str) -> str:
-    """notes: of player.py. What is asked for again once the packages are there is left out."""
+    """Format what is written on a node, from player.py's notes. Omit repeats after the package installation."""
     of_host = [note["asked"] for note in notes if note["on"] == host]
     asked = [next((each for each in asked if {"host_state", "nat_cluster"} & each.keys()), {}) for asked in of_host]
     return "\n".join(text for each in asked for arguments in each.values() for text in _asked(dict(arguments)))
 
 
 def _asked(asked: dict[str, Any]) -> Iterator[str]:
-    """What one task asks for, a heading for each file. What doesn't apply to this host is left out."""
+    """Yield one task's desired state, with a heading for each file. Omit what does not apply to this node."""
     files = [each for each in asked.pop("files", []) if each.get("when", True) and not each["path"].endswith(AGENTS)]
     services = [each for each in asked.pop("services", []) if each.get("when", True)]
     patch = asked.pop("patch", "")
@@ -40,6 +40,6 @@ def _asked(asked: dict[str, Any]) -> Iterator[str]:
 
 
 def _more(asked: dict[str, Any], name: str) -> str:
-    """The name, and what else is said of it."""
+    """Format an item's name and its other attributes."""
     more = (f"{key}={value}" for key, value in asked.items() if key != name)
     return " ".join([asked[name], *more])

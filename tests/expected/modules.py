@@ -34,14 +34,15 @@ ActiveEnterTimestamp=Thu 1970-01-01 00:16:40.500000 UTC"""
 
 
 class Ended(Exception):
-    """The module has told its result."""
+    """The module has returned its result."""
 
 
 @dataclass
 class Case:
-    """A module's call. said: what commands say, by their first words: answer by answer, and the last one for ever.
+    """A call of a module.
 
-    returns: functions that have tests of their own, each with its result. Their plain arguments are shown.
+    said: the successive outputs of commands, by their first words. The last output repeats.
+    returns: stub results for functions that are tested elsewhere. Their plain arguments are recorded.
     """
 
     title: str
@@ -128,7 +129,7 @@ CASES = [
 
 
 class Module:
-    """Ansible's, without a process of its own."""
+    """A fake AnsibleModule that runs in the test's process."""
 
     def __init__(self, case: Case, asked: list[Any], here: Path) -> None:
         self._case, self._asked, self._here = case, asked, here
@@ -170,14 +171,14 @@ def _without_none(options: Any) -> Any:
 
 
 class Boto(FakeBoto):
-    """Also what EC2 answers when a host is made."""
+    """A fake EC2 client that also supports launching an instance."""
 
     def __getattr__(self, operation: str) -> Any:
         if hasattr(type(self), f"do_{operation}"):
             return super().__getattr__(operation)
 
         def call(**parameters: Any) -> Any:
-            parameters.pop("ClientToken", None)  # another one each time
+            parameters.pop("ClientToken", None)  # random
             self.calls.append((operation, parameters))
             return Answers().to(Step("", "ec2", operation, parameters))
 
@@ -185,7 +186,7 @@ class Boto(FakeBoto):
 
 
 def called(work: Path) -> str:
-    """All cases as one text."""
+    """Run all cases, and return the transcript."""
     return "\n".join(
         f"== {case.title}\n{_as_text(_asked(case, work / str(place)), work)}" for place, case in enumerate(CASES)
     )
@@ -204,7 +205,7 @@ def _asked(case: Case, here: Path) -> list[Any]:
         "client_factory": lambda module, service="ec2": lambda seconds: boto,
         "MonotonicClock": lambda: clock,
         "time": SimpleNamespace(monotonic=clock.now, sleep=clock.sleep),
-        "give": lambda path, access: None,  # only root may
+        "give": lambda path, access: None,  # needs root
         **{name: functools.partial(_noted, asked, name, result) for name, result in case.returns.items()},
     }
     known = {name: stand_in for name, stand_in in stand_ins.items() if hasattr(module, name)}
@@ -227,6 +228,6 @@ def _noted(asked: list[Any], name: str, result: Any, *arguments: Any) -> Any:
 
 
 def _as_text(asked: list[Any], work: Path) -> str:
-    # First: how long a path is would decide where a line ends.
+    # Replace paths before formatting, or their length would affect the line breaks.
     told = re.sub(rf"{work}/[0-9]+", "HERE", re.sub(r"\.ansible-\w+", "DRAFT", json.dumps(asked, default=str)))
     return "\n".join(as_yaml(json.loads(told))) + "\n"

@@ -19,13 +19,13 @@ from lab.hosts.wait import wait_until
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGqq1Wv5lZ1mQ8a9m0w0X0m3o8bJ0Zr0n3mV8p2w6c1T user"
 OF_SITE = {"egress_url": "https://checkip.example.com", "public_key": KEY}
-REVISION = "3f0c9a1be27d"  # of the hosts' disks
+REVISION = "3f0c9a1be27d"  # of the nodes' disks
 STATE_SECONDS = 30.0
 TAGS = {"team": "network", "cost-center": 7}
 
 
 def site(account: Account, heading: str, is_check: bool = False, revision: str = REVISION, **more: Any) -> None:
-    """The calls of that playbook. revision: of the hosts' disks. more: variables from now on, without their prefix."""
+    """Make the calls of `site` for a disk revision. `more` sets provision_* variables for this and later runs."""
     account.heading(heading)
     account.variables.update({f"provision_{name}": value for name, value in more.items()})
     made = account.run("nat_pair", is_check, routes="without", **OF_SITE)
@@ -36,7 +36,7 @@ def site(account: Account, heading: str, is_check: bool = False, revision: str =
 
 
 def refused(account: Account, heading: str, **more: Any) -> None:
-    """more: variables of this run alone, without their prefix."""
+    """Record a run that is refused. `more` sets provision_* variables for this run only."""
     account.heading(heading)
     usual = account.variables
     account.variables = {**usual, **{f"provision_{name}": value for name, value in more.items()}}
@@ -56,7 +56,7 @@ def teardown(account: Account, heading: str) -> None:
 
 
 def own(account: Account, operation: str, kind: str, name: str) -> dict[str, Any]:
-    """The object with this name."""
+    """Return the resource with this Name tag."""
     (found,) = getattr(account.ec2, operation)(Filters=[{"Name": "tag:Name", "Values": [name]}])[kind]
     return found["Instances"][0] if kind == "Reservations" else found
 
@@ -66,19 +66,19 @@ def instance(account: Account, name: str) -> str:
 
 
 def lead_to_home(account: Account, name: str) -> str:
-    """As the start of a service does. Returns the association."""
+    """Associate an egress IP with its preferred node, as the agent's start does. Return the association."""
     interface = own(account, "describe_network_interfaces", "NetworkInterfaces", name)["NetworkInterfaceId"]
     address = own(account, "describe_addresses", "Addresses", name)["AllocationId"]
     return account.ec2.associate_address(AllocationId=address, NetworkInterfaceId=interface)["AssociationId"]
 
 
 def further_clients(account: Account, vpc_id: str, cidr: str) -> str:
-    """A private subnet with a route table of its own. Returns the table."""
+    """Create a private subnet with its own route table, and return the table's ID."""
     return make_subnet(account.ec2, vpc_id, cidr, account.aws.settings.zone)[1]
 
 
 def users_elastic_ips(account: Account) -> list[str]:
-    """Two, the later one first."""
+    """Allocate two Elastic IPs, and return their IDs in reverse order."""
     return [account.ec2.allocate_address(Domain="vpc")["AllocationId"] for _unused in range(2)][::-1]
 
 
@@ -136,7 +136,7 @@ def shared_interface(account: Account) -> None:
     ec2.modify_instance_attribute(InstanceId=stopped, DisableApiStop={"Value": False})
     others = ec2.create_network_interface(SubnetId=vpc.public_subnet_id)["NetworkInterface"]["NetworkInterfaceId"]
     table = ec2.create_route_table(VpcId=vpc.vpc_id)["RouteTable"]["RouteTableId"]
-    ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=others)  # it is to stay
+    ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=others)  # must be kept
     kept = own(account, "describe_addresses", "Addresses", "nat-10.0.1.102")["AllocationId"]
     account.variables["provision_elastic_ips"] = [*users, kept]
     teardown(account, "teardown, while the user keeps an Elastic IP that site has made")
@@ -191,7 +191,7 @@ def own_network(account: Account) -> None:
 
 
 def mistakes(account: Account) -> None:
-    """Nothing is made, and each is told."""
+    """Record invalid settings: each is reported, and nothing is created."""
     ec2, vpc = account.ec2, make_account(account.ec2, account.aws.settings.zone, KEY, ["eu-west-1b"])
     here, there = (zone.public_subnet_id for zone in vpc.zones)
     typed = {"name": "nat", "subnet_id": here, "route_table_ids": [vpc.private_route_table_id]}
@@ -222,7 +222,7 @@ def mistakes(account: Account) -> None:
 
 
 def mishaps(account: Account) -> None:
-    """What others do to a pair in two zones, and what `site` makes of it."""
+    """Record how `site` handles external changes to a cluster in two AZs."""
     ec2, vpc = account.ec2, make_account(account.ec2, account.aws.settings.zone, KEY, ["eu-west-1b"])
     hosts = [
         {"name": name, "subnet_id": zone.public_subnet_id, "route_table_ids": [zone.private_route_table_id]}

@@ -30,17 +30,17 @@ from ansible.plugins.loader import init_plugin_loader, lookup_loader
 from ansible.plugins.strategy import StrategyBase
 from ansible.template import trust_as_template
 
-init_plugin_loader()  # before anybody imports the collection
+init_plugin_loader()  # must precede any import of the collection
 
 from scenes import SCENES  # noqa: E402
 from world import Scene  # noqa: E402
 
-# What these do themselves is a part of the play. All others are told what came of them.
+# These actions really run. All others get a response from the scene.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")
-SHOW_OPTIONS = ("nat_pair", "nat_pair_verify", "role_settings")  # they hand none of them to a module
-SILENT = ("add_host", "assert", "role_settings", "set_fact")  # what they say is seen by what comes next
+SHOW_OPTIONS = ("nat_pair", "nat_pair_verify", "role_settings")  # they pass no options to a module
+SILENT = ("add_host", "assert", "role_settings", "set_fact")  # later tasks show their effect
 REACH = re.compile("ansible_|evernat_owners_part$")
-# The scenes go well, so these conditions are shown. Nothing else would tell of one that is wrong in another scene.
+# Conditions are recorded as text, because the scenes succeed and would not reveal one that is wrong on failure.
 CONDITIONS = ("when", "until", "failed_when", "changed_when")
 HOW = (
     *CONDITIONS,
@@ -59,7 +59,7 @@ UNUSED = {"inventory_hostname_short": "(a name may have dots)"}
 
 
 class Notes:
-    """What one task of one host asks for."""
+    """A recorder of one task's module calls and commands on one host."""
 
     def __init__(self, executor: Any, handler: Any, scene: Scene, file: Path) -> None:
         self._executor, self._handler, self._scene, self._file = executor, handler, scene, file
@@ -88,7 +88,7 @@ class Notes:
             self._asked += [{"demands": _in_words(self._task.args["that"])}, {"or says": self._task.args["fail_msg"]}]
         elif self._name == "group_by":
             self._asked.append({"joins": self._task.args["key"]})
-        elif self._name == "add_host":  # without the roles' variables, which the host's files show
+        elif self._name == "add_host":  # omit the role variables, which host-*.txt covers
             added = result["add_host"]
             told = {name: value for name, value in added["host_vars"].items() if REACH.match(name)}
             self._asked.append({f"adds {added['host_name']}": {"groups": added["groups"], **told}})
@@ -99,7 +99,7 @@ class Notes:
         return result
 
     def _way(self) -> str:
-        """To the host: with the user and the Python that its modules get there."""
+        """Describe the connection to the host, with the user and the Python interpreter for modules."""
         context, transport = self._executor._play_context, self._executor._connection.transport
         variables = self._executor._job_vars
         variables = variables.get("ansible_delegated_vars", {}).get(self._on, variables)
@@ -129,11 +129,11 @@ class Notes:
 
 
 def _note(file: Path, task: Any, host: Any, **told: Any) -> None:
-    """told: what a task that reaches its host has done there, and how it got there."""
+    """Append a task's note to the file. `told` has its calls and connection, if it reached the host."""
     how = {name: getattr(task, name) for name in HOW if getattr(task, name)}
     how.update({name: _in_words(how[name]) for name in CONDITIONS if name in how})
     if not task.retries:
-        how.pop("delay", None)  # Ansible's own
+        how.pop("delay", None)  # Ansible's default
     if task._ds.get("check_mode") is False:
         how["also_in_check_mode"] = True
     play = task.play
@@ -150,20 +150,20 @@ def _in_words(conditions: Any) -> str:
 
 
 def work_here(worker: Any, file: Path) -> None:
-    """In place of a process for each task of each host, which costs more than most tasks."""
-    task = worker._task.copy(exclude_parent=True)  # what is filled in is this host's
+    """Run a task in this process. Ansible's fork for each task and host costs more than most tasks."""
+    task = worker._task.copy(exclude_parent=True)  # templating modifies the task
     task._parent = worker._task._parent
     given = (worker._task_vars, worker._play_context.copy(), worker._loader, worker._shared_loader_obj, worker._final_q)
     with TaskContext(task):
         result = task_executor.TaskExecutor(worker._host, task, *given, worker._variable_manager).run()
-    if "include_" in task.action and task.when and not result.get("skipped"):  # its tasks don't have its condition
+    if "include_" in task.action and task.when and not result.get("skipped"):  # included tasks lack this condition
         _note(file, task, worker._host)
     told = _RawTaskResult(host=worker._host, task=task, return_data=result, task_fields=task.dump_attrs())
     worker._final_q.send_task_result(told)
 
 
 def template_quickly() -> None:
-    """Ansible copies all variables for each template file, and compiles each expression anew: half of the time."""
+    """Halve the run time: avoid deep copies of the variables, and cache compiled expressions."""
     sys.modules[type(lookup_loader.get("ansible.builtin.template")).__module__].deepcopy = copy.copy
     compile_, known = TemplateEngine._compile_template, {}
 
@@ -181,13 +181,13 @@ def play(folder: Path, name: str) -> int:
     find, meta = task_executor.TaskExecutor._get_action_handler_with_module_context, StrategyBase._execute_meta
 
     def found(executor: Any, *templar: Any, **more: Any) -> Any:
-        time.sleep = lambda seconds: None  # this process is the task's own
+        time.sleep = lambda seconds: None  # affects only this scene's process
         handler, context = find(executor, *templar, **more)
         Notes(executor, handler, scene, file)
         return handler, context
 
     def noted_meta(strategy: Any, task: Any, context: Any, iterator: Any, host: Any) -> Any:
-        if task.name:  # the others are Ansible's own
+        if task.name:  # unnamed tasks are Ansible's implicit ones
             _note(file, task, host, asked=[{"meta": task.args["_raw_params"]}])
         return meta(strategy, task, context, iterator, host)
 
@@ -203,9 +203,9 @@ def play(folder: Path, name: str) -> int:
 
 
 def main(folder: Path, names: list[str]) -> None:
-    """Each in a process of its own, which has Ansible already."""
+    """Play each scene in a forked process, so that Ansible is imported only once."""
     template_quickly()
-    gc.disable()  # it would touch the memory that these processes share
+    gc.disable()  # a collection would copy the memory that the forks share
     for name in names:
         child = os.fork()
         if not child:
@@ -222,7 +222,7 @@ def main(folder: Path, names: list[str]) -> None:
                 os._exit(code)
         _pid, status = os.waitpid(child, 0)
         (folder / "code").write_text(str(os.waitstatus_to_exitcode(status)))
-        (folder / "code").rename(folder / f"{name}.code")  # somebody waits for it
+        (folder / "code").rename(folder / f"{name}.code")  # atomic, because a test polls for it
 
 
 if __name__ == "__main__":

@@ -42,12 +42,12 @@ from world import (
 
 RESTARTS = "restart corosync.service\nrestart conntrackd.service\n"
 UPGRADES = f"has packages to upgrade\nneeds a reboot\n{RESTARTS}"
-OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # before
+OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # its state before the run
 ONE_ROUTER = ["--tags", "router", "--limit", "nat-a"]
 MIGRATION = {"provision_elastic_ips": [in_aws()["addresses"][0]["PublicIp"]], "provision_replace_default_routes": True}
 ONCE = {"trial_runs": 1}
 ALL_FAULTS = {"trial_faults": ["planned_move", "reboot", "crash", "stop", "hang"], "trial_hang_seconds": "70"}
-# The playbook that shows what is written on the first host, by the name of its file.
+# For each host-*.txt file, the scene whose first node it shows.
 WRITTEN = {
     "shared": "site",
     "settings": "configure",

@@ -48,7 +48,7 @@ RUNS: dict[str, tuple[str, Raw]] = {
     "verify": ("nat_pair_verify", {}),
     "teardown": ("nat_pair_removal", {"name": "nat"}),
 }
-# The lists of AWS's answers, each with the id of its objects.
+# The lists in AWS responses, each with the ID key of its resources.
 IDS = {
     "Addresses": "AllocationId",
     "AutoScalingGroups": "AutoScalingGroupName",
@@ -57,23 +57,23 @@ IDS = {
     **{f"{kind}s": f"{kind}Id" for kind in ("Image", "Instance", "InternetGateway", "LaunchTemplate", "Snapshot")},
     **{f"{kind}s": f"{kind}Id" for kind in ("NetworkInterface", "RouteTable", "Subnet", "Vpc")},
 }
-SHORT = 100  # characters of a line that is missed
-LONG = 300  # characters of a call that stands only once in the text
+SHORT = 100  # characters shown of a missing line
+LONG = 300  # a line with more characters is shown in full only once
 
 
 class WhatIf(Account):
-    """An account like any other, until it is frozen."""
+    """An account that, once frozen, replays cached responses with each case's changes."""
 
     def __init__(self, aws: Aws, patch: pytest.MonkeyPatch) -> None:
         super().__init__(aws, patch)
         self._patch = patch
         self._is_frozen = False
-        self._answers: dict[str, str] = {}  # the emulator's, as JSON, by their questions
-        self._usual: dict[str, list[str]] = {}  # the lines of each run without a case
+        self._answers: dict[str, str] = {}  # the emulator's JSON responses, by request
+        self._usual: dict[str, list[str]] = {}  # the baseline transcript of each run
         self._case: Raw = {}
         self._differs: dict[str, Any] = {}
-        self._times: Counter[str] = Counter()  # that a case's answer was given
-        self._ids: dict[str, str] = {}  # by their names
+        self._times: Counter[str] = Counter()  # how often each of a case's responses was used
+        self._ids: dict[str, str] = {}  # by resource name
 
     def freeze(self) -> None:
         self._numbers.clear()
@@ -95,7 +95,7 @@ class WhatIf(Account):
         return instances_in(answer) if kind == "Instances" else answer[kind]
 
     def told(self, cases: Raw) -> str:
-        """The text of these cases, by their headings."""
+        """Return each case's heading and its differences from the baseline."""
         lines, known = [], set()
         for heading, case in cases.items():
             lines += ["", f"== {heading}"]
@@ -120,7 +120,7 @@ class WhatIf(Account):
         ]
 
     def _with_ids(self, case: Raw) -> Raw:
-        """In the place of names."""
+        """Return the case with resource IDs instead of names."""
         differs = case.get("differs", {}).items()
         each = {name: changes for some, changes in differs for name in fnmatch.filter(self._ids, some) or [some]}
         text = json.dumps({**case, "differs": each})
@@ -150,7 +150,7 @@ class WhatIf(Account):
             api._clock, api._deadline, api._rng = clock, 24 * 3600.0, random.Random(0)
         return clock
 
-    # --- what AWS answers
+    # --- AWS responses
 
     def _answer(self, api: client.Api, operation: str, timeout: float, parameters: Raw) -> Any:
         question, ask = _question(operation, parameters), super()._answer
@@ -193,7 +193,7 @@ class WhatIf(Account):
         if operation == "terminate_instances" and is_usual:
             self._differs.update({each: {"State.Name": "terminated"} for each in parameters["InstanceIds"]})
 
-    # --- the text: each line stands for itself
+    # --- The transcript, whose lines are self-contained
 
     def _note(self, operation: str, parameters: Raw, outcome: str) -> None:
         if self._is_frozen:
@@ -216,7 +216,7 @@ class WhatIf(Account):
 
 
 def _remembered(judge: Any) -> Any:
-    """To judge the variables takes longer than all the rest."""
+    """Cache the validation of the variables, which takes longer than everything else."""
     known: dict[str, Any] = {}
 
     def judged(action: RoleSettings, variables: Raw) -> Any:
@@ -234,7 +234,7 @@ def _in_one_line(told: str) -> str:
 
 
 def _subject(line: str) -> str:
-    """By what a line is missed: a host as a whole, and no question to AWS."""
+    """Return the key under which a line is reported as missing: one for each node, and "" for reads."""
     told = line.strip()
     if told.startswith(READS) or "DryRun" in told:
         return ""
@@ -242,14 +242,14 @@ def _subject(line: str) -> str:
 
 
 def _question(operation: str, parameters: Raw) -> str:
-    """A write is known by the name of what it makes."""
+    """Return a request's cache key. A write is identified by the name of the resource that it creates."""
     if operation.startswith(READS):
         return f"{operation} {json.dumps(parameters, sort_keys=True)}"
     return f"{operation} {name_of(next(iter(parameters.get('TagSpecifications', ())), {}))}"
 
 
 def _differing(told: Any, differs: Raw, kind: str = "") -> Any:
-    """An answer, or a part of one, whose objects differ so. kind: the name of that part."""
+    """Apply `differs` to the resources in a response, or in its part named `kind`."""
     if not differs or not isinstance(told, (dict, list)):
         return told
     if isinstance(told, dict):
@@ -261,7 +261,7 @@ def _differing(told: Any, differs: Raw, kind: str = "") -> Any:
 
 
 def _versions(thing: dict[str, Any], key: str, differs: Raw) -> list[Raw]:
-    """An object as it is now, and the further ones that are like it."""
+    """Return a resource with its changes, and any modified copies that the case adds."""
     own = [changes for pattern, changes in differs.items() if fnmatch.fnmatchcase(thing.get(key, ""), pattern)]
     further = [
         _changed({**copy.deepcopy(thing), key: name}, changes)
@@ -288,14 +288,14 @@ def _changed(thing: dict[str, Any], changes: Raw) -> dict[str, Any]:
 
 
 def _inside(part: Any, step: str | int) -> Any:
-    """An answer may tell less of an object than another one."""
+    """Return a nested value, or an empty one, because some responses omit parts of a resource."""
     if isinstance(part, list):
         return part[step] if step < len(part) else {}
     return part.setdefault(step, {})
 
 
 def _in_asked_states(answer: dict[str, Any], parameters: Raw) -> dict[str, Any]:
-    """The emulator has filtered the instances by their usual state."""
+    """Filter the instances by state again, because the emulator has filtered them before the case's changes."""
     states = next(
         (each["Values"] for each in parameters.get("Filters", ()) if each["Name"] == "instance-state-name"), []
     )

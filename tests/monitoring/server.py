@@ -25,7 +25,7 @@ QUERY_SECONDS = 10.0
 
 
 def programs() -> Path:
-    """The folder with prometheus and promtool."""
+    """Return the directory of prometheus and promtool."""
     folder = image.cache_root() / "prometheus"
     if not (folder / "usr" / "bin" / "promtool").exists():
         draft = folder.with_suffix(".new")
@@ -41,7 +41,7 @@ def programs() -> Path:
 
 
 class Prometheus:
-    """A running server, asked in the namespace where it is."""
+    """A client for the server in the control node's network namespace."""
 
     def __init__(self, lab: Lab) -> None:
         self._netns = lab.operator_netns
@@ -58,14 +58,14 @@ class Prometheus:
         return found
 
     def alerts(self) -> set[tuple[str, str]]:
-        """What fires: each alert's name, and its kind."""
+        """Return the name and kind of each firing alert."""
         fires = [alert["labels"] for alert in self._get("alerts")["alerts"] if alert["state"] == "firing"]
         return {(labels["alertname"], labels.get("kind", "")) for labels in fires}
 
 
 @contextmanager
 def run(lab: Lab, targets: list[str], rules: str) -> Iterator[Prometheus]:
-    """Prometheus with the operator, looking every second."""
+    """Run Prometheus in the control node's namespace, with a scrape interval of one second."""
     work = lab.state / "prometheus"
     work.mkdir()
     (work / "rules.yml").write_text(rules)
@@ -74,7 +74,7 @@ def run(lab: Lab, targets: list[str], rules: str) -> Iterator[Prometheus]:
         "rule_files": [str(work / "rules.yml")],
         "scrape_configs": [{"job_name": "nat", "static_configs": [{"targets": targets}]}],
     }
-    (work / "config.yml").write_text(json.dumps(config))  # YAML takes JSON
+    (work / "config.yml").write_text(json.dumps(config))  # JSON is valid YAML
     argv = [programs() / "prometheus", f"--config.file={work}/config.yml", f"--storage.tsdb.path={work}/data"]
     there = ["ip", "netns", "exec", lab.operator_netns]
     with (work / "log").open("w") as log:

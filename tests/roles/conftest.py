@@ -20,7 +20,7 @@ BUNDLE = Path(sys.prefix) / "bundle"
 
 @pytest.fixture(scope="session")
 def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A folder with the collection installed from its own tarball, and a key pair."""
+    """A directory with the collection installed from its tarball, and an SSH key pair."""
     work = tmp_path_factory.mktemp("operator")
     (work / "logs").mkdir()
     install_collection(work / "collections", BUNDLE)
@@ -36,6 +36,6 @@ def emulated(installed: Path) -> Iterator[Site]:
 
 @pytest.fixture(scope="module")
 def site(emulated: Site) -> Site:
-    """The account as it is before the pair; what a test makes in it stays for the next ones of its file."""
+    """An account without a cluster. The tests of one file share it, including the resources that they create."""
     emulated.fill()
     return emulated

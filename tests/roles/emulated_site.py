@@ -37,7 +37,7 @@ TAGGED = {
 
 
 class Egress(HTTPServer):
-    """Answers with the address that the internet sees of whoever asks, as checkip.amazonaws.com does."""
+    """A fake checkip.amazonaws.com, which returns the caller's public address."""
 
     def __init__(self) -> None:
         self.seen = "192.0.2.50"
@@ -56,7 +56,7 @@ class Answer(BaseHTTPRequestHandler):
 
 
 class Site:
-    """An emulated account with what a user has before the pair, and ansible-playbook on it."""
+    """An emulated account with the prerequisites of a cluster, on which playbooks can run."""
 
     def __init__(self, aws: Aws, work: Path, public_key: str) -> None:
         host, port = aws.listen("127.0.0.1", 0)
@@ -70,19 +70,19 @@ class Site:
         self.operator = Operator([], reached, work, work / "key", logs=work / "logs")
         self.egress = Egress()
         self.account: Account
-        self.rights: set[str] = set()  # that the playbooks have used
+        self.rights: set[str] = set()  # IAM actions that the playbooks have used
 
     def client(self, service: str, credentials: Mapping[str, str] | None = None) -> Any:
-        """A boto3 client, the operator's unless `credentials` are a host's, as IMDS has them."""
+        """Return a boto3 client for the operator, or for an instance's `credentials` in the format of IMDS."""
         return access.client(service, self.endpoint, self.aws.settings.region, credentials)
 
     def fill(self) -> None:
-        """Begin again: an account with a VPC, a public and a private subnet and a key pair."""
+        """Reset the account to a VPC, a public and a private subnet, and a key pair."""
         self.aws.reset()
         self.account = make_account(self.ec2, self.aws.settings.zone, self.public_key)
 
     def variables(self, **more: Any) -> dict[str, Any]:
-        """The pair's variables; `more` replaces some, None leaves one out."""
+        """Return the cluster's variables. `more` overrides them, and None removes one."""
         pair = {
             "provision_name": "nat",
             "provision_vpc_id": self.account.vpc_id,
@@ -98,7 +98,7 @@ class Site:
         return {name: value for name, value in pair.items() if value is not None}
 
     def play(self, playbook: str, *arguments: str, check: bool = True, **more: Any) -> PlaybookRun:
-        """Run a playbook of the collection, or a file, with the pair's variables."""
+        """Run a playbook, by name or path, with the cluster's variables."""
         mark = self.aws.calls.mark()
         try:
             return self.operator.playbook(
@@ -109,13 +109,13 @@ class Site:
 
     @contextmanager
     def user_with(self, policy: Mapping[str, Any]) -> Iterator[None]:
-        """Whoever runs a playbook in the block has the rights of this policy, and no others."""
+        """Limit the playbooks in the block to the permissions of this IAM policy."""
         role = {"RoleName": "user"}
         made = self.iam.create_role(**role, AssumeRolePolicyDocument=json.dumps({"Statement": []}))["Role"]
         self.iam.put_role_policy(**role, PolicyName="rights", PolicyDocument=json.dumps(policy))
         session = self.client("sts").assume_role(RoleArn=made["Arn"], RoleSessionName="user")["Credentials"]
         before = dict(self.operator.environment)
-        time.sleep(self.aws.settings.iam_delay)  # until then the role has no rights
+        time.sleep(self.aws.settings.iam_delay)  # wait for IAM to propagate
         self.operator.environment.update(
             AWS_ACCESS_KEY_ID=session["AccessKeyId"],
             AWS_SECRET_ACCESS_KEY=session["SecretAccessKey"],
@@ -130,24 +130,24 @@ class Site:
             self.iam.delete_role(**role)
 
     def rights_that_no_guide_names(self) -> list[str]:
-        """What the playbooks asked for until now, beside the policy of the guides. `user_with` judges on what."""
+        """Return the used IAM actions that the operator policy lacks. Only `user_with` also checks resources."""
         return sorted(right for right in self.rights if not names(OPERATOR_POLICY, right))
 
     def provision(self, *arguments: str, check: bool = True, **more: Any) -> PlaybookRun:
         return self.play(str(PROVISION), *arguments, check=check, **more)
 
     def writes(self, mark: int) -> list[str]:
-        """The actions since the mark that changed something."""
+        """Return the mutating actions since the mark."""
         return [call.action for call in self.aws.calls.mutating(mark)]
 
     def eni(self) -> dict[str, Any]:
-        """The pair's interface."""
+        """Return the cluster's floating ENI."""
         wanted = [{"Name": f"tag:{TAG}", "Values": ["nat"]}]
         (found,) = self.ec2.describe_network_interfaces(Filters=wanted)["NetworkInterfaces"]
         return found
 
     def hosts(self) -> list[dict[str, Any]]:
-        """The pair's living instances."""
+        """Return the cluster's instances that are not terminated."""
         wanted = [
             {"Name": f"tag:{TAG}", "Values": ["nat"]},
             {"Name": "instance-state-name", "Values": ["pending", "running", "stopping", "stopped"]},
@@ -156,14 +156,14 @@ class Site:
         return [instance for reservation in reservations for instance in reservation["Instances"]]
 
     def elastic_ips(self) -> list[dict[str, Any]]:
-        """The account's, but for those of the hosts themselves."""
+        """Return the account's Elastic IPs, except those of the instances' primary ENIs."""
         found = self.ec2.describe_addresses()["Addresses"]
         return [each for each in found if not any(tag["Value"].endswith(" host") for tag in each.get("Tags", []))]
 
     def left_of_pair(self) -> list[str]:
-        """Ids of everything that carries the pair's tag, but for terminated instances; addresses and IAM's names too.
+        """Return the cluster's remaining resources, including Elastic IPs and IAM names, but no terminated instances.
 
-        Each kind is asked for by itself: tags outlive what they were on.
+        Query each resource type separately, because tags outlive their resources.
         """
         wanted = [{"Name": f"tag:{TAG}", "Values": ["nat"]}]
         left = [host["InstanceId"] for host in self.hosts()]
@@ -177,7 +177,7 @@ class Site:
 
 
 def rights_for(call: Call) -> set[str]:
-    """The rights that AWS asks for: the call's own, and those to tag what it makes and to hand a role over."""
+    """Return the IAM actions that a call needs: its own, and those for tagging and passing a role."""
     right, parameters = f"{call.service}:{call.action}", " ".join(call.params)
     rights = {right}
     if "TagSpecification." in parameters:

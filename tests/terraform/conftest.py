@@ -11,14 +11,14 @@ import tofu
 
 from lab import ROOT
 
-# The first two as on a host; the others have the cluster under test and the egress filter's servers.
+# The first two are on an instance's path too. The others have the cluster under test and the egress filter's servers.
 for folder in ("terraform/host", "agent/evernat/aws", "tests/e2e", "tests/agent"):
     sys.path.append(str(ROOT / folder))
 
 
 @pytest.fixture(scope="session")
 def installed() -> None:
-    """For all tests that run it."""
+    """Install OpenTofu and the AWS provider."""
     try:
         tofu.install()
     except tofu.Missing as why:

@@ -30,18 +30,18 @@ TERRAFORM = "terraform=1.5.7"
 MODULE_DIRECTORIES = ("agent", "meta", "playbooks", "plugins", "roles", "terraform")
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
 INSTALL_SECONDS, COMMAND_SECONDS = 1800.0, 3000.0
-# Else the provider writes a trace of each call, also to nobody: `validate` took three times as long.
+# Otherwise the provider traces each call even without a reader, which triples the time of `validate`.
 QUIET = dict.fromkeys(("TF_LOG", "TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_SDK_FRAMEWORK"), "off")
 # Both programs spend much of their CPU time on garbage collection, mostly for the provider's schema.
 LAZY_GC = {"GOGC": "400", "GOMEMLIMIT": "1200MiB"}
 
 
 class Missing(Exception):
-    """The programs are not here and can't be installed; the message tells why."""
+    """A program is missing and cannot be installed. The message gives the reason."""
 
 
 class Failed(Exception):
-    """A command ended with another code than it should. The message ends with what it printed."""
+    """A command returned an unexpected exit code. The message ends with its output."""
 
 
 def install() -> Path:
@@ -89,7 +89,7 @@ def _install_once(name: str, folder: Path, *commands: list[str]) -> Path:
 
 
 class Tofu:
-    """`tofu` in a folder that has a configuration. One process of the provider serves all commands."""
+    """A runner of `tofu` in a root module. All commands share one provider process."""
 
     def __init__(self, program: list[str], folder: Path, variables: Mapping[str, str]) -> None:
         self._program, self.folder, self._environment = program, folder, variables
@@ -127,7 +127,7 @@ class Tofu:
         return self("destroy", "-auto-approve", "-no-color")
 
     def changes(self) -> str:
-        """What `plan` would change. Empty: nothing."""
+        """Return the output of `plan`, or "" if there are no changes."""
         shown = self("plan", "-detailed-exitcode", "-no-color", codes=(0, 2))
         return "" if "\nNo changes." in shown else shown
 
@@ -150,10 +150,10 @@ class Tofu:
 
 @contextmanager
 def tofu(folder: Path, endpoint: str, region: str, prefix: tuple[str, ...] = ()) -> Iterator[Tofu]:
-    """For the configuration in a folder. prefix: what puts a program where the endpoint is reached."""
+    """Yield a runner for a root module. `prefix` is a command that enters the endpoint's network namespace."""
     installed = install()
     [provider] = installed.glob(PROVIDER)
-    # S3's calls for tags go to ACCOUNT.HOST, which has no address: a proxy is given the name itself.
+    # S3's tagging calls go to ACCOUNT.HOST, which does not resolve. With a proxy, no lookup is needed.
     account = {**environment(endpoint, region), "AWS_EC2_METADATA_DISABLED": "true", "HTTP_PROXY": endpoint}
     variables = {"PATH": os.environ["PATH"], "HOME": str(folder), "CHECKPOINT_DISABLE": "1", **account}
     variables.update(QUIET, **LAZY_GC)
@@ -171,14 +171,14 @@ def tofu(folder: Path, endpoint: str, region: str, prefix: tuple[str, ...] = ())
 
 
 def copy_module(folder: Path) -> None:
-    """The module, with what it reads of the collection, as a checkout has them."""
+    """Copy the module and the parts of the collection that it reads, in the layout of a checkout."""
     ignored = shutil.ignore_patterns("__pycache__", ".terraform*", "*.tfstate*")
     for part in MODULE_DIRECTORIES:
         shutil.copytree(ROOT / part, folder / part, ignore=ignored)
 
 
 def copy_example(folder: Path, name: str) -> Path:
-    """One of the module's examples, as a user has it, but for the VPC's module. Returns its folder."""
+    """Copy an example, with a local substitute for the VPC module. Return its directory."""
     copy_module(folder)
     shutil.copytree(ROOT / "tests/terraform/vpc", folder / "vpc")
     example = folder / "terraform/examples" / name
@@ -190,7 +190,7 @@ def copy_example(folder: Path, name: str) -> Path:
 
 
 def take_readmes_block(example: Path) -> None:
-    """Put the block of the project's README in the place of the example's, with the module where it is here."""
+    """Replace the example's module block with that of the project's README, and adjust its source."""
     [block] = re.findall(r'^module "nat" \{\n.*?^\}\n', (ROOT / "README.md").read_text(), re.DOTALL | re.MULTILINE)
     block = re.sub(r"source( *)= .*", r'source\1= "../.."', block)
     main = example / "main.tf"

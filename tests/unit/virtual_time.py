@@ -13,7 +13,7 @@ from typing import Any, Callable, Optional
 
 
 class VirtualClock:
-    """In the place of a clock, and of the module `time`."""
+    """A substitute for a clock, and for the module `time`."""
 
     def __init__(self) -> None:
         self.seconds = 1000.0
@@ -32,11 +32,11 @@ class VirtualClock:
 
 
 class Over(BaseException):
-    """The time of a thread is over."""
+    """Raised in a thread when the simulated time has run out."""
 
 
 class SharedClock(VirtualClock):
-    """The same for several threads: one runs at a time, until it sleeps, and the earliest sleeper is next."""
+    """A virtual clock for several threads. One runs until it sleeps, and then the earliest sleeper resumes."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -47,7 +47,7 @@ class SharedClock(VirtualClock):
         self._failures: list[BaseException] = []
 
     def thread(self, target: Callable[..., None], args: tuple[Any, ...] = (), daemon: bool = True) -> Any:
-        """In the place of threading.Thread."""
+        """Return a substitute for a threading.Thread."""
         alive = [True]
 
         def run() -> None:
@@ -76,7 +76,7 @@ class SharedClock(VirtualClock):
         self._wait(mine)
 
     def run(self, seconds: Optional[float] = None) -> None:
-        """Let all threads go on to their ends, or for so long and end them. Raises what one of them raised."""
+        """Run all threads until they finish, or stop them after `seconds`. Re-raise any exception of a thread."""
         if seconds is not None:
             self._queue(seconds, self._over)
         self._go_on()

@@ -10,13 +10,13 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-# What gets past a parser's first look: isdigit() takes "²", float() "nan", json "null", and a C int is short.
+# Values that pass naive checks: isdigit() accepts "²", float() "nan" and json "null", and a C int overflows.
 ODD = [b"\n", b"\0", b"\xff", "²".encode(), b"-1", b"9" * 5000, b"nan", b"1e999", b"null", b"{}", b""]
 
 
 @st.composite
 def broken(draw: Any, *sound: bytes) -> bytes:
-    """Mostly a value, in a whole text: else few would get past the parser of XML."""
+    """Corrupt a valid input. Usually replace only a value, or few inputs would get past the XML parser."""
     words = re.findall(rb'[^<>"\s]+|.', draw(st.sampled_from(sound)), re.DOTALL)
     values = [at for at, word in enumerate(words) if word.strip(b' <>"\n') and words[at - 1] != b"<"]
     others, anywhere = [words[at] for at in values], [*range(len(words))]
@@ -26,7 +26,7 @@ def broken(draw: Any, *sound: bytes) -> bytes:
 
 
 def outcome(expected: type[Exception], work: Callable[[], Any]) -> Any:
-    """What comes of it, or the exception that may."""
+    """Return the result of `work`, or the expected exception."""
     try:
         return work()
     except expected as error:

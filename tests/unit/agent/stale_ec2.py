@@ -24,7 +24,7 @@ class StaleEc2:
     def __init__(self, time: VirtualClock, age: float, holder: str = A) -> None:
         self.time, self.age = time, age
         self.denied: set[str] = set()
-        self.refusals: dict[str, ApiError] = {}  # of rehearsals, by their actions
+        self.refusals: dict[str, ApiError] = {}  # errors of dry runs, by action
         self.away_until = 0.0
         self.calls: list[str] = []
         self.number = 0

@@ -50,7 +50,7 @@ def run(*argv: str, given: str = "") -> None:
 
 
 def connect(server: str, is_answered: bool = False) -> str:
-    """The kernel does all of it within the call that sends, so only an answer is worth waiting for."""
+    """Send a SYN probe. Wait long only if a reply is expected, because the kernel filters within the send call."""
     syn_probe.SEND_OFFSET_SECONDS, syn_probe.TIMEOUT_SECONDS = (0.0,), 30.0 if is_answered else 0.3
     return syn_probe.connect(MAC, CLIENT, (server, 80))
 
@@ -86,7 +86,7 @@ def main() -> None:
     for name, value in (("ip_forward", "1"), ("conf/all/rp_filter", "0"), ("conf/default/rp_filter", "0")):
         with open(f"/proc/sys/net/ipv4/{name}", "w", encoding="ascii") as switch:
             switch.write(value)
-    # It ends with its input, whatever happens to this process.
+    # The child exits when its input closes, even if this process is killed.
     with subprocess.Popen(
         ["unshare", "--net", "sh", "-c", "echo; cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
     ) as vpc:

@@ -28,7 +28,7 @@ link set ens5 up
 address add 10.0.1.4/24 dev ens5
 route add default via 10.0.1.1
 """
-# Two as the agents write them, and those of others, which select fewer packets.
+# Two rules as the agents write them, and third-party rules that match fewer packets.
 RULES = (
     "from 10.0.1.9",
     "fwmark 9/0xff",

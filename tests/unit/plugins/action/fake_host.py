@@ -18,7 +18,7 @@ def said(stdout: str = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:
 
 
 def action(kind: Any, answers: Any, is_check: bool = False, **options: Any) -> Any:
-    """answers: of commands and modules, in turn. Its `host` is a mock that has been asked for each."""
+    """Return an action plugin whose commands and modules get `answers` in order. The mock `host` records them."""
     task = Task()
     task.args, task.check_mode, task.async_val = options, is_check, 0
     connection = mock.Mock(_shell=SimpleNamespace(tmpdir="none"))

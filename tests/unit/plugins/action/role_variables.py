@@ -17,22 +17,22 @@ LOADER = DataLoader()
 
 
 def loaded(path: Path) -> dict[str, Any]:
-    """As Ansible reads a file of variables."""
+    """Load a variables file as Ansible does."""
     try:
         return LOADER.load_from_file(str(path), cache="none", trusted_as_template=True) or {}
-    except TypeError:  # before ansible-core 2.19 all of them are templates
+    except TypeError:  # before ansible-core 2.19, all strings are trusted as templates
         return LOADER.load_from_file(str(path), cache="none") or {}
 
 
 def module(kind: type[role_settings.ActionModule] = role_settings.ActionModule) -> role_settings.ActionModule:
-    """One that can judge settings, and run nothing."""
+    """Return an action plugin that can validate settings, but cannot run a task."""
     made = kind.__new__(kind)
     made._templar = Templar(LOADER, variables={})
     return made
 
 
 def inside(role: str, given: Mapping[str, Any], host: str = "localhost") -> dict[str, Any]:
-    """The variables of a task in the role."""
+    """Return the variables that a task in the role sees."""
     magic = {"inventory_hostname": host, "groups": {}}
     return {**_of_role(role, "defaults"), **magic, **given, **_of_role(role, "vars")}
 
@@ -43,5 +43,5 @@ def _of_role(role: str, folder: str) -> dict[str, Any]:
 
 
 def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.Validated:
-    """What `site`, `verify` and the others make of a user's variables."""
+    """Validate a user's variables as `site`, `verify` and the other playbooks do."""
     return module().pair_settings(inside("provision", given, host))

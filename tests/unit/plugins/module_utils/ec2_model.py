@@ -31,15 +31,15 @@ BUSY = ("RequestLimitExceeded", "Unavailable")
 
 class HasTime(Protocol):
     def now(self) -> float:
-        """Seconds since some moment; never goes back."""
+        """Return the monotonic time in seconds."""
 
     def sleep(self, seconds: float) -> None:
-        """Let so many seconds go by."""
+        """Advance the time."""
 
 
 @dataclass(frozen=True)
 class Call:
-    """A call as its caller lived it: `arrived` says whether EC2 ever acted on it, `read` is a describe's answer."""
+    """A recorded call. `arrived` is whether EC2 processed it, and `read` is the response of a Describe call."""
 
     caller: str
     action: str
@@ -51,8 +51,10 @@ class Call:
 
 
 def read_before(calls: list[Call], number: int) -> Optional[Interface]:
-    """What the write with this number was decided by: the read just before it, or before the same write, if EC2 was too
-    busy for that. None if the read was too long ago for it, too."""
+    """Return the read on which a write was based, or None if that read was too old.
+
+    It is the preceding call, apart from attempts of the same write that failed because EC2 was busy.
+    """
     write, at = calls[number], number - 1
     while at > 0 and (calls[at].action, calls[at].arguments) == (write.action, write.arguments):
         if calls[at].result not in BUSY:
@@ -63,7 +65,7 @@ def read_before(calls: list[Call], number: int) -> Optional[Interface]:
 
 @dataclass(frozen=True)
 class Fate:
-    """What happens to one call: seconds to EC2 and back, an error instead of the call, a lost reply, an old read."""
+    """The faults of one call: latency in each direction, an error, a lost response or a stale read."""
 
     out: float = 0.05
     back: float = 0.05
@@ -74,7 +76,7 @@ class Fate:
 
 
 class Model:
-    """The interface, its history and its calls. `fate(caller, action)` is asked for each call."""
+    """The ENI, its history and its calls. `fate(caller, action)` selects the faults of each call."""
 
     def __init__(
         self,
@@ -200,7 +202,7 @@ class ModelClient:
         fate = self.model.fate(self.caller, action)
         if fate.dropped:
             self._time_out(timeout)
-        if fate.out >= timeout:  # it arrives after its caller gave up
+        if fate.out >= timeout:  # the request arrives after the caller's timeout
             self.model.later(sent + fate.out, lambda: _quietly(act, sent + fate.out, fate.age))
             self._time_out(timeout)
         self.clock.sleep(fate.out)
@@ -227,5 +229,5 @@ class ModelClient:
 
 
 def _quietly(act: Callable[[float, float], Any], at: float, age: float) -> None:
-    with contextlib.suppress(ApiError):  # nobody is left to hear it
+    with contextlib.suppress(ApiError):  # the caller has already timed out
         act(at, age)

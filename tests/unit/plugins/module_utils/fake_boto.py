@@ -50,7 +50,7 @@ def interface(eni_id: str, held: Optional[dict[str, Any]] = None, **more: Any) -
 
 
 class FakeBoto:
-    """Acts at once. `prepared` holds, per operation, errors and answers to give first; `calls` what was asked."""
+    """A client without delays. `prepared` queues errors and responses by operation, and `calls` records requests."""
 
     def __init__(self, *interfaces: dict[str, Any], **instances: dict[str, Any]) -> None:
         if not interfaces:

@@ -15,7 +15,10 @@ from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 
 class Module:
-    """said: exit code, output and errors of commands, by their first words. The others end well and say nothing."""
+    """A fake AnsibleModule.
+
+    said: the exit code, stdout and stderr of commands, by their first words. Other commands succeed silently.
+    """
 
     def __init__(self, said: Mapping[str, tuple[int, str, str]], check_mode: bool = False, tmpdir: str = "") -> None:
         self._said, self.check_mode, self.tmpdir, self._diff = said, check_mode, tmpdir, True
@@ -23,7 +26,7 @@ class Module:
         self.warnings: list[str] = []
 
     def run(self, module: Any, **given: Any) -> dict[str, Any]:
-        """The result of a module with these options."""
+        """Run a module with these options, and return its result."""
 
         def make(argument_spec: Any, supports_check_mode: bool = False, no_log: bool = False, **rules: Any) -> Module:
             assert supports_check_mode or not self.check_mode
@@ -58,7 +61,7 @@ class Module:
 
 
 class AwsModule(Module):
-    """boto: its client of each service."""
+    """A fake AnsibleAWSModule that returns `boto` as the client of every service."""
 
     def __init__(self, boto: Any, check_mode: bool = False) -> None:
         super().__init__({}, check_mode)

@@ -138,7 +138,7 @@ FOUND: dict[str, Any] = {
     "network_acls": [],
     "exclusions": [],
 }
-# Where a pair is to be made, and what its host's type and image are.
+# The network, instance type and image for a new cluster.
 PLACE: dict[str, Any] = {
     "region": "eu-west-1",
     "account": {"Account": ACCOUNT, "Arn": f"arn:aws:iam::{ACCOUNT}:user/me"},
