@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Example inventory for a multi-AZ cluster on existing AWS resources:  ansible-playbook -i existing-zones.yml evernat.aws.configure
+# For Elastic IP failover in one AZ, put both nodes in one subnet, and omit public_ip and the keys after it for nat-b.
 evernat_hosts:
   hosts:
     nat-a: {ansible_host: 203.0.113.8}
