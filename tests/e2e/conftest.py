@@ -19,12 +19,12 @@ sys.path.append(str(ROOT / "tests/agent"))  # for the egress filter's cases and 
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Tests with a lab of their own come first: a process holds one emulated AWS at a time."""
+    """Run tests with their own lab first, because a process can have only one AWS emulator at a time."""
     items.sort(key=lambda item: "built" in getattr(item, "fixturenames", ()))
 
 
 def pytest_configure() -> None:
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # who is ended cleans up, as who is interrupted
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # clean up after SIGTERM as after Ctrl-C
 
 
 def pytest_unconfigure() -> None:

@@ -23,7 +23,7 @@ SURROUNDINGS = [
     f"ec2:Describe{each}"
     for each in ("RouteTables", "NetworkAcls", "SecurityGroups", "Subnets", "VpcBlockPublicAccessExclusions")
 ]
-OFTEN = {"Delay": 1, "MaxAttempts": 120}  # for boto3's waiters, which ask each 15 s
+OFTEN = {"Delay": 1, "MaxAttempts": 120}  # boto3's waiters poll every 15 s by default
 TRUST = {
     "Version": "2012-10-17",
     "Statement": [{"Effect": "Allow", "Principal": {"Service": "ec2.amazonaws.com"}, "Action": "sts:AssumeRole"}],
@@ -32,7 +32,7 @@ TRUST = {
 
 @dataclass(frozen=True)
 class Existing:
-    """`hosts`: the instances by their names, as EC2 tells of them."""
+    """The user's existing resources. `hosts` has EC2's description of each instance, by name."""
 
     hosts: dict[str, Any]
     interface: dict[str, Any]
@@ -40,7 +40,7 @@ class Existing:
     route_table_id: str
 
     def inventory(self, lab: Lab) -> str:
-        """The example, with the values of these objects in place of its own."""
+        """Return the example inventory with the values of these resources."""
         first, second = self.hosts.values()
         values = {
             "203.0.113.7": self.elastic_ip["PublicIp"],
@@ -62,7 +62,7 @@ class Existing:
 
 
 def make(lab: Lab) -> Existing:
-    """All but the clients' route."""
+    """Create all resources except the clients' route."""
     ec2, account = lab.ec2, lab.account
     hosts_group, nat_group = make_groups(ec2, account.vpc_id, [PRIVATE_CIDR])
     interface = ec2.create_network_interface(
@@ -88,7 +88,7 @@ def make(lab: Lab) -> Existing:
 
 
 def remove(lab: Lab, existing: Existing) -> None:
-    """All but the groups and the role."""
+    """Delete all resources except the security groups and the role."""
     hosts = ids(existing.hosts)
     lab.ec2.terminate_instances(InstanceIds=hosts)
     lab.ec2.get_waiter("instance_terminated").wait(InstanceIds=hosts, WaiterConfig=OFTEN)
@@ -99,7 +99,7 @@ def remove(lab: Lab, existing: Existing) -> None:
 def make_groups(
     ec2: Any, vpc_id: str, client_cidrs: Sequence[str], further_ports: Sequence[int] = ()
 ) -> tuple[str, str]:
-    """Of the hosts and of the clients' interfaces. further_ports: on which the hosts talk to each other, too."""
+    """Create the security groups of the nodes and the NAT ENIs. `further_ports` are also open between the nodes."""
     hosts, nat = (
         ec2.create_security_group(GroupName=f"{ROLE}-{name}", Description=name, VpcId=vpc_id)["GroupId"]
         for name in ("hosts", "nat")
@@ -126,7 +126,7 @@ def make_role(lab: Lab) -> None:
 
 
 def arns(lab: Lab, objects: Mapping[str, list[str]]) -> list[str]:
-    """objects: their ids, by their kind."""
+    """Return the ARNs of resources. `objects` has their IDs by resource type."""
     start = f"arn:aws:ec2:{lab.aws.settings.region}:{ACCOUNT_ID}"
     return [f"{start}:{kind}/{each}" for kind, ids_of_kind in objects.items() for each in ids_of_kind]
 
@@ -136,13 +136,13 @@ def right(resources: Any, *actions: str) -> dict[str, Any]:
 
 
 def allow(lab: Lab, *rights: dict[str, Any]) -> None:
-    """What docs/networking.md says that the hosts' role needs."""
+    """Grant the instance role the permissions that docs/networking.md lists."""
     document = {"Version": "2012-10-17", "Statement": [*rights]}
     lab.client("iam").put_role_policy(RoleName=ROLE, PolicyName="move", PolicyDocument=json.dumps(document))
 
 
 def make_hosts(lab: Lab, subnets: Mapping[str, str], group: str, **more: Any) -> dict[str, Any]:
-    """Running ones by their names. subnets: where each of them is. more: what their first interface has."""
+    """Launch an instance in each of `subnets`, and return them by name. `more` configures their primary ENIs."""
     made = {
         name: lab.ec2.run_instances(
             ImageId=DEBIAN_13_AMI,

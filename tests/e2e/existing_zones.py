@@ -22,7 +22,7 @@ TUNNEL_PORT = 4789
 
 @dataclass(frozen=True)
 class Host:
-    """`address`: the Elastic IP of its own. `interface` and `elastic_ip`: those for the clients of its zone."""
+    """A node with its own Elastic IP (`address`), and the ENI and Elastic IP for its AZ's clients."""
 
     zone: Zone
     instance: Any
@@ -31,7 +31,7 @@ class Host:
     elastic_ip: Any
 
     def told(self, subnets: dict[str, str]) -> dict[str, Any]:
-        """What the inventory says of it. subnets: their CIDRs by their ids."""
+        """Return the node's inventory entry. `subnets` maps subnet IDs to CIDR blocks."""
         return {
             "address": self.instance["PrivateIpAddress"],
             "interface_id": self.interface["NetworkInterfaceId"],
@@ -46,7 +46,7 @@ class Host:
 
 
 def make(lab: Lab) -> dict[str, Host]:
-    """By their names. The clients have no default route."""
+    """Create the nodes and return them by name. The clients get no default route."""
     ec2, zones = lab.ec2, dict(zip(NAMES, lab.account.zones, strict=True))
     cidrs = [zone.private_cidr for zone in zones.values()]
     hosts_group, nat_group = make_groups(ec2, lab.account.vpc_id, cidrs, further_ports=[TUNNEL_PORT])
@@ -68,7 +68,7 @@ def make(lab: Lab) -> dict[str, Host]:
 
 
 def inventory(lab: Lab, hosts: dict[str, Host]) -> str:
-    """The example, with the values of these objects in place of its own."""
+    """Return the example inventory with the values of these resources."""
     example = yaml.safe_load(EXAMPLE.read_text())
     group = example["evernat_hosts"]
     subnets = {each["SubnetId"]: each["CidrBlock"] for each in lab.ec2.describe_subnets()["Subnets"]}
@@ -82,7 +82,7 @@ def inventory(lab: Lab, hosts: dict[str, Host]) -> str:
 
 
 def _give_address(ec2: Any, instance: Any) -> Any:
-    """For its first interface."""
+    """Associate a new Elastic IP with the primary ENI."""
     made = ec2.allocate_address(Domain="vpc")
     first = instance["NetworkInterfaces"][0]["NetworkInterfaceId"]
     ec2.associate_address(AllocationId=made["AllocationId"], NetworkInterfaceId=first)
@@ -90,7 +90,7 @@ def _give_address(ec2: Any, instance: Any) -> Any:
 
 
 def _give_interface(ec2: Any, instance: Any, group: str) -> Any:
-    """The second one, which stays there. It has an address for the clients of either zone."""
+    """Attach a permanent second ENI, with one address for each AZ's clients."""
     wanted = {"SubnetId": instance["SubnetId"], "SecondaryPrivateIpAddressCount": 1, "Groups": [group]}
     made = ec2.create_network_interface(**wanted)["NetworkInterface"]
     ec2.attach_network_interface(

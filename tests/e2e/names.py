@@ -8,17 +8,17 @@ import os
 
 from lab.lab import RUN, purge
 
-WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")  # gw0, gw1, ...; empty where one process does it all
+WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")  # gw0, gw1, ...; empty without parallel workers
 
 
 def lab_name(kind: str) -> str:
-    """A lab's name: no other process has it. The run is the process that started the workers."""
+    """Return a lab name that is unique to this process. It contains the PID of the main pytest process."""
     run = os.getppid() if WORKER else os.getpid()
     return f"{kind}of{run}{WORKER}"
 
 
 def purge_labs_of_this_run() -> None:
-    """Remove what workers left that were ended in the middle of their clean-up. To be called when they are gone."""
+    """Remove the labs of workers that were killed during cleanup. Call this after they have exited."""
     for claim in RUN.glob(f"*of{os.getpid()}gw*.lock"):
         purge(claim.stem)
         claim.unlink(missing_ok=True)

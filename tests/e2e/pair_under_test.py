@@ -17,7 +17,7 @@ from lab.vpc.traffic import Traffic
 class PairUnderTest(Pair):
     @contextmanager
     def traffic(self) -> Iterator[Traffic]:
-        """The client's traffic, flowing when the block begins. End it with `stop()`, which gives the record."""
+        """Start the client's traffic and wait until it flows. Its `stop()` returns the record."""
         with Traffic(self.lab.fabric, self.lab.state / f"traffic-{time.monotonic_ns()}.jsonl") as traffic:
             traffic.start(time.monotonic() + 20)
             now = time.monotonic()
@@ -28,21 +28,21 @@ class PairUnderTest(Pair):
 
 @contextmanager
 def build(settings: LabSettings, *arguments: str) -> Iterator[PairUnderTest]:
-    """A lab with a pair on it, built by the installed collection. Everything is removed at the end.
+    """Deploy a cluster in a new lab with the installed collection, and remove everything at the end.
 
-    `arguments`: more of them for the playbook, as `-e` and a variable.
+    `arguments` are passed to ansible-playbook, for example `-e` and a variable.
     """
     with Lab(settings) as lab:
         pair = PairUnderTest(lab)
         pair.install()
         if settings.zones == 1:
-            pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # tests name it, in rules and in packets
+            pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # tests use it in rules and packets
         pair.playbook("site", *arguments)
         yield pair
 
 
 def lent(pair: PairUnderTest) -> Iterator[PairUnderTest]:
-    """For a fixture: the pair, sound; whatever the test did to the lab is ended after it."""
+    """Yield the healthy cluster to a test, and end the test's faults afterwards."""
     pair.wait_sound()
     pair.wait_replicated()
     yield pair

@@ -14,14 +14,14 @@ from lab.vpc.traffic import Traffic, TrafficSettings
 from plugins.module_utils._traffic.record import Record
 
 LIMIT = 60.0  # seconds
-# Little, as it flows while playbooks run.
+# Light traffic, because it shares the CPU with playbooks.
 FEW = TrafficSettings(udp_interval=0.05, tcp_interval=0.5, echo_flows=2, download_flows=2, bulk=False)
 ALL_OF_FEW = (5, 5)
-SILENCE = 40  # probes: longer than a connection that lives may be silent
+SILENCE = 40  # probes; they take longer than the longest pause of a live connection
 
 
 def watched(lab: Lab, names: tuple[str, str], act: Callable[[], object]) -> list[Record]:
-    """What each client sees while something is done, and after it."""
+    """Return each client's record of the time during and after an action."""
     with ExitStack() as stack:
         clients = []
         for name in names:
@@ -34,4 +34,4 @@ def watched(lab: Lab, names: tuple[str, str], act: Callable[[], object]) -> list
         done = time.monotonic()
         for traffic in clients:
             traffic.wait_until_flowing(done + LIMIT, since=done, probes=SILENCE)
-        return [traffic.stop() for traffic in reversed(clients)][::-1]  # the first one has the servers
+        return [traffic.stop() for traffic in reversed(clients)][::-1]  # the first client runs the servers

@@ -30,28 +30,28 @@ OTHER_SIZE = {
     3: "The case needs exactly two nodes, because a third one changes the outcome.",
 }
 AT = ("holder", "standby", "both", "third", "all")
-HOSTS = (2, 3)  # that a ring may have in the lab
+HOSTS = (2, 3)  # the cluster sizes that the lab supports
 HOLDERS = ("same", "peer", "any")
 FLOWS = ("all", "any", "moved")
-# What an outage may be made of: how long the fault lasts; a dead host's detection; AWS's own time for a move; the
-# interval of the monitor; Pacemaker's wait before it tries again; a boot; the delays of fencing, and what it takes;
-# eight EC2 calls at the injected latency.
+# The terms of a downtime limit: the fault's duration, failure detection, AWS's delays for a failover, the monitor
+# interval, Pacemaker's failure timeout, a boot, fencing with its delays, and eight EC2 calls at the injected
+# latency.
 SPANS = ("fault", "detection", "move", "monitor", "retry", "boot", "fence", "slow_calls")
-FENCED = ("nobody", "holder", "standby", "one")  # one: either of them, or nobody
+FENCED = ("nobody", "holder", "standby", "one")  # one: at most one node
 WITHIN = 60.0  # seconds
-CALLS = 60  # EC2 calls of both hosts, in the first half minute of a history; a takeover takes some 10
+CALLS = 60  # EC2 calls of both nodes in the first 30 s of a history; a failover takes about 10
 STRETCHES = ("nothing", "for", "times")
 
 
 class CaseError(Exception):
-    """A case, or the list beside them, says something that cannot be."""
+    """The catalogue or a selection of cases is invalid."""
 
 
 @dataclass(frozen=True)
 class Step:
-    """One fault. It lasts `seconds`, and then until the condition `until` holds, `within` seconds at most.
+    """One fault. It lasts `seconds`, and then until the condition `until` holds, with the timeout `within`.
 
-    It is made `after` so many seconds of quiet.
+    It starts after a pause of `after` seconds.
     """
 
     do: str
@@ -61,32 +61,32 @@ class Step:
     seconds: float = 0.0
     until: str | None = None
     within: float = WITHIN
-    and_next: bool = False  # what follows happens within this one
-    stretch: str = "nothing"  # what a long form makes more of: how long it lasts, or how often it comes
+    and_next: bool = False  # the remaining steps run during this one
+    stretch: str = "nothing"  # what the long form increases: the duration or the repetitions
 
 
 @dataclass(frozen=True)
 class Expect:
-    """What has to come of it. `outage` is a sum of spans (SPANS, or seconds); empty: the holder keeps serving."""
+    """The expected outcome. `outage` lists the terms (SPANS, or seconds) of the downtime limit; empty means none."""
 
     least_moves: int = 0
     most_moves: int = 0
     holder: str = "same"
     outage: tuple[str | float, ...] = ()
-    lost: int = 0  # packets that may be lost though there is no outage
-    outages: int | None = None  # how often the client may lose the internet; None: as often as its time allows
+    lost: int = 0  # packets that may be lost if no downtime is allowed
+    outages: int | None = None  # the limit for separate outages; None: no limit
     flows: str = "all"
     log: tuple[str, ...] = ()
-    codes: tuple[int, ...] = ()  # the agents' codes that may be seen though they are hard or fatal
-    writes: tuple[str, ...] = ()  # calls that may change something in EC2 though nothing moves
+    codes: tuple[int, ...] = ()  # allowed hard or fatal OCF exit codes
+    writes: tuple[str, ...] = ()  # EC2 writes that are allowed without a failover
     calls: int = CALLS
-    longest: float | None = None  # seconds of the longest operation; None: its own timeout
+    longest: float | None = None  # the limit for each operation, in seconds; None: its timeout
     fenced: str = "nobody"
-    # Where each host has a service:
+    # Only for Elastic IP failover:
     others: tuple[str | float, ...] = ()  # as `outage`, for the clients of the standby
-    third: tuple[str | float, ...] = ()  # the same for those of the third host, if there is one
+    third: tuple[str | float, ...] = ()  # as `outage`, for the clients of a third node
     flows_of_others: str = "all"  # as `flows`, for the clients of both
-    taken: bool = False  # whether a host may lose a service that it serves, as nobody can hear it
+    taken: bool = False  # whether an unreachable node may lose its Elastic IP while it still forwards
 
 
 @dataclass(frozen=True)
@@ -95,9 +95,9 @@ class Case:
     title: str
     row: str
     steps: tuple[Step, ...]
-    expect: Mapping[str, Expect]  # by the variant of fencing: off, on
+    expect: Mapping[str, Expect]  # by fencing variant: off or on
     traffic: bool = True
-    hosts: tuple[int, ...] = HOSTS  # with how many it can be played
+    hosts: tuple[int, ...] = HOSTS  # the cluster sizes that it applies to
 
     def is_called(self, name: str) -> bool:
         """Return whether `name` is this case's row, its name with or without the variant, or a matching pattern."""
@@ -105,7 +105,7 @@ class Case:
 
     @property
     def seconds(self) -> float:
-        """How long its steps take, but for what they wait for."""
+        """The duration of the steps, without their waits for conditions."""
         return sum(step.after + step.seconds for step in self.steps)
 
     @property
@@ -152,7 +152,7 @@ def load(topology: str = ELASTIC_IP, hosts: int = 2, folder: Path = FOLDER) -> T
 
 
 def read(path: Path) -> dict[str, Any]:
-    """What a file has, by its names. CaseError."""
+    """Return the file's top-level entries by name. Raise CaseError if it is invalid."""
     try:
         text = path.read_text()
         found = yaml.safe_load(text)
@@ -168,7 +168,7 @@ def read(path: Path) -> dict[str, Any]:
 
 
 def long_form(case: Case, seconds: float) -> Case:
-    """The case with each step that can be stretched lasting so long, or repeated for so long."""
+    """Return the case with each stretchable step extended or repeated for this duration."""
     steps: list[Step] = []
     for step, alike in itertools.groupby(case.steps):
         if step.stretch == "for":
@@ -181,7 +181,7 @@ def long_form(case: Case, seconds: float) -> Case:
 
 
 def sweep(case: Case, first: float, last: float, step: float) -> list[Case]:
-    """The case once for each length of its first step that lasts, from the first to the last."""
+    """Return one case for each duration of the first timed step, from `first` to `last`."""
     place = next((number for number, one in enumerate(case.steps) if one.seconds), None)
     if place is None:
         raise CaseError(f"{case.id}: no step lasts, so there is nothing to vary")
@@ -194,7 +194,7 @@ def sweep(case: Case, first: float, last: float, step: float) -> list[Case]:
 
 
 def check(table: Table) -> None:
-    """Nothing is silently missing: every row has a case, or a reason why not, or is still to be written."""
+    """Check that each row of the fault table has a case, is excluded with a reason, or is listed as to do."""
     covered = {case.row for case in table.cases} | {name.partition("-")[0] for name in table.skipped}
     for row in (*table.excluded, *table.todo):
         if row not in ROWS:
@@ -270,9 +270,9 @@ def _with_steps(base: Case, data: list[Any], suffix: str) -> Case:
 
 
 def _varied(data: Mapping[str, Any], name: str) -> Iterator[tuple[str, list[Any]]]:
-    """The steps for each combination of what `vary` lists, with what tells the case from its siblings.
+    """Return the steps and the name suffix for each combination of the values in `vary`.
 
-    A word of `vary` goes to each step that knows it and does not say it itself.
+    An option in `vary` applies to each step that accepts it and does not set it.
     """
     if not isinstance(data.get("steps"), list) or not data["steps"]:
         raise CaseError(f"{name}: there are no steps, so nothing is done to the pair")
@@ -290,7 +290,7 @@ def _varied(data: Mapping[str, Any], name: str) -> Iterator[tuple[str, list[Any]
 
 
 def _worded(step: Any, name: str) -> dict[str, Any]:
-    """A step with its injector as the word `do`."""
+    """Return a step with its injector's name under the key `do`."""
     if isinstance(step, str):
         return {"do": step}
     if not isinstance(step, dict) or len(step) != 1 or not isinstance(next(iter(step.values())), dict):
@@ -307,7 +307,7 @@ def _takes(step: Mapping[str, Any], key: str) -> bool:
 
 
 def _steps(data: Mapping[str, Any], name: str) -> list[Step]:
-    """A step as often as it says."""
+    """Parse a step and expand its repetitions."""
     times = _whole(data, "times", 1, name)
     if times < 1:
         raise CaseError(f"{name}: times is {times}, so nothing is done")
@@ -422,7 +422,7 @@ def _expect(data: Mapping[str, Any], name: str) -> Expect:
 
 
 def _moves(data: Mapping[str, Any], name: str) -> tuple[int, int]:
-    """`moves` is a number, or "at most" one."""
+    """Parse `moves`: N or "at most N"."""
     value = data.get("moves")
     if isinstance(value, int) and not isinstance(value, bool) and value >= 0:
         return value, value
@@ -433,7 +433,7 @@ def _moves(data: Mapping[str, Any], name: str) -> tuple[int, int]:
 
 
 def _outage(data: Mapping[str, Any], key: str, name: str) -> tuple[str | float, ...]:
-    """ "keep", or a sum: "fault + detection + 5"."""
+    """Parse "keep", or a sum such as "fault + detection + 5"."""
     value = data.get(key, "keep")
     if value == "keep":
         return ()

@@ -14,31 +14,31 @@ from typing import Any
 
 from history import Event
 
-SLACK = 10.0  # seconds beyond an outage's bound: a bound tells a takeover from none, a busy machine is no failure
-UNSEEN = 1.0  # seconds for which the kernels' events may have come late
-STANDSTILL = 2.0  # seconds for which the client itself may stand still
-FLIGHT = 0.05  # seconds; a packet that was sent so shortly before the fault may still be on its way
-MINIMUM_GAP = 0.03  # seconds; what is shorter is a lost packet, not an outage
-BREATH = 2.0  # seconds of answers between two outages: a host may be back until packets follow EC2, 1 s later
-CLEAN_SECONDS = 60.0  # from the healing on, beyond Pacemaker's wait before it tries again where the case has that
-FORGET_SLACK = 15.0  # seconds after the failure timeout, for Pacemaker to look again
-CALLS_A_SECOND = 20  # of one host: EC2's own refill for reads
-BUDGET_SECONDS = 30.0  # of a history, for which a case names the calls
-ROUTINE_CALLS = 0.6  # for each further second: the slow checks of both hosts make six reads every 10 s
+SLACK = 10.0  # seconds added to a downtime limit, which only tests that recovery happens, also on a busy machine
+UNSEEN = 1.0  # the tolerated delay of kernel events, in seconds
+STANDSTILL = 2.0  # the tolerated stall of the client itself, in seconds
+FLIGHT = 0.05  # seconds; a packet sent this shortly before the fault may still be in flight
+MINIMUM_GAP = 0.03  # seconds; a shorter gap is a lost packet, not an outage
+BREATH = 2.0  # seconds that separate two outages; a recovered node may forward for 1 s until EC2's change applies
+CLEAN_SECONDS = 60.0  # the limit for recovery after the faults, plus the failure timeout if the case expects a retry
+FORGET_SLACK = 15.0  # seconds after the failure timeout, for Pacemaker's recheck
+CALLS_A_SECOND = 20  # per node: EC2's token refill rate for reads
+BUDGET_SECONDS = 30.0  # the part of a history that a case's call limit covers
+ROUTINE_CALLS = 0.6  # per additional second: the drift checks of both nodes make six reads every 10 s
 PHASES = ("steady", "fault", "healed", "sound", "clean", "over")
 HARD = range(2, 7)
-WITHOUT_EC2 = ("api", "isolate")  # for which Debian's fence agent waits, however long that takes
+WITHOUT_EC2 = ("api", "isolate")  # faults that block Debian's fence agent indefinitely
 DEBIANS_FENCE = "fence"
 STILL = ("freeze", "pause", "stop_process", "agent_halted")  # faults that stop the clock of an operation
 FENCE = "StopInstances"
-SHUTDOWN = 20.0  # seconds for which a fenced host may live on: 10 for Pacemaker, and a busy machine
+SHUTDOWN = 20.0  # the limit for a fenced node's shutdown, in seconds: 10 for Pacemaker, and a margin for load
 SERVING = ("link", "address", "forwarding")
 # Faults after which an operation's result is never logged.
 DEADLY = ("power_cut", "power_cut_at_call", "zone_lost", "reboot", "kill")
 SLOW_CALLS = 8  # sequential EC2 calls that a failover may wait for
 DETACH = "DetachNetworkInterface"
-GRACE = 4.5  # seconds: the agents' grace of a detach (5), less what the log of calls may be off
-FRESH = 8.3  # seconds: the agents' hold-down (10), less what whole seconds of EC2 and the time of an attach make of it
+GRACE = 4.5  # seconds: the agents' grace period for a detach (5), minus the call log's inaccuracy
+FRESH = 8.3  # seconds: the agents' hold-down (10), minus EC2's rounding to seconds and the duration of an attach
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class Span:
 
 
 class Facts:
-    """A history that is whole, as the invariants ask for it."""
+    """The queries that the invariants run on a complete history."""
 
     def __init__(self, events: Sequence[Event]) -> None:
         self.events = events
@@ -86,11 +86,11 @@ class Facts:
         ]
 
     def at(self, moment: float) -> str:
-        """A moment in words: seconds from the first fault on."""
+        """Format a time as seconds since the first fault."""
         return f"{moment - self.zero:+.2f} s"
 
     def lasting(self, *kinds: str, host: str | None = None) -> list[Span]:
-        """When faults of these kinds were in force (on a host)."""
+        """Return the periods of these kinds of faults, optionally on one node."""
         heals = {event["number"]: event["t"] for event in self.of("heal")}
         return [
             Span(event["t"], heals.get(event["number"], self.end))
@@ -99,43 +99,43 @@ class Facts:
         ]
 
     def live(self, host: str, surely: bool, parts: Sequence[str] = SERVING) -> list[Span]:
-        """When the host had link, address and forwarding: at least (surely), or at most, as far as events tell."""
+        """Return the periods in which a node certainly (`surely`) or possibly had link, address and forwarding."""
         return live_spans(self.of("path", host=host), self.end, surely, parts)
 
     def is_live(self, host: str, span: Span, surely: bool, parts: Sequence[str] = SERVING) -> bool:
-        """Whether the host had all of them throughout."""
+        """Return whether a node had all `parts` throughout a period."""
         return any(live.start <= span.start and span.end <= live.end for live in self.live(host, surely, parts))
 
     def host_calls(self) -> list[Event]:
-        """What the hosts asked EC2."""
+        """Return the nodes' EC2 calls."""
         return [event for event in self.of("call", service="ec2") if event["host"] != "operator"]
 
     def most_calls(self) -> int:
-        """The slow checks go on while a host boots, and that takes longer on a busy machine."""
+        """Return the call limit. It grows with time, because drift checks continue during a slow boot."""
         longer = max(0.0, self.end - self.phases["steady"] - BUDGET_SECONDS)
         return int(self.expect["calls"] + longer * ROUTINE_CALLS)
 
     def changes(self) -> list[Event]:
-        """What the hosts changed in EC2."""
+        """Return the nodes' EC2 writes."""
         return [event for event in self.host_calls() if event["mutates"]]
 
     def moves(self) -> list[Event]:
-        """The attachments that the hosts made, not the operator."""
+        """Return the nodes' attach calls, without the operator's."""
         return [event for event in self.changes() if event["action"] == "AttachNetworkInterface"]
 
     def attached_elsewhere(self, host: str, moment: float) -> float | None:
-        """Since when the interface was attached to the other host at a moment; None if it was not, or all along."""
+        """Return when the peer that has the ENI at `moment` got it, or None if it lacks the ENI or always had it."""
         later = [event for event in self.of("attachment") if event["t"] <= moment][1:]
         if not later or later[-1]["instance"] in (None, host):
             return None
         return float(later[-1]["t"])
 
     def stops(self) -> list[Event]:
-        """The instances that the hosts had stopped."""
+        """Return the nodes' StopInstances calls."""
         return [event for event in self.changes() if event["action"] == FENCE]
 
     def stopped(self, host: str) -> list[Span]:
-        """When a host had no power because EC2 had stopped it."""
+        """Return the periods in which EC2 had stopped a node."""
         spans, since = [], None
         for event in self.of("power", instance=host):
             if not event["on"]:
@@ -147,7 +147,7 @@ class Facts:
 
 
 def live_spans(paths: Iterable[Event], end: float, surely: bool, parts: Sequence[str] = SERVING) -> list[Span]:
-    """When a kernel had all parts, by its `path` events: at least (surely), or at most, as far as these tell."""
+    """Return the periods in which, by its `path` events, a kernel certainly (`surely`) or possibly had all parts."""
     spans, since = [], None
     for event in paths:
         is_live = all(event[part] for part in parts)
@@ -162,14 +162,14 @@ def live_spans(paths: Iterable[Event], end: float, surely: bool, parts: Sequence
 
 
 def check(events: Sequence[Event]) -> list[Violation]:
-    """Every violation. Of a history that is not whole only what it lacks is told: the rest of it proves nothing."""
+    """Return all violations. For an incomplete history, which proves nothing, return only what is missing."""
     return check_by(events, Facts, INVARIANTS)
 
 
 def check_by(
     events: Sequence[Event], kind: type[Facts], invariants: Mapping[str, Callable[[Any], Iterator[str]]]
 ) -> list[Violation]:
-    """The same by other invariants; I0 is the first of them."""
+    """Check the given invariants, starting with I0."""
     missing = list(_shape(events)) or list(invariants["I0"](kind(events)))
     if missing:
         return [Violation("I0", text) for text in missing]
@@ -178,7 +178,7 @@ def check_by(
 
 
 def _shape(events: Sequence[Event]) -> Iterator[str]:
-    """What every history has, whatever happened."""
+    """Check the structure that every history must have."""
     if not events:
         yield "the history is empty"
         return
@@ -200,7 +200,7 @@ def _shape(events: Sequence[Event]) -> Iterator[str]:
 
 
 def whole(facts: Facts) -> Iterator[str]:
-    """I0: all that the other invariants look at was observed."""
+    """I0: the history has all the data that the other invariants need."""
     fault = facts.phases["fault"]
     first = next(iter(facts.of("attachment")), None)
     if first is None or first["instance"] != facts.hosts[0]:
@@ -216,7 +216,7 @@ def whole(facts: Facts) -> Iterator[str]:
 
 
 def sources(facts: Facts) -> Iterator[str]:
-    """What of journals, calls, states and secrets was not observed."""
+    """Report missing journals, calls, final states and secret scans."""
     for host in facts.hosts:
         if not facts.of("state", host=host):
             yield f"{host} was not asked for its state at the end"
@@ -252,7 +252,7 @@ def _client_is_whole(facts: Facts, client: Event | None) -> Iterator[str]:
 
 
 def one_host(facts: Facts) -> Iterator[str]:
-    """I1: one holder at the end, and never two hosts with link, address and forwarding."""
+    """I1: one node is active at the end, and two nodes never have link, address and forwarding together."""
     for one in facts.live(facts.hosts[0], surely=True):
         for other in facts.live(facts.hosts[1], surely=True):
             both = one.common(other)
@@ -285,7 +285,7 @@ def one_host(facts: Facts) -> Iterator[str]:
 
 
 def outage_bound(facts: Facts, of: str = "outage") -> float:
-    """Seconds that the client's outages may last in all; `of`: the word of the expectations that has their sum."""
+    """Return the limit for the total downtime, in seconds. `of` is the expectation that lists its terms."""
     fault = Span(facts.zero, max(event["t"] for event in facts.of("heal")))
     faults = [event["options"] for event in facts.of("inject", do="api")]
     latency = max((each["seconds"] for each in faults if each.get("what") == "latency"), default=0.0)
@@ -295,14 +295,14 @@ def outage_bound(facts: Facts, of: str = "outage") -> float:
 
 
 def outages(facts: Facts) -> Iterator[str]:
-    """I2: the client was without the internet for no longer than the case says, and its connections live on."""
+    """I2: the downtime is within the case's limit, and the connections survive."""
     if facts.run["traffic"]:
         owed = owes_connections(facts.expect["flows"], bool(facts.moves()))
         yield from client_outages(facts, outage_bound(facts), owed)
 
 
 def owes_connections(flows: str, is_moved: bool) -> bool:
-    """Whether connections have to live on: by the case's word, and whether another host has taken them over."""
+    """Return whether connections must survive, given the case's `flows` and whether there was a failover."""
     return flows == "all" or (flows == "moved" and is_moved)
 
 
@@ -314,7 +314,7 @@ def client_outages(facts: Facts, bound: float, owed: bool, **of: str) -> Iterato
 
 
 def _losses(facts: Facts, client: Event, outages: Sequence[Event], bound: float, owed: bool) -> Iterator[str]:
-    """What one client lost beyond the bound: time, packets, connections if these are owed, its public address."""
+    """Report a client's excess downtime, lost packets, broken connections (if `owed`) and changes of egress IP."""
     found = [
         Span(event["began"], event["ended"] if event["ended"] is not None else client["ended"]) for event in outages
     ]
@@ -344,7 +344,7 @@ def _losses(facts: Facts, client: Event, outages: Sequence[Event], bound: float,
 
 
 def apart(spans: Sequence[Span]) -> list[Span]:
-    """Those with less than BREATH seconds between them as one."""
+    """Merge the periods that are less than BREATH seconds apart."""
     found: list[Span] = []
     for span in spans:
         if found and span.start - found[-1].end < BREATH:
@@ -359,7 +359,7 @@ def _spans(facts: Facts, spans: Iterable[Span]) -> str:
 
 
 def moves(facts: Facts) -> Iterator[str]:
-    """I3: as many moves as the case says, the holder it says, and what else it waits for, or wants in the journals."""
+    """I3: the failovers, the final active node, the conditions and the log lines are as expected."""
     yield from wishes(facts)
     made = facts.moves()
     least, most = facts.expect["least_moves"], facts.expect["most_moves"]
@@ -375,7 +375,7 @@ def moves(facts: Facts) -> Iterator[str]:
 
 
 def wishes(facts: Facts) -> Iterator[str]:
-    """What the case waited for, or wants in the journals, and did not get."""
+    """Report conditions that timed out, and expected log lines that are missing."""
     for event in facts.of("awaited", held=False):
         yield f"until {facts.at(event['t'])} it was not {event['until']!r}, after {event['seconds']:.1f} s of waiting"
     for pattern in facts.expect["log"]:
@@ -388,7 +388,7 @@ def _matches(pattern: str, text: str) -> bool:
 
 
 def truthful_stops(facts: Facts) -> Iterator[str]:
-    """I4: after a stop that says 0 the host does not forward for the address, until it is started again."""
+    """I4: after a successful stop, a node does not forward until the next start."""
     for kind in ("operation", "agent"):
         for stop in facts.of(kind, resource="eni", task="stop", rc=0):
             starts = [event["t"] for event in _starts(facts, stop["host"]) if event["t"] > stop["t"]]
@@ -403,7 +403,7 @@ def truthful_stops(facts: Facts) -> Iterator[str]:
 
 
 def _starts(facts: Facts, host: str) -> list[Event]:
-    """When the agent was started on a host, at the earliest."""
+    """Return the agent's starts on a node, each with its earliest possible time."""
     answered = [
         {**event, "t": event["began"] if event["began"] is not None else event["t"]}
         for event in facts.of("operation", host=host, resource="eni", task="start")
@@ -412,7 +412,7 @@ def _starts(facts: Facts, host: str) -> list[Event]:
 
 
 def codes(facts: Facts) -> Iterator[str]:
-    """I5: no hard or fatal code (2-6); no start or stop says "not running", nor does anybody while the link is up."""
+    """I5: no hard or fatal code (2-6), and no "not running" from a start, from a stop, or while the link is up."""
     for event in [*facts.of("operation"), *facts.of("agent")]:
         said = f"{event['task']} of {event['resource']} on {event['host']} said {event['rc']} at {facts.at(event['t'])}"
         if event["rc"] in HARD and event["rc"] not in facts.expect["codes"]:
@@ -426,7 +426,7 @@ def codes(facts: Facts) -> Iterator[str]:
 
 
 def steady(facts: Facts) -> Iterator[str]:
-    """I6: no call changes anything before the fault, after the recovery, or where nothing moves."""
+    """I6: no EC2 write happens before the fault, after the recovery, or in a case without a failover."""
     quiet = [Span(facts.phases["steady"], facts.zero)]
     if "clean" in facts.phases:
         quiet.append(Span(facts.phases["clean"], facts.end))
@@ -435,12 +435,12 @@ def steady(facts: Facts) -> Iterator[str]:
         told = f"{event['host']} called {event['action']} at {facts.at(event['t'])}"
         if any(span.start <= event["t"] < span.end for span in quiet):
             yield f"{told}, in steady state"
-        elif still and event["action"] not in (*facts.expect["writes"], FENCE):  # of that: I11
+        elif still and event["action"] not in (*facts.expect["writes"], FENCE):  # I11 checks fencing
             yield f"{told}, though nothing was to move"
 
 
 def budget(facts: Facts) -> Iterator[str]:
-    """I7: the hosts' calls within the case's budget, and within EC2's rate."""
+    """I7: the nodes' calls stay within the case's limit and EC2's rate limit."""
     calls = facts.host_calls()
     if len(calls) > facts.most_calls():
         yield f"the hosts made {len(calls)} calls of EC2, of at most {facts.most_calls()}"
@@ -453,17 +453,17 @@ def budget(facts: Facts) -> Iterator[str]:
 
 
 def secrets(facts: Facts) -> Iterator[str]:
-    """I8: no secret where others can read it."""
+    """I8: no secret is readable by other users."""
     for event in facts.of("secret"):
         yield f"{event['where']} shows {event['what']}"
 
 
 def clean(facts: Facts) -> Iterator[str]:
-    """I9: after the healing both hosts are members again, and nothing failed is left, in time."""
+    """I9: after the faults, the nodes rejoin and the failed actions expire in time."""
     healed, spans = facts.phases["healed"], facts.run["spans"]
     late = spans["retry"] if "retry" in facts.expect["outage"] else 0.0
     if facts.stops():
-        late += spans["fence"] + spans["boot"]  # the operator starts whoever was stopped
+        late += spans["fence"] + spans["boot"]  # the operator starts the fenced instance
     if "sound" not in facts.phases:
         yield f"the pair was not sound until {facts.end - healed:.1f} s after the healing"
     elif facts.phases["sound"] - healed > CLEAN_SECONDS + late:
@@ -488,7 +488,7 @@ def clean(facts: Facts) -> Iterator[str]:
 
 
 def deadlines(facts: Facts) -> Iterator[str]:
-    """I10: no operation takes longer than its timeout, but for the time in which its host stood still."""
+    """I10: no operation exceeds its timeout, not counting the time in which its node was frozen."""
     for event in facts.of("operation"):
         timeout = _limit(facts, event)
         name = f"the {event['task']} of {event['resource']} on {event['host']}"
@@ -517,13 +517,13 @@ def deadlines(facts: Facts) -> Iterator[str]:
 
 
 def _limit(facts: Facts, event: Event) -> float | None:
-    """Seconds that an operation may take: its timeout, or what the case says; None where neither says anything."""
+    """Return the smaller of an operation's timeout and the case's limit, or None if neither is set."""
     limits = (facts.run["timeouts"].get(f"{event['resource']} {event['task']}"), facts.expect["longest"])
     return min((limit for limit in limits if limit is not None), default=None)
 
 
 def fencing(facts: Facts) -> Iterator[str]:
-    """I11: fenced is whom the case says, and at once; nobody has itself stopped; never are both hosts without power."""
+    """I11: only the expected node is fenced, and promptly. No node stops itself, and both are never off together."""
     holder, standby = facts.hosts
     expected = facts.expect["fenced"]
     allowed = {"nobody": (), "holder": (holder,), "standby": (standby,), "one": facts.hosts}[expected]
@@ -553,8 +553,8 @@ def fencing(facts: Facts) -> Iterator[str]:
 
 
 def fair_detaches(facts: Facts) -> Iterator[str]:
-    """I12: Force comes once, after a polite detach that had its grace; no host ends a fresh attachment of the other."""
-    if facts.run["fencing"] == "on":  # then a start knows that the holder is dead, and need not be fair
+    """I12: a forced detach happens once, after a normal one and its grace period, and the hold-down is respected."""
+    if facts.run["fencing"] == "on":  # the previous active node is then known to be dead
         return
     asked = [event for event in facts.of("call", action=DETACH) if not event.get("dry_run")]
     for event in asked:

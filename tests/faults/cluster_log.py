@@ -11,7 +11,7 @@ from history import Event
 
 from lab.journal import Entry
 
-BEGINNING = "evernat-faults"  # under this name the observer writes into each journal that a history begins
+BEGINNING = "evernat-faults"  # the syslog tag with which the observer marks the start of a history
 ASKED = re.compile(r"Requesting local execution of ([\w-]+) operation for ([\w-]+) on ")
 ANSWERED = re.compile(r"Result of ([\w-]+) operation for ([\w-]+) on \S+: (.*)$")
 MEMBERS = re.compile(r"\[QUORUM\] Members\[\d+\]: ([\d ]+)$")
@@ -19,8 +19,8 @@ AGENT = re.compile(r"^action=([\w-]+) rc=(\d+) ")
 OURS = ("eni", "eip", "watch", "evernat")  # the agents, and the events
 SUPPRESSED = re.compile(r"^Suppressed \d+ messages from ")
 
-# How Pacemaker's words for a result begin, and the agent's code behind them. Every other word is an error (1), or no
-# answer of the agent's at all.
+# The prefixes of Pacemaker's result texts, and their OCF exit codes. Any other text is a generic error (1), or means
+# that the agent returned no code.
 CODES = {
     "ok": 0,
     "invalid parameter": 2,
@@ -36,7 +36,7 @@ UNANSWERED = ("timed out", "cancelled", "pending", "not connected", "no executor
 
 
 def events(host: str, journal: Sequence[Entry], wanted: Iterable[str] = ()) -> Iterator[Event]:
-    """Operations, memberships, what the agents say of themselves, all lines of ours and those that match a `wanted`."""
+    """Extract operations, memberships, agent results, evernat's log lines, and the lines that match `wanted`."""
     patterns = [re.compile(pattern) for pattern in wanted]
     asked: dict[tuple[str, str], float] = {}
     for entry in journal:
@@ -66,7 +66,7 @@ def events(host: str, journal: Sequence[Entry], wanted: Iterable[str] = ()) -> I
 
 
 def code(result: str) -> int | None:
-    """The agent's code behind Pacemaker's words; None where there was none, as after a timeout."""
+    """Return the exit code for Pacemaker's result text, or None if there was none, as after a timeout."""
     words = result.strip().lower()
     if words.startswith(UNANSWERED):
         return None

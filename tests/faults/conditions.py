@@ -16,12 +16,12 @@ from lab.pair import hosts_with
 from lab.services import Services
 from lab.vpc.traffic import Traffic
 
-HOME_SECONDS = 8.0  # a planned move is over some seconds after the holder has it
+HOME_SECONDS = 8.0  # a switchover ends a few seconds after the address has moved
 
 
 @dataclass(frozen=True)
 class Wait:
-    """A fault that lasts: `since` is when it began (monotonic), `seconds` how long to wait at most."""
+    """The context of a wait. `since` is the fault's monotonic start time, and `seconds` is the timeout."""
 
     scene: Scene
     traffic: Traffic | None
@@ -30,18 +30,18 @@ class Wait:
 
 
 def moved(wait: Wait) -> None:
-    """The interface is attached to the host that was the standby, or the holder's Elastic IP leads there."""
+    """The floating ENI or the Elastic IP has moved to the standby."""
     wait_for("the interface has moved", wait.scene.is_moved, wait.seconds, wait.scene.where)
 
 
 def home(wait: Wait) -> None:
-    """What the holder had is at the holder again, and it has been in service there for some seconds."""
+    """The original node has been active again for several seconds."""
     is_back = Stays(wait.scene.is_home, HOME_SECONDS)
     wait_for("the holder has it again", is_back, wait.seconds, wait.scene.where)
 
 
 def free(wait: Wait) -> None:
-    """The interface is attached to no instance."""
+    """The floating ENI is detached."""
     lab = wait.scene.lab
     wait_for(
         "the interface is free",
@@ -53,12 +53,12 @@ def free(wait: Wait) -> None:
 
 def flowing(wait: Wait) -> None:
     """The client's packets are answered again."""
-    assert wait.traffic is not None  # the case's parser sees to it
+    assert wait.traffic is not None  # the parser checks this
     wait.traffic.wait_until_flowing(time.monotonic() + wait.seconds, since=wait.since)
 
 
 def alone(wait: Wait) -> None:
-    """The standby's Pacemaker has lost a host, so the ring is broken for it; or one of them was fenced for that."""
+    """The standby's Pacemaker has lost a member, or a node has been fenced."""
     state, host = wait.scene.pair.state, wait.scene.lab.hosts[wait.scene.standby]
 
     def is_fenced() -> bool:
@@ -73,7 +73,7 @@ def alone(wait: Wait) -> None:
 
 
 def failed(wait: Wait) -> None:
-    """Pacemaker tells of a failed action."""
+    """Pacemaker reports a failed action."""
     state, host = wait.scene.pair.state, wait.scene.lab.hosts[wait.scene.standby]
     wait_for(
         "an action has failed",
@@ -84,7 +84,7 @@ def failed(wait: Wait) -> None:
 
 
 def stopped(wait: Wait) -> None:
-    """The interface's last operation on the holder was a stop, and it has ended, however."""
+    """The resource's last operation on the holder is a finished stop, with any result."""
     host, name = wait.scene.lab.hosts[wait.scene.holder], wait.scene.pair.name(wait.scene.holder)
     history = f"./node_history/node[@name='{name}']/resource_history[@id='{wait.scene.resource}']/operation_history"
 
@@ -96,7 +96,7 @@ def stopped(wait: Wait) -> None:
 
 
 def path_known(wait: Wait) -> None:
-    """Both hosts' watchers have found the internet."""
+    """Both nodes' watchers report that the internet is reachable."""
     name = f"path{wait.scene.suffix}"
 
     def told() -> str:
@@ -107,7 +107,7 @@ def path_known(wait: Wait) -> None:
 
 
 def waiting(wait: Wait) -> None:
-    """A host that has booted alone has no quorum, and serves nothing."""
+    """A node that has booted alone has no quorum and is not active."""
 
     def waits(instance: str) -> bool:
         try:
@@ -121,7 +121,7 @@ def waiting(wait: Wait) -> None:
 
 
 def joined(wait: Wait) -> None:
-    """Both hosts are members of the cluster again, as the standby's Pacemaker says."""
+    """The standby's Pacemaker reports both nodes as members."""
     state, host = wait.scene.pair.state, wait.scene.lab.hosts[wait.scene.standby]
 
     def are_members() -> bool:
@@ -131,7 +131,7 @@ def joined(wait: Wait) -> None:
 
 
 def told(wait: Wait) -> None:
-    """`evernat status` names the cut on some host."""
+    """`evernat status` reports the network partition on at least one node."""
     services, kinds = Services(wait.scene.pair), list[str]()
 
     def is_told() -> bool:

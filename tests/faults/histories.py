@@ -22,12 +22,12 @@ TIMEOUTS = {
     "watch monitor": 20.0,
 }
 TAKEOVER = Expect(least_moves=1, most_moves=1, holder="peer", outage=("detection", "move"))
-# The moments of both: the fault is at 10, its end at 20, all is well at 25.
+# In all histories, the fault lasts from 10 s to 20 s, and the cluster is healthy at 25 s.
 STEADY, FAULT, HEALED, SOUND, OVER = 8.0, 10.0, 20.0, 25.0, 27.0
 
 
 def keep(expect: Expect | None = None, fault: str = "cut_ring") -> list[Event]:
-    """The holder a keeps serving."""
+    """Return a history in which node a stays active."""
     events = [
         *_frame(expect or Expect(), fault, ended_on=A),
         path(A, 0.0, True),
@@ -38,7 +38,7 @@ def keep(expect: Expect | None = None, fault: str = "cut_ring") -> list[Event]:
 
 
 def takeover(expect: Expect = TAKEOVER) -> list[Event]:
-    """The holder a loses its power at 10, and b serves from 13 on."""
+    """Return a history in which node a loses power at 10 s, and b is active from 13 s."""
     events = [
         *_frame(expect, "power_cut", ended_on=B),
         path(A, 0.0, True),
@@ -57,7 +57,7 @@ def takeover(expect: Expect = TAKEOVER) -> list[Event]:
 
 
 def fenced(target: str = B, expect: str = "standby") -> list[Event]:
-    """The holder a serves on; at 12 one host has EC2 stop the other one, which the operator starts at 21."""
+    """Return a history in which a stays active. A node is fenced at 12 s, and the operator starts it at 21 s."""
     asker = A if target == B else B
     return whole(
         [
@@ -105,7 +105,7 @@ def outage(began: float, ended: float | None, lost: int) -> Event:
 
 
 def whole(events: list[Event]) -> list[Event]:
-    """Sorted, counted, and with an end, as the observer leaves them. The client has lost what the outages say."""
+    """Sort, count and close the events as the observer does, and derive the clients' losses from the outages."""
     events = [event for event in events if event["kind"] not in ("end", "called")]
     calls = sum(event["kind"] == "call" for event in events)
     events.append({"t": OVER + 1, "kind": "called", "count": calls})
@@ -118,13 +118,13 @@ def whole(events: list[Event]) -> list[Event]:
 
 
 def changed(events: list[Event], kind: str, number: int = 0, **fields: Any) -> list[Event]:
-    """The history with other fields in one event of a kind."""
+    """Return the history with changed fields in one event."""
     chosen = [event for event in events if event["kind"] == kind][number]
     return whole([{**event, **fields} if event is chosen else event for event in events])
 
 
 def without(events: list[Event], kind: str, **fields: Any) -> list[Event]:
-    """The history without the events of a kind that have these fields."""
+    """Return the history without the events of this kind that have these fields."""
 
     def goes(event: Event) -> bool:
         return event["kind"] == kind and all(event.get(name) == value for name, value in fields.items())
@@ -133,7 +133,7 @@ def without(events: list[Event], kind: str, **fields: Any) -> list[Event]:
 
 
 def _frame(expect: Expect, fault: str, ended_on: str) -> list[Event]:
-    """What every history has."""
+    """Return the events that every history has."""
     phases = {
         "steady": STEADY, "fault": FAULT, "healed": HEALED, "sound": SOUND, "clean": SOUND, "over": OVER,
     }  # fmt: skip

@@ -54,11 +54,11 @@ Event = dict[str, Any]
 
 
 class HistoryError(Exception):
-    """A history cannot be used: it has no beginning, no end, or lacks lines."""
+    """A history is malformed or incomplete."""
 
 
 class History:
-    """Collects events from any thread. They are written sorted by their moment, since some are known only later."""
+    """A thread-safe event collector. It sorts by time, because some events are added late."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -69,7 +69,7 @@ class History:
             self._events.append({"t": t, "kind": kind, **fields})
 
     def events(self) -> list[Event]:
-        """All so far, in the order of their moments; "run" comes first whatever its moment is."""
+        """Return the events in chronological order, with "run" first."""
         with self._lock:
             return sorted(self._events, key=lambda event: (event["kind"] != "run", event["t"]))
 
@@ -79,7 +79,7 @@ class History:
 
 
 def closed(events: list[Event]) -> list[Event]:
-    """The events with their "end"."""
+    """Return the events followed by the "end" event."""
     last = max((event["t"] for event in events), default=0.0)
     return [*events, {"t": last, "kind": "end", "events": len(events)}]
 
@@ -90,7 +90,7 @@ def write(path: Path, events: Iterable[Event]) -> None:
 
 
 def read(path: Path) -> list[Event]:
-    """The events of a file. HistoryError for a line that is no JSON; whether all are there is for the checker."""
+    """Read a history. Raise HistoryError for invalid JSON; the checker tests for completeness."""
     events = []
     for number, line in enumerate(path.read_text().splitlines(), 1):
         try:

@@ -35,7 +35,7 @@ SOL_NETLINK, ADD_MEMBERSHIP = 270, 1
 REQUEST_DUMP = 0x0301
 RECEIVE_BUFFER = 4 << 20
 LARGEST = 1 << 20  # bytes of one read
-LOOK = 0.02  # seconds between two looks, if nothing comes
+LOOK = 0.02  # the poll interval without events, in seconds
 END_SECONDS = 5.0
 
 
@@ -54,7 +54,7 @@ class DataPath:
 
 @dataclass
 class Kernel:
-    """Pure: the state of one network namespace, by its netlink messages. `mac` and `address` are the interface's."""
+    """The state of a network namespace, built from netlink messages. `mac` and `address` identify the ENI. No I/O."""
 
     mac: str
     address: str
@@ -64,7 +64,7 @@ class Kernel:
     forwarding: dict[int, bool] = field(default_factory=dict)
 
     def take(self, packet: bytes) -> Iterator[DataPath]:
-        """Take in what one read gave; yields the state after each message."""
+        """Process the data of one read, and yield the state after each message."""
         while len(packet) >= 16:
             length, kind = struct.unpack_from("=IH", packet)
             if length < 16:
@@ -99,7 +99,7 @@ class Kernel:
 
     def _link(self, kind: int, index: int, flags: int, body: bytes) -> None:
         if body[0] != socket.AF_UNSPEC:
-            return  # what a bridge tells of its port is no news of the link
+            return  # a bridge's message about its port does not change the link
         if kind == DELLINK:
             self.macs.pop(index, None)
             self.up.pop(index, None)
@@ -123,15 +123,15 @@ def _attributes(data: bytes) -> dict[int, bytes]:
     return found
 
 
-Tell = Callable[[str, DataPath, float, float], None]  # host, state, when it was read, the last look before that
+Tell = Callable[[str, DataPath, float, float], None]  # host, state, time of this read, time of the previous poll
 TellBlind = Callable[[str, float], None]  # host, when it was noticed
 
 
 class Watch:
-    """Follows the kernels of several hosts in one thread. `spaces`: their network namespaces by the hosts' keys.
+    """A thread that monitors the hosts' kernels. `spaces` maps each host to its network namespace.
 
-    `tell` is called in that thread, once for each host at the beginning and then at each change. A namespace that was
-    made anew, as power_on() does, is followed from then on. `blind` is called when a kernel's messages were lost.
+    The thread calls `tell` once for each host, and then at each change. It follows a namespace that power_on()
+    recreates. It calls `blind` if netlink messages were lost.
     """
 
     def __init__(self, spaces: dict[str, str], mac: str, address: str, tell: Tell, blind: TellBlind) -> None:
@@ -170,7 +170,7 @@ class Watch:
                 if len(self._sockets) == len(self._spaces):
                     self._ready.set()
                 self._look()
-        except BaseException as error:  # told by __exit__
+        except BaseException as error:  # raised by __exit__
             self._failure = error
             self._ready.set()
 
@@ -182,7 +182,7 @@ class Watch:
             if known is not None and known[0] == inode:
                 return
             sock = enter(space, _open)
-        except OSError:  # it is being made anew
+        except OSError:  # it is being recreated
             return
         if known is not None:
             known[1].close()
@@ -220,7 +220,7 @@ class Watch:
                     raise
                 self._blind(host, time.monotonic())
                 sock.close()
-                del self._sockets[host]  # and is opened anew
+                del self._sockets[host]  # the next poll reopens it
                 return
             for state in kernel.take(packet):
                 self._note(host, state)
@@ -243,7 +243,7 @@ def _open() -> socket.socket:
 
 
 def _dump(sock: socket.socket, request: int, number: int, kernel: Kernel) -> None:
-    """Ask for everything there is; changes that come between are taken in as well."""
+    """Request the full state, and also process changes that arrive meanwhile."""
     body = struct.pack("=BBHiII", 0, 0, 0, 0, 0, 0)
     sock.send(struct.pack("=IHHII", 16 + len(body), request, REQUEST_DUMP, number, 0) + body)
     deadline = time.monotonic() + END_SECONDS
@@ -258,7 +258,7 @@ def _dump(sock: socket.socket, request: int, number: int, kernel: Kernel) -> Non
 
 
 def _ends(packet: bytes, number: int) -> bool:
-    """Whether the dump with that number ends here. Raises OSError if the kernel refused it."""
+    """Return whether this data ends the dump with that sequence number. Raise OSError if the dump failed."""
     while len(packet) >= 16:
         length, kind, _, sequence = struct.unpack_from("=IHHI", packet)
         if length < 16:

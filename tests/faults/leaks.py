@@ -21,13 +21,13 @@ from lab.lab import LabError
 
 FOLDERS = ("etc", "run", "var")
 AUTHKEY = "etc/corosync/authkey"
-LARGEST = 1 << 20  # bytes; what is larger is read up to here
-SHORTEST = 8  # bytes; what is shorter is found everywhere
-PART = 64  # characters: enough to know a key by
+LARGEST = 1 << 20  # bytes that are read from each file
+SHORTEST = 8  # bytes; a shorter secret would match by chance
+PART = 64  # characters that suffice to identify a key
 
 
 def known(scene: Scene) -> dict[str, bytes]:
-    """The secrets by what they are, in the forms in which they could be printed."""
+    """Return the secrets by description, in each encoding in which they could be printed."""
     found = {"the operator's secret key": OPERATOR_SECRET_KEY.encode()}
     for instance in scene.everyone:
         credentials = scene.lab.aws.credentials(instance)
@@ -44,7 +44,7 @@ def known(scene: Scene) -> dict[str, bytes]:
 
 
 def search(scene: Scene, history: History, since: float) -> None:
-    """Adds a `secret` for each find, and one `searched`: how much was looked at, as nothing searched finds nothing."""
+    """Add a `secret` event for each leak, and a `searched` event whose counts prove that the scan ran."""
     secrets = known(scene)
     counts = {"lines": 0, "commands": 0, "files": 0}
     for instance in scene.everyone:
@@ -56,12 +56,12 @@ def search(scene: Scene, history: History, since: float) -> None:
 
 
 def secrets_in(text: bytes, secrets: Mapping[str, bytes]) -> list[str]:
-    """Pure: which of the secrets a text shows."""
+    """Return the names of the secrets that a text contains."""
     return [name for name, secret in secrets.items() if secret in text]
 
 
 def _texts(host: Host, began: float) -> Iterator[tuple[str, str, bytes]]:
-    """What others could read on a host: what it is, where, and the text."""
+    """Yield the kind, location and content of everything that other users can read on a node."""
     yield "lines", "the journal", host.journal("--output=short", journal.since(began)).encode()
     for command in host.commands().values():
         yield "commands", f"the command line of {command[0]}", " ".join(command).encode()
@@ -72,7 +72,7 @@ def _texts(host: Host, began: float) -> Iterator[tuple[str, str, bytes]]:
 
 
 def readable_files(folders: Iterable[Path]) -> Iterator[Path]:
-    """Files that others may read, behind folders that others may enter. What goes meanwhile is left out."""
+    """Yield the world-readable files in world-accessible directories, skipping files that disappear."""
     for folder in folders:
         with contextlib.suppress(OSError):
             if folder.stat().st_mode & stat.S_IXOTH:

@@ -32,7 +32,7 @@ from plugins.module_utils._traffic.record import Record
 
 
 class Observer(Hooks):
-    """A context manager: what happens in the block is observed. `finish()` reads the rest."""
+    """A context manager that records transient events. `finish()` collects the remaining ones."""
 
     def __init__(self, scene: Scene, history: History) -> None:
         self.scene = scene
@@ -62,14 +62,14 @@ class Observer(Hooks):
         self._stack.__exit__(kind, error, trace)
 
     def phase(self, name: str) -> float:
-        """Note that a part of the case begins; returns the moment."""
+        """Record the start of a phase, and return its time."""
         moment = time.monotonic()
         self.history.add("phase", moment, name=name)
         return moment
 
     @contextmanager
     def injected(self, step: Step) -> Iterator[float]:
-        """The block in which a step's fault lasts; gives the moment before it was made."""
+        """Keep a step's fault active during the block, and yield the time just before its injection."""
         self._injections += 1
         number, moment = self._injections, time.monotonic()
         hosts = self.scene.hosts(step.at) if step.at else []
@@ -80,16 +80,16 @@ class Observer(Hooks):
             yield moment
         self.history.add("heal", time.monotonic(), number=number)
 
-    # --- what is served: a pair with services has a subclass ----------------------------------------------------------
+    # --- overridden for Elastic IP failover ---------------------------------------------------------------------------
 
     def begin(self) -> None:
-        """Note who has the interface."""
+        """Record the initial ENI attachment."""
         self._interface = self.scene.lab.interface()
         attachment = self._interface.attachment
         self.history.add("attachment", self._began, instance=attachment.instance_id if attachment else None)
 
     def watches(self) -> Iterator[AbstractContextManager[Any]]:
-        """What follows the hosts' kernels."""
+        """Yield the monitors of the nodes' kernels."""
         spaces = {instance: self.scene.lab.fabric.namespace(instance) for instance in self.scene.both}
         yield Watch(spaces, self._interface.mac, FLOATING_ADDRESS, self._path, self._blind)
 
@@ -101,7 +101,7 @@ class Observer(Hooks):
             self.read_client(records[zone.ipv6.client], elastic_ip, ipv6=True)
 
     def state(self, instance: str) -> Event:
-        """What a host says at the end. Raises HostError."""
+        """Return a node's final cluster state. Raises HostError."""
         state = self.scene.pair.state(instance)
         replica = self.scene.pair.run(instance, "cat", "/run/evernat-replica", check=False).strip()
         return {
@@ -109,7 +109,7 @@ class Observer(Hooks):
             "failures": list(state.failures), "whole": replica == "1",
         }  # fmt: skip
 
-    # --- while it runs ----------------------------------------------------------------------------------------------
+    # --- during the case ----------------------------------------------------------------------------------------------
 
     def interface_plug(self, interface: InterfaceRecord, instance_id: str, device_index: int) -> None:
         if interface.id == self._interface.id:
@@ -131,12 +131,12 @@ class Observer(Hooks):
     def _blind(self, host: str, t: float) -> None:
         self.history.add("blind", t, host=host, what="its kernel")
 
-    # --- afterwards -------------------------------------------------------------------------------------------------
+    # --- after the case -----------------------------------------------------------------------------------------------
 
     def finish(self, record: Any, wanted: tuple[str, ...]) -> None:
-        """Read what can be read afterwards.
+        """Collect the clients' records, the EC2 calls, the journals and the final states.
 
-        record: of the client, None without traffic. wanted: patterns of the journals' lines that the case asks for.
+        `record` is None without traffic. `wanted` has the patterns of the log lines that the case expects.
         """
         until = time.monotonic()
         if record is not None:
@@ -148,7 +148,7 @@ class Observer(Hooks):
         leaks.search(self.scene, self.history, self._began)
 
     def read_client(self, record: Record, elastic_ip: str | None, **of: object) -> None:
-        """`of`: what tells this client from another one."""
+        """Add one client's outages and totals. The fields in `of` identify the client."""
         for outage in record.outages:
             self.history.add("outage", outage.start, began=outage.start, ended=outage.end, lost=outage.lost, **of)
         survived, flows = record.survived()

@@ -20,14 +20,14 @@ from case import Case, Expect, Step
 from injectors import DAEMONS
 
 ROW = "L2"
-ALONE = 0.5  # how many of the faults come without a second one
-OF_TWO_HOSTS = 0.33  # how many hit two hosts of a ring
-CALLS = 300  # of EC2: a start that fails is tried again, and reads on
+ALONE = 0.5  # the share of faults without a second fault
+OF_TWO_HOSTS = 0.33  # the share of faults that hit two nodes of three
+CALLS = 300  # the EC2 call limit; a failed start is retried, with more reads
 
 
 @dataclass(frozen=True)
 class Kind:
-    """A fault of some length, and what it may do at most. An empty outage: the holder keeps serving."""
+    """A fault, its range of durations and its worst allowed effect. An empty `outage` allows no downtime."""
 
     do: str
     at: tuple[str | None, ...]
@@ -38,19 +38,19 @@ class Kind:
     moves: int = 0
     outage: tuple[str | float, ...] = ()
     flows: str = "all"
-    never_during: str = ""  # a second fault that it makes worse
+    never_during: str = ""  # a second fault that it would aggravate
 
 
 HOLDER, STANDBY, BOTH, NOBODY = ("holder",), ("standby",), ("both",), (None,)
-LOST = ("detection", "move")  # a dead host's interface is taken
-RESTARTED = ("monitor", "move")  # what Pacemaker has found gone is started again
+LOST = ("detection", "move")  # failover from a dead node
+RESTARTED = ("monitor", "move")  # Pacemaker restarts a failed resource
 
 FAULTS = (
     Kind("power_cut", HOLDER, 1, 8, until="flowing", moves=1, outage=LOST, flows="moved"),
     Kind("power_cut", STANDBY, 1, 8),
     Kind("reboot", HOLDER, 3, 6, until="flowing", moves=1, outage=(*LOST, "boot"), flows="moved"),
     Kind("freeze", (*HOLDER, *STANDBY), 0.2, 10),
-    Kind("pause", HOLDER, 0.2, 0.5, outage=("fault",)),  # half of what is tolerated: a busy machine makes it longer
+    Kind("pause", HOLDER, 0.2, 0.5, outage=("fault",)),  # half the tolerance, because load prolongs it
     Kind("pause", HOLDER, 3, 8, moves=1, outage=("fault", *LOST)),
     Kind("pause", STANDBY, 0.2, 5),
     Kind("stop_process", (*HOLDER, *STANDBY), 1, 8, {"daemon": ("corosync", "pacemaker-controld", "watcher")}),
@@ -77,7 +77,7 @@ BACKGROUND = (
 
 @dataclass(frozen=True)
 class Deck:
-    """What is drawn from: faults, and those that come with a second one. neighbours: faults of two hosts at once."""
+    """The faults to draw from, and the second faults. `neighbours` are faults of two nodes at once."""
 
     row: str
     faults: tuple[Kind, ...]
@@ -86,7 +86,7 @@ class Deck:
 
 
 OF_ONE_INTERFACE = Deck(ROW, FAULTS, BACKGROUND)
-# Each host has a service, and they take turns in being the holder.
+# Multi-AZ: every node is active, and they take turns as the target.
 OF_SERVICES = Deck(
     ROW,
     (
@@ -100,7 +100,7 @@ OF_SERVICES = Deck(
         Kind("partition", NOBODY, 0.5, 10, {"way": ("both", "from holder", "from standby")}),
         Kind("isolate", HOLDER, 4, 10, moves=1, outage=("fault", *LOST)),
         Kind("planned_move", NOBODY, 1, 3, moves=1, outage=("move",)),
-        Kind("route_moved", NOBODY, 2, 8, never_during="partition"),  # then the clients' way leads through both zones
+        Kind("route_moved", NOBODY, 2, 8, never_during="partition"),  # the traffic then crosses AZs
         Kind("sysctl", HOLDER, 7, 9, {"values": ({"ipv4/ip_forward": 0},)}, outage=("monitor",)),
         Kind("rules_flushed", HOLDER, 7, 9, outage=("monitor",), flows="any"),
     ),
@@ -117,7 +117,7 @@ OF_A_RING = Deck(
     OF_SERVICES.faults,
     (
         *(replace(kind, at=("all",)) if kind.at == BOTH else kind for kind in OF_SERVICES.background),
-        # Not the holder from its stand-in: it would take over from a holder that stands still, as nobody hears that.
+        # Never separate the holder from its standby, which would take over from a frozen holder that it cannot reach.
         Kind("partition", NOBODY, 1, 3, {"between": ("holder, third", "standby, third")}),
     ),
     tuple(kind for kind in OF_SERVICES.faults if kind.at == HOLDER and kind.outage != ("fault",)),
@@ -125,7 +125,7 @@ OF_A_RING = Deck(
 
 
 def plan(seed: int, count: int, deck: Deck = OF_ONE_INTERFACE) -> list[Case]:
-    """The faults of a seed: a longer plan begins with the shorter ones."""
+    """Return the faults of a seed. A shorter plan is a prefix of a longer one."""
     return [_draw(random.Random(f"{seed}/{number}"), f"random-{seed}-{number}", deck) for number in range(1, count + 1)]
 
 
@@ -136,7 +136,7 @@ def _draw(dice: random.Random, name: str, deck: Deck) -> Case:
     if dice.random() < ALONE:
         steps, outage = [_step(dice, main, main.until)], main.outage
     else:
-        # Nothing is waited for within a fault that may keep it from coming.
+        # Do not wait for a condition that the enclosing fault may prevent.
         second = dice.choice([kind for kind in deck.background if kind.do != main.never_during])
         steps = [_step(dice, second, None, and_next=True), _step(dice, main, None)]
         outage = (*main.outage, "fault", "retry", "move") if main.outage else ()
@@ -147,7 +147,7 @@ def _draw(dice: random.Random, name: str, deck: Deck) -> Case:
 
 
 def _draw_neighbours(dice: random.Random, name: str, deck: Deck) -> Case:
-    """Two hosts at once. The clients of the first have nobody if both are lost; the third host serves the second's."""
+    """Draw a fault of two nodes. If both fail, the first one's clients have no NAT; the third node takes the others."""
     first, second = dice.choice(deck.neighbours), dice.choice(deck.neighbours)
     earlier = round(dice.uniform(0, 3), 1)
     steps = [replace(_step(dice, second, None, and_next=True), at="standby", seconds=earlier), _step(dice, first, None)]
@@ -169,7 +169,7 @@ def _case(name: str, deck: Deck, steps: list[Step], expect: Expect) -> Case:
 
 
 def _with_fencing(expect: Expect) -> Expect:
-    """A host that is lost, if only for a moment, may be fenced, and what it held moves."""
+    """Allow even a briefly unreachable node to be fenced, with a failover."""
     outage = (*expect.outage, "fault", "detection", "fence", "move")
     return replace(expect, most_moves=1, holder="any", outage=outage, fenced="one")
 
@@ -187,10 +187,10 @@ def _step(dice: random.Random, kind: Kind, until: str | None, and_next: bool = F
 
 
 def trials(length: int) -> Generator[int, bool, int]:
-    """How to find out how few of the last faults are enough, when the check after fault number `length` failed.
+    """Search for the shortest suffix of the faults that reproduces a failure after fault number `length`.
 
-    Yields how many of the last ones to play again, on a sound pair; is sent whether the check failed again; returns
-    the smallest number that is known to fail. All of them together did fail: that is not tried.
+    Yield the number of faults to repeat, receive whether the check failed again, and return the smallest number that is
+    known to fail. The full sequence has already failed, and is not repeated.
     """
     passed, size = 0, 1
     while size < length and not (yield size):

@@ -15,7 +15,7 @@ from results import Result
 from plugins.module_utils._traffic import svg
 
 WIDTH, HEIGHT, BAR = 360, 46, 10  # of a picture, and of a bar in it
-FAULTS, PACKETS, SCALE = 2, 17, 42  # from the top: where the bars begin, and where the scale is written
+FAULTS, PACKETS, SCALE = 2, 17, 42  # the vertical offsets of the bars and the scale
 UNKNOWN = "&#8211;"
 GROUPS = {
     "H": "Hosts",
@@ -44,7 +44,7 @@ COLUMNS = ("verdict", "case", "n", "outage, median", "worst", "bound", "packets 
 
 
 def page(played: Sequence[Result], excluded: Mapping[str, str], todo: Sequence[str], about: str) -> str:
-    """A whole HTML page. `about` tells what the pair was."""
+    """Return the HTML page. `about` describes the cluster."""
     groups: dict[tuple[str, str], list[Result]] = {}
     for result in played:
         groups.setdefault((result.case, result.fencing), []).append(result)
@@ -87,14 +87,14 @@ def _legend() -> str:
 
 
 def _rows(groups: Iterable[Sequence[Result]]) -> Iterator[str]:
-    """Each group of the fault table under its name."""
+    """Render each group of the fault table under its heading."""
     for letter, alike in itertools.groupby(groups, key=lambda group: group[0].row[0]):
         yield f'<tr><th class="group" colspan="{len(COLUMNS)}">{GROUPS[letter]}</th></tr>'
         yield from map(_row, alike)
 
 
 def _row(group: Sequence[Result]) -> str:
-    """One case, played once or more. What a history that lacks something would say is not shown."""
+    """Render all runs of one case, without the figures of incomplete histories."""
     known = [result for result in group if result.window is not None]
     worst = max(group, key=lambda result: (not result.passed, result.outage or 0.0))
     outages = [result.outage for result in known if result.outage is not None]
@@ -123,7 +123,7 @@ def _milliseconds(seconds: float | None) -> str:
 
 
 def _bound(seconds: float | None) -> str:
-    """Of an outage; a case that may have none counts lost packets instead."""
+    """Format the downtime limit, or the lost packets if the case allows no downtime."""
     return UNKNOWN if seconds is None else f"{seconds * 1000:.0f} ms" if seconds else "no outage"
 
 
@@ -133,7 +133,7 @@ def _complaints(group: Iterable[Result]) -> str:
 
 
 def picture(result: Result) -> str:
-    """The run from its steady state to its end: the faults above, the packets below, attachments across, a scale."""
+    """Draw a run's timeline: faults above, packets below, attachments as vertical lines, and a scale."""
     if result.window is None:
         return ""
     first, last = result.window
@@ -154,7 +154,7 @@ def picture(result: Result) -> str:
         shapes.append(span(first, last, PACKETS, svg.GREEN))
     for what, start, end in result.timeline:
         if what == "attached" and start < first:
-            continue  # as it was before
+            continue  # unchanged
         if what == "attached":
             shapes.append(svg.line(x(start), 0, x(start), PACKETS + BAR + 2, svg.BLUE, width=2))
         elif what == "outage":

@@ -15,7 +15,7 @@ from history import Event
 
 @dataclass(frozen=True)
 class Result:
-    """One case that was played, or could not be (`error`). Times are seconds; `bound` is of the outages' sum."""
+    """The result of one case; `error` is set if it could not run. Times are seconds. `bound` is the downtime limit."""
 
     case: str
     title: str
@@ -28,12 +28,12 @@ class Result:
     injections: int = 0
     checks: int = 0
     moves: int = 0
-    outage: float | None = None  # None: the client had none to tell of
+    outage: float | None = None  # None: the case has no traffic
     bound: float | None = None
     lost: int = 0
     sent: int = 0
     timeline: tuple[tuple[str, float, float | None], ...] = ()  # (what, from, to) in seconds after the first fault
-    window: tuple[float, float] | None = None  # from the steady state before to the end, in the same seconds
+    window: tuple[float, float] | None = None  # the start and end of the run, on the same scale
 
     @property
     def passed(self) -> bool:
@@ -45,13 +45,13 @@ class Result:
 
 
 def of(events: Sequence[Event], history: str, seconds: float) -> Result:
-    """What a history comes to."""
+    """Check a history and summarize it."""
     run = events[0]
     judge: Any = services.checker if "services" in run else checker
     found = judge.check(events)
     head = {"case": run["case"], "title": run["title"], "row": run["row"], "fencing": run["fencing"]}
     texts = tuple(map(str, found))
-    if any(violation.invariant == "I0" for violation in found):  # its figures mean nothing
+    if any(violation.invariant == "I0" for violation in found):  # an incomplete history has no valid figures
         return Result(**head, history=history, seconds=seconds, violations=texts, checks=len(judge.INVARIANTS))
     facts = judge.Facts(events)
     clients = facts.of("client")
@@ -83,7 +83,7 @@ def _timeline(facts: checker.Facts) -> tuple[tuple[str, float, float | None], ..
 
 
 def line(result: Result) -> str:
-    """One result in one line, its violations below."""
+    """Format a result as one line, followed by its violations."""
     outage = "no traffic" if result.outage is None else f"{result.outage * 1000:5.0f} ms out, {result.lost} lost"
     head = (
         f"{result.verdict:10} {result.case} (fencing {result.fencing}): {result.moves} moves, {outage}, "
@@ -107,7 +107,7 @@ def totals(results: Sequence[Result], todo: Sequence[str]) -> dict[str, Any]:
 
 
 def summary(results: Sequence[Result], todo: Sequence[str]) -> str:
-    """The last line: the counts."""
+    """Format the totals."""
     counts = totals(results, todo)
     words = [
         f"cases: {counts['cases']}",

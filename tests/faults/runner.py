@@ -39,11 +39,11 @@ from lab.operator import PlaybookFailed
 from lab.vpc.fabric import FabricError
 from lab.vpc.traffic import TrafficError
 
-INTERRUPTED = 130  # as a shell says it of Ctrl-C
+INTERRUPTED = 130  # the shell's exit code for Ctrl-C
 
 
 class OutOfTime(Exception):
-    """--minutes were over before each case was played: `left` has not begun."""
+    """The --minutes limit expired before the cases in `left` started."""
 
     def __init__(self, left: Sequence[Case], of: int) -> None:
         self.names = list(dict.fromkeys(case.id for case in left))
@@ -68,7 +68,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return 0
     if os.geteuid() != 0:
         sys.exit("tests/faults/run: the lab makes namespaces and hosts: run it as root (sudo ./tests/faults/run).")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # who is ended cleans up, as who is interrupted
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # clean up after SIGTERM as after Ctrl-C
     played: list[Result] = []
     if passed and not chosen:
         ended = 0
@@ -98,7 +98,7 @@ def _history_path(out: Path, case: Case, topology: str, fencing: str, number: in
 
 
 def _play_on_a_pair(play: Callable[..., None], played: list[Result], options: argparse.Namespace) -> int:
-    """Build a pair and play on it; returns the exit code for how that ended."""
+    """Deploy a cluster, run the cases on it, and return the exit code."""
     try:
         zones = options.hosts if options.topology == MULTI_AZ else 1
         make = build if options.topology == ENI else functools.partial(services.stage.build, zones=zones)
@@ -122,7 +122,7 @@ def _play_on_a_pair(play: Callable[..., None], played: list[Result], options: ar
 
 
 def _side_by_side(chosen: Sequence[Case], played: list[Result], options: argparse.Namespace) -> int:
-    """The cases on several pairs at once, with a process for each; returns the exit code for how that ended."""
+    """Split the cases between several clusters, each in its own process, and return the exit code."""
     fork = multiprocessing.get_context("fork")
     parts = []
     for number in range(options.labs):
@@ -130,7 +130,7 @@ def _side_by_side(chosen: Sequence[Case], played: list[Result], options: argpars
         own = argparse.Namespace(**{**vars(options), "name": f"{options.name}{number + 1}"})
         process = fork.Process(target=_play_part, args=(chosen[number :: options.labs], own, tell))
         process.start()
-        tell.close()  # here, so that the end of a process is the end of its answer
+        tell.close()  # so that the pipe reports EOF when the child exits
         parts.append((process, answer))
     codes = []
     for process, answer in parts:
@@ -145,7 +145,7 @@ def _side_by_side(chosen: Sequence[Case], played: list[Result], options: argpars
 
 
 def _wait_for(answer: Connection, processes: Sequence[BaseProcess]) -> tuple[int, list[Result]]:
-    """What a process says at its end. Who ends this one ends them all, and gets what they have played."""
+    """Return a child's results. On an interrupt, terminate all children and collect their partial results."""
     while True:
         try:
             return answer.recv()
@@ -155,7 +155,7 @@ def _wait_for(answer: Connection, processes: Sequence[BaseProcess]) -> tuple[int
 
 
 def _play_part(chosen: Sequence[Case], options: argparse.Namespace, tell: Connection) -> None:
-    os.setpgrp()  # a Ctrl-C is for the parent alone, which then ends this process once
+    os.setpgrp()  # only the parent gets Ctrl-C, and then terminates this process once
     played: list[Result] = []
     tell.send((_play_on_a_pair(functools.partial(_play_all, chosen=chosen), played, options), played))
 
@@ -205,7 +205,7 @@ def choose(table: Table, names: Sequence[str], subset: str | None, variant: str)
 
 
 def long_forms(chosen: Sequence[Case], seconds: float) -> list[Case]:
-    """Those that have a long form, in it. CaseError if none has."""
+    """Return the long form of each case that has one. Raise CaseError if none has."""
     found = [cases.long_form(case, seconds) for case in chosen if case.has_long_form]
     if not found:
         raise CaseError("none of the chosen cases has a long form: --long 600 --list shows those that have")
@@ -225,7 +225,7 @@ def listing(table: Table, chosen: Sequence[Case]) -> str:
 
 
 def in_time(chosen: Sequence[Case], end: float, now: Callable[[], float] = time.monotonic) -> Iterator[Case]:
-    """The first one, and the others while there is time. Raises OutOfTime with what is left."""
+    """Yield the first case, and the others until the deadline. Then raise OutOfTime."""
     for number, each in enumerate(chosen):
         if number and now() >= end:
             raise OutOfTime(chosen[number:], len(chosen))
@@ -233,7 +233,7 @@ def in_time(chosen: Sequence[Case], end: float, now: Callable[[], float] = time.
 
 
 def _play_all(stage: Stage, chosen: Sequence[Case], played: list[Result], options: argparse.Namespace) -> None:
-    """Every case in turn; up to the first violation, unless --keep-going."""
+    """Run the cases in order. Stop at the first violation, unless --keep-going is set."""
     often = [case for case in chosen for _ in range(options.times)]
     for number, case in enumerate(in_time(often, options.end)):
         played.append(_play(stage, case, options.out, options.forget, number % options.times + 1))
@@ -249,7 +249,7 @@ def _play(stage: Stage, case: Case, out: Path, forget: bool = False, number: int
     began = time.monotonic()
     try:
         events = stage.play(case, path, forget)
-    except Exception as error:  # whatever it was, it is no reason to leave out the others
+    except Exception as error:  # no error may prevent the remaining cases
         seconds, told = time.monotonic() - began, f"the case could not be played: {type(error).__name__}: {error}"
         result = Result(case.id, case.title, case.row, stage.fencing, str(path), seconds, error=told)
     else:
@@ -260,7 +260,7 @@ def _play(stage: Stage, case: Case, out: Path, forget: bool = False, number: int
 
 
 def _random(stage: Stage, played: list[Result], options: argparse.Namespace) -> None:
-    """Faults by a seed, and after the first violation the search for the shortest row of faults that fails."""
+    """Run a seed's faults. After a violation, search for the shortest sequence that reproduces it."""
     faults = random_runs.plan(options.seed, options.random, _deck(options))[options.after :]
     print(f"seed {options.seed}: faults {options.after + 1} to {options.random}", flush=True)
     for case in in_time(faults, options.end):
@@ -280,7 +280,7 @@ def _deck(options: argparse.Namespace) -> random_runs.Deck:
 
 
 def _shrink(stage: Stage, faults: Sequence[Case], options: argparse.Namespace) -> None:
-    """Say how few of the last faults fail again."""
+    """Print the shortest suffix of the faults that fails again."""
 
     def fails(size: int) -> bool:
         print(f"again, on a sound pair: the last {size} of {len(faults)} faults", flush=True)
@@ -301,7 +301,7 @@ def _shrink(stage: Stage, faults: Sequence[Case], options: argparse.Namespace) -
 
 
 def shrink(length: int, fails: Callable[[int], bool]) -> int:
-    """The smallest number of last faults that is known to fail again."""
+    """Return the length of the shortest suffix that is known to fail."""
     search = random_runs.trials(length)
     try:
         size = next(search)

@@ -16,10 +16,10 @@ from lab.pair import Pair
 
 @dataclass(frozen=True)
 class Scene:
-    """`holder` and `standby` are instance ids, and do not follow a move.
+    """The roles in a case. `holder` and `standby` are instance IDs, and do not change at a failover.
 
-    `variables` are those of the playbook that built the pair: without them the next one would change it.
-    `struck` is set when a fault that waits for an EC2 call has been triggered.
+    `variables` are the deployment's playbook arguments, which later runs need to keep the configuration. `struck` is
+    set when a fault that waits for an EC2 call has been triggered.
     """
 
     pair: Pair
@@ -44,7 +44,7 @@ class Scene:
 
     @property
     def third(self) -> list[str]:
-        """The other hosts of a ring."""
+        """The nodes other than the holder and its standby."""
         return []
 
     @property
@@ -52,7 +52,7 @@ class Scene:
         return [*self.both, *self.third]
 
     def hosts(self, at: str) -> list[str]:
-        """The instances that a case calls by one of its words."""
+        """Return the instances that a step's `at` selects."""
         words = {"holder": [self.holder], "standby": [self.standby], "both": self.both}
         return {**words, "third": self.third, "all": self.everyone}[at]
 
@@ -89,17 +89,17 @@ class Scene:
         self.lab.ec2.attach_network_interface(NetworkInterfaceId=interface, InstanceId=instance, DeviceIndex=1)
 
     def told(self) -> dict[str, Any]:
-        """What a history says of the pair beyond its hosts."""
+        """Return additional fields for the history's "run" event."""
         return {}
 
     def is_moved(self) -> bool:
-        """Whether EC2 has given to the standby what the holder had."""
+        """Return whether the standby has the ENI or Elastic IP in EC2."""
         return self.lab.is_attached_to(self.standby)
 
     def is_home(self) -> bool:
-        """Whether the holder has it, still or again."""
+        """Return whether the holder has the ENI or Elastic IP in EC2."""
         return self.lab.is_attached_to(self.holder)
 
     def where(self) -> str:
-        """Where that is now, in words."""
+        """Describe the current attachment or association."""
         return str(self.lab.interface().attachment)

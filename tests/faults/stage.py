@@ -32,29 +32,29 @@ from plugins.module_utils._traffic.record import Record
 from plugins.module_utils._traffic.waiting import RESUME_MARGIN_SECONDS, recovery_timeout
 
 START_SECONDS = 30.0
-TRAFFIC_SECONDS = 3600.0  # the client ends by itself then, if nobody does it; playbooks take their time
-STEADY_SECONDS = 2.0  # of quiet, before the fault and at the end
-CONNECTIONS = TrafficSettings.echo_flows + TrafficSettings.download_flows  # the long ones of the client
-SOUND_SECONDS = 150.0  # beyond what is asked for: to tell late from never
+TRAFFIC_SECONDS = 3600.0  # the client's maximum run time, long enough for playbooks
+STEADY_SECONDS = 2.0  # the quiet period before the fault and at the end
+CONNECTIONS = TrafficSettings.echo_flows + TrafficSettings.download_flows  # long-lived, per client
+SOUND_SECONDS = 150.0  # longer than the checker's limit, to distinguish late recovery from none
 FORGET_SECONDS = 60.0  # the same, after the failure timeout
 BOOT_SECONDS = 60.0
 CONFIGURATION = "/etc/corosync/corosync.conf"
 SCHEDULER_INPUTS = "var/lib/pacemaker/pengine"
-FENCE_SECONDS = 45.0  # beyond its delays: boto3 and the calls, and a system that does not shut down within 30 s
-REPAIRS = "/run/evernat-e*-*.path"  # what the agents remember of them
-# The collection's variables: with fencing; and what only EC2 shows is looked at within a case.
+FENCE_SECONDS = 45.0  # in addition to the fencing delays: boto3, the calls, and a shutdown timeout of 30 s
+REPAIRS = "/run/evernat-e*-*.path"  # the agents' records of recent repairs
+# Variables of the collection. The short drift check interval makes changes in EC2 visible within a case.
 FENCING_ON = "cluster_fencing=aws"
 CHECKS_OFTEN = "cluster_check_interval=10"
 NAT64_ON = "provision_nat64=true"  # the lab then has an IPv6-only client beside each IPv4 client
 
 
 class StageError(Exception):
-    """The pair is not what the cases need."""
+    """The cluster's configuration does not suit the cases."""
 
 
 @dataclass(frozen=True)
 class Timing:
-    """What the pair was built with, in seconds: the words of a case's outage, and the operations' timeouts."""
+    """The cluster's timing in seconds: the terms of downtime limits, and the operations' timeouts."""
 
     spans: dict[str, float]
     timeouts: dict[str, float]
@@ -79,7 +79,7 @@ class Clients:
 
 
 class Stage:
-    """Plays cases on one pair. `fencing` (on or off) and `extra_vars` are what the pair was built with."""
+    """A case runner for one cluster, which was deployed with `fencing` (on or off) and `extra_vars`."""
 
     topology = ENI
     forget_failures = ("crm_resource", "--cleanup")
@@ -93,15 +93,15 @@ class Stage:
         self.timing = self.read_timing()
 
     def answer_late(self, seconds: float) -> None:
-        """Have EC2 tell from now on how things were so long ago. A move may wait for that twice."""
+        """Make EC2's reads stale by this many seconds. A failover may wait for that twice."""
         self.pair.lab.aws.settings.stale_reads = seconds
         self.timing.spans["move"] += 2 * seconds
 
     def play(self, case: Case, path: Path, forget: bool = False, sound_within: float = SOUND_SECONDS) -> list[Event]:
-        """Play a case, write its history to `path`, and return it. `forget`: the operator cleans up failed actions.
+        """Run a case, write its history to `path`, and return it. With `forget`, clean up failed actions.
 
-        sound_within: seconds for the pair to put itself right; by default long enough to tell late from never.
-        Raises HostError, LabError or TrafficError if the case could not be played.
+        `sound_within` is the timeout for recovery, in seconds. Raises HostError, LabError or TrafficError if the case
+        could not run.
         """
         self._forget_repairs()
         scene, history = self.set(case), History()
@@ -126,7 +126,7 @@ class Stage:
                 record = traffic.stop(minimum_gap=0.0) if traffic is not None else None
                 observer.finish(record, expect.log)
         except BaseException:
-            write(path, history.events())  # without its end: nobody takes it for a whole one
+            write(path, history.events())  # without an "end" event, so it counts as incomplete
             raise
         events = closed(history.events())
         write(path, events)
@@ -142,13 +142,13 @@ class Stage:
                 if time.time() - file.stat().st_mtime < time.monotonic() - began:
                     shutil.copy2(file, kept)
 
-    # --- what is served: a pair with services has a subclass ----------------------------------------------------------
+    # --- overridden for Elastic IP failover ---------------------------------------------------------------------------
 
     def read_timing(self) -> Timing:
         return timing(self.pair)
 
     def set(self, case: Case) -> Scene:
-        """Wait for a sound pair, and say who is who."""
+        """Wait for a healthy cluster, and assign the roles."""
         self.pair.wait_sound()
         self.pair.wait_replicated()
         return Scene.of(self.pair, variables(self.fencing, self.extra_vars))
@@ -158,7 +158,7 @@ class Stage:
 
     @contextmanager
     def traffic(self, case: Case) -> Iterator[Any]:
-        """The client's traffic, flowing and old enough to be replicated when the block begins."""
+        """Start the traffic, and wait until its connections are old enough to be replicated."""
         talking, listening = self.connections // 2, self.connections - self.connections // 2
         settings = TrafficSettings(
             echo_flows=talking, download_flows=listening, bulk=False, maximum=TRAFFIC_SECONDS + case.seconds
@@ -180,28 +180,28 @@ class Stage:
             yield clients
 
     def is_sound(self) -> bool:
-        """The connections are replicated too; failed actions may still be told of."""
+        """Return whether the cluster is healthy and replicated, ignoring failed actions."""
         return self.pair.is_sound(with_failures=True) and all(map(self._has_replica, self.pair.lab.pair()))
 
     def has_findings(self) -> bool:
-        """Whether a monitor is yet to tell of what the slow check has seen."""
+        """Return whether the drift check has findings that a monitor will still report."""
         return False
 
     # --- a case, step by step -----------------------------------------------------------------------------------------
 
     def restore(self) -> None:
-        """A sound pair again, after a case that left none."""
+        """Restore a healthy cluster after a failed case."""
         self._forget_repairs()
         self.pair.restore()
 
     def _forget_repairs(self) -> None:
-        """Each case damages the hosts for the first time: of the third repair within 15 minutes the agents complain."""
+        """Reset the repair counts between cases, because the agents report a third repair within 15 minutes."""
         for instance in self.pair.lab.pair():
-            with contextlib.suppress(HostError):  # it is off: then it forgets by itself
+            with contextlib.suppress(HostError):  # the node is off, and its boot clears them
                 self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS}")
 
     def _inject(self, steps: Sequence[Step], observer: Observer, traffic: Traffic | None) -> None:
-        """Make the steps' faults: each after the one before, or within it."""
+        """Inject the steps' faults, each after or during the previous one."""
         if not steps:
             return
         step, *rest = steps
@@ -216,7 +216,7 @@ class Stage:
             self._inject(rest, observer, traffic)
 
     def _wait(self, until: str, wait: Wait, observer: Observer) -> None:
-        """Wait for a condition. What does not come in time is for the checker to tell: the case goes on."""
+        """Wait for a condition. Record a timeout for the checker, and continue."""
         began, held = time.monotonic(), True
         try:
             CONDITIONS[until](wait)
@@ -228,25 +228,25 @@ class Stage:
     def _recover(
         self, observer: Observer, traffic: Traffic | None, began: float, forget: bool, sound_within: float
     ) -> None:
-        """Wait until the pair has put itself right, by itself; what does not come in time is missing in the history."""
+        """Wait for the cluster to recover. A phase that is not reached in time is missing from the history."""
         sound = None
-        with contextlib.suppress(HostError):  # the checker tells of it
+        with contextlib.suppress(HostError):  # the checker reports it
             self._wait_sound(sound_within)
             sound = observer.phase("sound")
 
             def is_clean() -> bool:
-                """Members that have just met again may tell of a failed action once more."""
+                """Return whether no failure is left. Nodes that have just rejoined may report one again."""
                 failures = self._failures()
                 if failures and forget:
                     self.pair.run(observer.scene.holder, *self.forget_failures, check=False)
-                    self._wait_sound(sound_within)  # Pacemaker asks each host anew what it runs
+                    self._wait_sound(sound_within)  # Pacemaker probes each node again
                 return not failures and not self.has_findings()
 
             limit = self.timing.spans["retry"] + FORGET_SECONDS
             wait_for("no failed action is left", Stays(is_clean, SOUND_FOR), limit, lambda: "some")
             observer.phase("clean")
         if traffic is not None and sound is not None:
-            with contextlib.suppress(TrafficError):  # a connection that never goes on is told by the record
+            with contextlib.suppress(TrafficError):  # the record shows connections that do not resume
                 now = time.monotonic()
                 flowing = traffic.wait_until_flowing(now + RESUME_MARGIN_SECONDS, since=began)
                 until = max(now + RESUME_MARGIN_SECONDS, flowing + recovery_timeout(flowing - began))
@@ -257,7 +257,7 @@ class Stage:
         wait_for("the pair is sound again", is_sound, seconds, lambda: "not so")
 
     def _is_sound(self) -> bool:
-        """Whoever was fenced is started."""
+        """Start any fenced instance, and return whether the cluster is healthy."""
         if self.fencing == "on":
             self.pair.lab.start_stopped()
         return self.is_sound()
@@ -271,11 +271,11 @@ class Stage:
 
 @contextmanager
 def build(name: str, fencing: str, release: str, extra_vars: Sequence[str] = ()) -> Iterator[Stage]:
-    """A lab with a pair on it, built by the installed collection. Everything is removed at the end."""
+    """Deploy a cluster with a floating ENI in a new lab, and remove everything at the end."""
     with Lab(LabSettings(name=name, release=release, delays=QUICK_DELAYS, ipv6=NAT64_ON in extra_vars)) as lab:
         pair = Pair(lab)
         pair.install()
-        pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # cases name it, in rules and in packets
+        pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # cases use it in rules and packets
         pair.playbook("site", *variables(fencing, extra_vars))
         answer = pair.run(pair.holder, "crm_attribute", "--query", "--quiet", "--name", "stonith-enabled")
         if (answer.strip() == "true") != (fencing == "on"):
@@ -284,7 +284,7 @@ def build(name: str, fencing: str, release: str, extra_vars: Sequence[str] = ())
 
 
 def variables(fencing: str, extra_vars: Sequence[str] = ()) -> tuple[str, ...]:
-    """Arguments of the collection's playbooks for such a pair."""
+    """Return the playbook arguments for this cluster."""
     return as_arguments(CHECKS_OFTEN, *([FENCING_ON] if fencing == "on" else []), *extra_vars)
 
 
@@ -293,20 +293,20 @@ def as_arguments(*extra_vars: str) -> tuple[str, ...]:
 
 
 def timing(pair: Pair) -> Timing:
-    """What the pair's files and its CIB say, and the delays of its AWS."""
+    """Read the timing from Corosync's configuration, the CIB and the lab's delays."""
     spans, timeouts = timing_of(*files(pair, pair.holder))
     spans |= {"move": pair.lab.settings.delays.injected_ms / 1000, "boot": BOOT_SECONDS}
     return Timing(spans, timeouts)
 
 
 def files(pair: Pair, instance: str) -> tuple[str, ET.Element]:
-    """A host's corosync.conf, and its CIB."""
+    """Return a node's corosync.conf and CIB."""
     totem = (pair.lab.hosts[instance].disk / CONFIGURATION.lstrip("/")).read_text()
     return totem, ET.fromstring(pair.run(instance, "cibadmin", "--query"))
 
 
 def timing_of(totem: str, cib: ET.Element, resource: str = "eni") -> tuple[dict[str, float], dict[str, float]]:
-    """Pure: detection, monitor and retry, and the operations' timeouts, in seconds. StageError if one is not told."""
+    """Return the downtime terms and the operations' timeouts, in seconds. Raise StageError if one is missing."""
     timers = {name: re.search(rf"^\s*{name}:\s*(\d+)$", totem, re.MULTILINE) for name in ("token", "consensus")}
     missing = [name for name, found in timers.items() if found is None]
     if missing:
@@ -336,7 +336,7 @@ def timing_of(totem: str, cib: ET.Element, resource: str = "eni") -> tuple[dict[
 
 
 def _fence(cib: ET.Element) -> float:
-    """The longest that fencing may take: its delays, as they add up, and what it needs itself; 0 without fencing."""
+    """Return the longest duration of fencing, including all its delays, or 0 without fencing."""
     values = {pair.get("name", ""): pair.get("value", "") for pair in cib.iter("nvpair")}
     if values.get("stonith-enabled") != "true":
         return 0.0

@@ -46,7 +46,7 @@ def until(condition: Callable[[], Any], what: str, timeout: float = 30.0, pause:
 
 @contextlib.contextmanager
 def refused(code: str, message: str = "") -> Iterator[None]:
-    """The call inside is answered with this code and a message that contains this text."""
+    """Assert that the block raises this error code, with a message that contains this text."""
     with pytest.raises(ClientError) as caught:
         yield
     error = caught.value.response["Error"]
@@ -85,7 +85,7 @@ class Account:
         self.iam = self.client("iam")
 
     def client(self, service: str, credentials: dict[str, str] | None = None, **config: Any) -> Any:
-        """The operator's client, or one with the credentials that IMDS gave."""
+        """Return a client with the operator's credentials, or with credentials from IMDS."""
         once = Config(retries={"total_max_attempts": 1}, **config)
         endpoint = f"http://{self.host}:{self.port}"
         return access.client(service, endpoint, self.aws.settings.region, credentials, once, is_observer=False)
@@ -115,7 +115,7 @@ class Account:
             yield
 
     def fill(self) -> None:
-        """Begin again with an empty account and put the network into it."""
+        """Reset the account and create the network."""
         self.aws.reset()
         self.vpc = self.ec2.create_vpc(CidrBlock="10.0.0.0/16")["Vpc"]["VpcId"]
         self.subnet = self.new_subnet("10.0.1.0/24")
@@ -149,7 +149,7 @@ class Account:
         return found["NetworkInterfaces"][0]
 
     def status(self, interface: str) -> tuple[str, str | None]:
-        """The interface's status and its attachment's."""
+        """Return the status of the ENI and of its attachment."""
         found = self.interface(interface)
         return found["Status"], found.get("Attachment", {}).get("Status")
 
@@ -160,7 +160,7 @@ class Account:
         return self.instance(instance)["State"]["Name"]
 
     def primary(self, instance: str) -> str:
-        """The id of an instance's interface at index 0."""
+        """Return the ID of an instance's primary ENI."""
         interfaces = self.instance(instance)["NetworkInterfaces"]
         return next(item["NetworkInterfaceId"] for item in interfaces if item["Attachment"]["DeviceIndex"] == 0)
 
@@ -168,7 +168,7 @@ class Account:
         return f"arn:aws:ec2:{self.aws.settings.region}:{ACCOUNT_ID}:{kind}/{identifier}"
 
     def new_profile(self, name: str = "node") -> str:
-        """A role and an instance profile of this name."""
+        """Create a role and an instance profile with this name."""
         self.iam.create_role(RoleName=name, AssumeRolePolicyDocument=TRUST)
         self.iam.create_instance_profile(InstanceProfileName=name)
         self.iam.add_role_to_instance_profile(InstanceProfileName=name, RoleName=name)
@@ -181,7 +181,7 @@ class Account:
 
 @contextlib.contextmanager
 def account(hooks: Hooks | None = None, **settings: Any) -> Iterator[Account]:
-    """An emulator of its own with these settings and hooks, and a filled account on it: small, and consistent."""
+    """Start a separate emulator with a small, strongly consistent account that has a network."""
     with Aws(AwsSettings(**{"unseen": (), "large_account": False, **settings}), hooks) as aws:
         made = Account(aws)
         made.fill()

@@ -31,18 +31,18 @@ from conformance import Account, until
 from lab.aws import DEBIAN_13_AMI
 from lab.aws.settings import DEBIAN_OWNER_ID
 
-REGION, ZONE = "eu-west-1", "eu-west-1a"  # the tests name them
+REGION, ZONE = "eu-west-1", "eu-west-1a"  # hard-coded in the tests
 TAG = {"Key": "evernat:conformance", "Value": "test"}
 BY_THE_HOUR = ("CreateNatGateway", "CreateVpcEndpoint", "CreateTransitGateway")
-PATIENCE = 900.0  # seconds, for each state that an object is to reach
+PATIENCE = 900.0  # the timeout of each state transition, in seconds
 CONFIRMED = Path(__file__).with_name("confirmed.txt")
 
 
 class RealAccount(Account):
-    """Keeps an eye on what is made, and removes it before the next test and at the end."""
+    """An account that tracks new resources, and deletes them before the next test and at the end."""
 
     def __init__(self, launches: int, endpoint: str | None = None) -> None:
-        """launches: how many instances may be started in all. endpoint: of an emulated account, for its own test."""
+        """Allow `launches` instances in total. `endpoint` selects an emulator, for testing this class."""
         self.launches = launches
         self._endpoint = endpoint
         self._removals = contextlib.ExitStack()  # the newest resource first, and all of them even if one fails
@@ -55,7 +55,7 @@ class RealAccount(Account):
         self.image = max(images, key=lambda image: image["CreationDate"])["ImageId"]
 
     def __getattr__(self, name: str) -> NoReturn:
-        """Settings, hooks, sockets and roles are the emulator's."""
+        """Skip a test that uses the emulator's settings, hooks, sockets or roles."""
         pytest.skip(f"it needs the emulated account ({name})")
 
     def client(self, service: str, credentials: Any = None, **config: Any) -> Any:
@@ -146,7 +146,7 @@ class RealAccount(Account):
         return made
 
     def remove(self) -> None:
-        """All that was made. What a test has removed already is gone."""
+        """Delete all created resources that still exist."""
         self._removals.close()
 
     def _remove_group(self, client: Any, name: str) -> None:
@@ -199,7 +199,7 @@ class RealAccount(Account):
         self.vpc = ""
 
     def _drop(self, call: Callable[..., Any], **what: Any) -> None:
-        """Objects that refer to each other go in a second try."""
+        """Try to delete a resource. Resources that refer to each other need a second attempt."""
 
         def is_gone() -> bool:
             try:
@@ -220,6 +220,6 @@ def _remove_role(iam: Any, name: str) -> None:
 
 
 def note(passed: Iterable[str], failed: Iterable[str], file: Path = CONFIRMED) -> None:
-    """Write down what AWS has confirmed, and no longer what it contradicts."""
+    """Record the tests that passed on AWS, and remove those that failed."""
     known = set(file.read_text().splitlines()) if file.exists() else set()
     file.write_text("".join(f"{test}\n" for test in sorted((known | set(passed)) - set(failed))))

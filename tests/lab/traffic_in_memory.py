@@ -11,11 +11,11 @@ from types import SimpleNamespace
 from typing import Any
 
 SEEN = ("198.51.100.7", 4000)
-WAY = 0.001  # seconds from one end to the other
+WAY = 0.001  # one-way latency in seconds
 
 
 class End:
-    """Of a TCP connection. What can't be sent is kept until it can."""
+    """One end of a TCP connection. It buffers data during an outage."""
 
     other: End
 
@@ -58,7 +58,7 @@ class End:
 
 
 class Network(asyncio.SelectorEventLoop):
-    """Nothing passes while it is `dark` (from, to). If it `forgets`, older TCP connections stay dead after that."""
+    """A network that is down during `dark` (start, end). With `forgets`, earlier TCP connections do not recover."""
 
     def __init__(self, dark: tuple[float, float] = (math.inf, math.inf), forgets: bool = False) -> None:
         self.now, self.dark, self.forgets = 100.0, dark, forgets
@@ -123,7 +123,7 @@ class Network(asyncio.SelectorEventLoop):
 
 
 class Socket:
-    """In the place of the client's own sockets. The network does their work."""
+    """A replacement for the client's sockets that delegates to the simulated network."""
 
     def __init__(self, *kind: Any) -> None:
         self.reader = None

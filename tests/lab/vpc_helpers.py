@@ -23,7 +23,7 @@ VPC = "10.0.0.0/16"
 CLIENT = "10.0.2.10"
 FLOATING = "10.0.1.100"
 ELASTIC = "198.51.100.7"
-# An answer takes well under a millisecond here. Silence is believed sooner than a missing answer, which fails a test.
+# A reply takes well under a millisecond. The wait for an expected reply is longer, because its timeout fails a test.
 ANSWER_SECONDS = 2.0
 SILENCE_SECONDS = 0.6
 SEND_AGAIN_SECONDS = 0.5
@@ -56,7 +56,7 @@ FLOATING_INTERFACE = Interface(
     source_dest_check=False,
     security_group_ids=("sg-nat",),
 )
-# Nothing is let in from the internet but ping and ssh: what comes back to the pair comes back to what it asked.
+# Only ping and SSH are open to the internet, so replies depend on connection tracking.
 NAT_GROUP = SecurityGroup(
     "sg-nat",
     (
@@ -81,7 +81,7 @@ NETWORK = Network(
 
 
 def with_pair(fabric: Fabric) -> None:
-    """Two hosts with their primary interfaces, the floating one on host a, a client whose route leads to it."""
+    """Create two hosts, attach the floating ENI to host a, and add a client that routes through it."""
     fabric.apply(NETWORK)
     for key, interface in (("a", HOST_A), ("b", HOST_B)):
         fabric.add_host(key)
@@ -92,7 +92,7 @@ def with_pair(fabric: Fabric) -> None:
 
 
 def become_nat(namespace: str, link: str = "ens6") -> None:
-    """What a NAT host does when the floating interface arrives: address, routes of its own, forwarding, SNAT.
+    """Configure the floating ENI as a NAT instance does: address, policy routes, forwarding and SNAT.
 
     SNAT comes first: a connection whose first packet passes without it keeps its private address.
     """
@@ -107,7 +107,7 @@ def become_nat(namespace: str, link: str = "ens6") -> None:
     namespaces.ip(
         namespace,
         [
-            "route replace blackhole default metric 1000 table 7",  # for a packet that comes before the others
+            "route replace blackhole default metric 1000 table 7",  # until the other routes exist
             f"link set {link} up",
             f"address replace {FLOATING}/32 dev {link}",
             f"route replace 10.0.1.1 dev {link} table 7",
@@ -120,7 +120,7 @@ def become_nat(namespace: str, link: str = "ens6") -> None:
 
 
 def udp(namespace: str, address: str = "", port: int = 0) -> socket.socket:
-    """A UDP socket of the namespace; it stays there whoever uses it."""
+    """Return a bound UDP socket that belongs to the namespace, in any thread."""
 
     def make() -> socket.socket:
         made = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -133,9 +133,9 @@ def udp(namespace: str, address: str = "", port: int = 0) -> socket.socket:
 def ask(
     namespace: str, address: str, port: int = 7, source: str = "", ttl: int = 64, seconds: float = ANSWER_SECONDS
 ) -> str | None:
-    """Send a UDP packet and return the source that the peer saw, or None for silence. An ICMP error is an OSError.
+    """Send a UDP packet and return the source that the peer saw, or None on a timeout. An ICMP error is an OSError.
 
-    Sent again after each SEND_AGAIN_SECONDS, as name servers are asked: a link may drop what comes while it goes up.
+    The packet is repeated every SEND_AGAIN_SECONDS, because a link may drop packets while it comes up.
     """
     with udp(namespace, source) as asker:
         asker.setsockopt(socket.IPPROTO_IP, socket.IP_TTL, ttl)
@@ -153,12 +153,12 @@ def ask(
 def is_silent(
     namespace: str, address: str, port: int = 7, source: str = "", ttl: int = 64, seconds: float = SILENCE_SECONDS
 ) -> bool:
-    """Whether one UDP packet draws nothing, not even an ICMP error."""
+    """Return whether a UDP packet gets neither a reply nor an ICMP error."""
     return ask(namespace, address, port, source, ttl, seconds) is None
 
 
 def receives(receiver: socket.socket) -> bool:
-    """Whether something arrives at a socket."""
+    """Return whether the socket receives data in time."""
     receiver.settimeout(SILENCE_SECONDS)
     try:
         return bool(receiver.recv(100))
@@ -167,7 +167,7 @@ def receives(receiver: socket.socket) -> bool:
 
 
 def connects(namespace: str, address: str, port: int, seconds: float = ANSWER_SECONDS) -> bool:
-    """Whether a TCP connection is made in time. Refused is made: somebody answered."""
+    """Return whether a TCP connection is accepted or refused in time."""
 
     def make() -> socket.socket:
         return socket.socket()
@@ -184,17 +184,17 @@ def connects(namespace: str, address: str, port: int, seconds: float = ANSWER_SE
 
 
 def is_closed(namespace: str, address: str, port: int) -> bool:
-    """Whether nobody answers to a TCP connection."""
+    """Return whether a TCP connection attempt times out."""
     return not connects(namespace, address, port, SILENCE_SECONDS)
 
 
 class Echo:
-    """A UDP echo server in a namespace that tells each peer its address, like the internet's."""
+    """A UDP echo server that appends the peer's address, like the lab's internet servers."""
 
     def __init__(self, namespace: str, address: str, port: int = 7) -> None:
         self._socket = udp(namespace, address, port)
         self._socket.settimeout(0.05)
-        self.peers: list[str] = []  # whose packets arrived, answered or not
+        self.peers: list[str] = []  # the source of each received packet
         self._ended = threading.Event()
         self._thread = threading.Thread(target=self._serve)
 
@@ -216,7 +216,7 @@ class Echo:
 
 
 def serve_once(namespace: str, address: str, port: int, work: Callable[[socket.socket], None]) -> threading.Thread:
-    """Accept one TCP connection in the background and hand it to `work`, which ends when nothing comes for 5 s."""
+    """Accept one TCP connection in a thread and pass it to `work`, with an idle timeout of 5 s."""
 
     def make() -> socket.socket:
         return socket.create_server((address, port))
@@ -235,7 +235,7 @@ def serve_once(namespace: str, address: str, port: int, work: Callable[[socket.s
 
 
 def checksums_in_software(namespace: str, link: str) -> None:
-    """Make the sender compute whole checksums: only then does a receiver behind veth check them."""
+    """Disable checksum offload, because a veth receiver verifies only complete checksums."""
     siocethtool, ethtool_stxcsum = 0x8946, 0x17
 
     def switch() -> None:
@@ -247,6 +247,6 @@ def checksums_in_software(namespace: str, link: str) -> None:
 
 
 def output(namespace: str, *argv: str) -> str:
-    """What a command in the namespace printed, whatever its exit status."""
+    """Run a command in the namespace and return its output, ignoring the exit status."""
     command = ["ip", "netns", "exec", namespace, *argv]
     return subprocess.run(command, capture_output=True, text=True, timeout=20, check=False).stdout

@@ -15,7 +15,7 @@ from lab.aws.settings import DEBIAN_13_AMI
 from lab.hosts.wait import wait_until
 from lab.lab import STRANGER, LabError
 
-DETACH_SECONDS = 60.0  # a polite detach may take its time
+DETACH_SECONDS = 60.0  # a detach without Force can be slow
 ATTACH_SECONDS = 60.0
 
 Node = Literal["holder", "standby"]
@@ -45,7 +45,7 @@ def moved_by_hand(scene: Scene) -> Iterator[None]:
 
 @injector
 def eni_moved_away(scene: Scene) -> Iterator[None]:
-    """Somebody moves the interface to an instance of their own, and takes it off that at the end."""
+    """Attach the ENI to an instance outside the cluster, and detach it at the end."""
     ec2 = scene.lab.ec2
     stranger: str = ec2.run_instances(
         ImageId=DEBIAN_13_AMI,
@@ -69,7 +69,7 @@ def eni_moved_away(scene: Scene) -> Iterator[None]:
 
 @injector
 def eni_deleted(scene: Scene) -> Iterator[None]:
-    """Somebody deletes the interface. At the end it is there again, which is more than AWS could do."""
+    """Delete the ENI. Restore it at the end, which only the emulator can do."""
     interface = scene.interface(scene.holder).id
     _free(scene)
     with scene.lab.aws.without(interface):
@@ -78,7 +78,7 @@ def eni_deleted(scene: Scene) -> Iterator[None]:
 
 @injector
 def more_interfaces(scene: Scene, instance: str, *, count: int) -> Iterator[None]:
-    """Somebody attaches so many further interfaces to the host, from device index 1 on, until the end."""
+    """Attach additional ENIs to the node until the end, starting at device index 1."""
     ec2, made = scene.lab.ec2, []
     try:
         for index in range(1, count + 1):
@@ -99,7 +99,7 @@ def more_interfaces(scene: Scene, instance: str, *, count: int) -> Iterator[None
 
 
 def _free(scene: Scene) -> None:
-    """Take the interface off its holder. The pair is not to take it back before this returns."""
+    """Detach the ENI, and prevent the cluster from attaching it until this returns."""
     _detach(scene, force=False)
     _wait_for_status(scene, scene.interface(scene.holder).id, "available", DETACH_SECONDS)
 
@@ -137,7 +137,7 @@ def eip_off(scene: Scene) -> Iterator[None]:
 
 @injector
 def source_dest_check_on(scene: Scene, *, of: Node = "holder") -> Iterator[None]:
-    """EC2 drops what the interface forwards, until the end."""
+    """Enable the ENI's source/destination check until the end."""
     ec2, interface = scene.lab.ec2, scene.interface(*scene.hosts(of)).id
     ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, SourceDestCheck={"Value": True})
     try:
@@ -148,7 +148,7 @@ def source_dest_check_on(scene: Scene, *, of: Node = "holder") -> Iterator[None]
 
 @injector
 def delete_on_termination(scene: Scene) -> Iterator[None]:
-    """The interface would go with the holder's instance, until the end."""
+    """Enable DeleteOnTermination for the ENI until the end."""
     attachment = scene.interface(scene.holder).attachment
     if attachment is None:
         raise LabError("the interface is attached to no instance: nothing to change")
@@ -170,7 +170,7 @@ def _delete_on_termination(scene: Scene, attachment_id: str, wanted: bool) -> No
 
 @injector
 def route_gone(scene: Scene) -> Iterator[None]:
-    """The clients' default route goes, and comes back at the end."""
+    """Delete the clients' default route, and restore it at the end."""
     table, everywhere = scene.zone.private_route_table_id, "0.0.0.0/0"
     scene.lab.ec2.delete_route(RouteTableId=table, DestinationCidrBlock=everywhere)
     try:
@@ -183,7 +183,7 @@ def route_gone(scene: Scene) -> Iterator[None]:
 
 @injector
 def security_group_closed(scene: Scene, *, of: Node = "holder") -> Iterator[None]:
-    """The interface has a group that lets nobody in, until the end."""
+    """Give the ENI a security group without inbound rules until the end."""
     ec2, interface = scene.lab.ec2, scene.interface(*scene.hosts(of))
     name = f"closed-{time.monotonic_ns()}"
     group = ec2.create_security_group(GroupName=name, Description="lets nobody in", VpcId=scene.lab.account.vpc_id)

@@ -24,8 +24,8 @@ from lab.aws.hooks import Hooks
 from lab.hosts.wait import wait_until
 from lab.lab import LabError
 
-MONITOR_SECONDS = 60.0  # one comes every few seconds
-LOOK_SECONDS = 0.002  # a monitor is over in some 20 ms
+MONITOR_SECONDS = 60.0  # a monitor runs every few seconds
+LOOK_SECONDS = 0.002  # a monitor takes about 20 ms
 
 READ_ENI = "DescribeNetworkInterfaces"  # counts only if it reports the ENI as available
 CRITICAL_CALLS = {
@@ -40,7 +40,7 @@ Move = Literal["start", "stop", "migrate_from"]
 
 @injector
 def agent_halted(scene: Scene, instance: str, *, task: Move, seconds: float) -> Iterator[None]:
-    """The agent's next start or stop stands still for so many seconds from its moment on."""
+    """Suspend the agent's next start or stop at its critical call, for this many seconds."""
     timers: list[threading.Timer] = []
 
     def halt(pid: int) -> None:
@@ -58,7 +58,7 @@ def agent_halted(scene: Scene, instance: str, *, task: Move, seconds: float) -> 
 
 @injector
 def agent_overtaken(scene: Scene, instance: str) -> Iterator[None]:
-    """The agent's next start stands still from its moment on until somebody has attached the interface elsewhere."""
+    """Suspend the agent's next start at its critical call, and attach the ENI elsewhere meanwhile."""
     (elsewhere,) = set(scene.both) - {instance}
 
     def overtake(pid: int) -> None:
@@ -74,7 +74,7 @@ def agent_overtaken(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def agent_killed(scene: Scene, instance: str, *, task: Literal[Move, "monitor"]) -> Iterator[None]:
-    """The agent's next action of this kind is killed, as by a kernel that is out of memory."""
+    """Kill the agent's next action of this kind, as the OOM killer would."""
 
     def kill(pid: int) -> None:
         os.kill(pid, signal.SIGKILL)
@@ -104,12 +104,12 @@ def power_cut_at_call(scene: Scene, instance: str, *, action: str) -> Iterator[N
 
 
 def actions(commands: Mapping[int, list[str]], task: str) -> list[int]:
-    """Pure: of processes and their command lines, the agent's own with this action (its starter is a shell's)."""
+    """Return the PIDs of the agent's processes for this action."""
     return [pid for pid, command in commands.items() if command[-2:] in (["eni", task], ["eip", task])]
 
 
 class _Moment(Hooks):
-    """Strikes once, at the moment of the action."""
+    """A hook that injects its fault once, at the action's critical call."""
 
     def __init__(self, scene: Scene, instance: str, action: str, strike: Callable[[], bool]) -> None:
         self.struck = False
@@ -130,7 +130,7 @@ class _Moment(Hooks):
         with self._lock:
             try:
                 self.struck = self.struck or self._strike()
-            except Exception as error:  # told at the block's end: the emulator only logs it
+            except Exception as error:  # raised at the end of the block, because the emulator only logs it
                 self.failure = error
             if self.struck:
                 self._scene.struck.set()
@@ -157,7 +157,7 @@ def _at_call(scene: Scene, instance: str, action: str, strike: Callable[[], bool
 
 
 def _strike(scene: Scene, instance: str, task: str, blow: Callable[[int], None]) -> bool:
-    """Strike the action that runs, if one does."""
+    """Inject the fault into the running action, if there is one."""
     for pid in actions(scene.lab.hosts[instance].commands(), task):
         with contextlib.suppress(ProcessLookupError):  # it has just ended
             blow(pid)
@@ -166,5 +166,5 @@ def _strike(scene: Scene, instance: str, task: str, blow: Callable[[int], None])
 
 
 def _go_on(pid: int) -> None:
-    with contextlib.suppress(ProcessLookupError):  # Pacemaker has lost its patience
+    with contextlib.suppress(ProcessLookupError):  # Pacemaker killed it at its timeout
         os.kill(pid, signal.SIGCONT)

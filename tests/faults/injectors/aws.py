@@ -31,10 +31,10 @@ def api(
     count: int | None = None,
     dry_runs: bool = True,
 ) -> Iterator[None]:
-    """EC2 fails for this host: `what` is one of the emulator's kinds.
+    """Make this node's EC2 calls fail. `what` is one of the emulator's fault kinds.
 
-    A `count` is for the calls of a move. The regular check's dry runs would use it up, so they are then spared, as
-    they are with `dry_runs: false`.
+    A `count` is meant for the calls of a failover. The drift check's dry runs would use it up, so they are then exempt,
+    as they are with `dry_runs: false`.
     """
     faults = scene.lab.aws.faults
     spared = bool(count) or not dry_runs
@@ -47,7 +47,7 @@ def api(
 
 @injector
 def imds(scene: Scene, instance: str, *, what: Kind, probability: float = 1.0, seconds: float = 0.0) -> Iterator[None]:
-    """The instance metadata service fails for this host."""
+    """Make this node's instance metadata requests fail."""
     faults = scene.lab.aws.faults
     number = faults.add(Fault(what, IMDS, instance, probability=probability, seconds=seconds))
     try:
@@ -58,7 +58,7 @@ def imds(scene: Scene, instance: str, *, what: Kind, probability: float = 1.0, s
 
 @injector
 def setting(scene: Scene, *, name: Setting, value: Any) -> Iterator[None]:
-    """A setting of the emulated AWS, e.g. stale_reads or dead_detach."""
+    """Change a setting of the emulator, such as stale_reads or dead_detach."""
     settings = scene.lab.aws.settings
     before = getattr(settings, name)
     setattr(settings, name, value)

@@ -23,7 +23,7 @@ from lab.vpc import namespaces, segment
 from lab.vpc.fabric import METADATA_ADDRESS, SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT, HTTP_PORT
 
-SERVER = SERVER_ADDRESSES[1]  # not the one that the case's own UDP exchange is with
+SERVER = SERVER_ADDRESSES[1]  # not the target of the case's UDP probes
 ETH_P_IP = 0x0800
 
 PCSD_PORT = 2224
@@ -44,14 +44,14 @@ MOST_ENTRIES = 300_000
 FULL = 0.97
 FILL_SECONDS = 240.0
 FORGET_SECONDS = 240.0
-ROUND = 4096  # datagrams between two looks at the table
-KEPT_SECONDS = 900  # so that what came first is still there when the last has come
+ROUND = 4096  # datagrams between two checks of the conntrack table
+KEPT_SECONDS = 900  # so that no entry expires while the table is filled
 PORTS = range(1024, 65536)
 
 
 @injector
 def hostile_client(scene: Scene, instance: str) -> Iterator[None]:
-    """A client tries the ring, the replication and pcsd of the pair, and asks the metadata service through the host.
+    """Send client packets to Corosync, conntrackd and pcsd, and to the metadata service through the node.
 
     The packets must reach the active node, none may pass its firewall, and none may be answered.
     """
@@ -121,7 +121,7 @@ def _ask_metadata(scene: Scene) -> None:
 
 
 def _heard(ear: socket.socket, sources: set[str]) -> list[str]:
-    """The sources of the packets from these that have come, and come for a moment more."""
+    """Return the sources, among these, of the packets that have arrived or arrive shortly."""
     heard, until = [], time.monotonic() + SILENCE_SECONDS
     while (left := until - time.monotonic()) > 0:
         if select.select([ear], [], [], left)[0]:
@@ -131,9 +131,9 @@ def _heard(ear: socket.socket, sources: set[str]) -> list[str]:
 
 @injector
 def ports_exhausted(scene: Scene, instance: str, *, ports: int = 100) -> Iterator[None]:
-    """For one port of one server the interface has so few ports, and a client has more to say to it than that.
+    """Narrow the SNAT port range for one server port, and open more flows than fit.
 
-    The kernel has 64 512 of its own: it is the rule's range that is narrow here, not what happens at its end.
+    The kernel normally has 64,512 ports, and behaves the same when those are exhausted.
     """
     source = f"{scene.snat_address}:{FIRST_PORT}-{FIRST_PORT + ports - 1}"
     rule = f"ip daddr {SERVER} udp dport {ECHO_PORT} snat to {source} fully-random"
@@ -160,7 +160,7 @@ def ports_exhausted(scene: Scene, instance: str, *, ports: int = 100) -> Iterato
 
 
 def _without_port(scene: Scene, instance: str) -> int:
-    """How many flows the host has dropped as they found no port."""
+    """Return the number of flows that the node dropped for lack of a port."""
     told = scene.pair.run(instance, "conntrack", "--stats")
     return sum(map(int, re.findall(r"\binsert_failed=(\d+)", told)))
 
@@ -170,7 +170,7 @@ def _datagram_socket() -> socket.socket:
 
 
 def _answered(flows: list[socket.socket]) -> int:
-    """How many of the flows the server answers."""
+    """Return the number of flows that get a reply."""
     for flow in flows:
         flow.connect((SERVER, ECHO_PORT))
         flow.send(b"?")
@@ -182,9 +182,10 @@ def _answered(flows: list[socket.socket]) -> int:
 
 @injector
 def table_full(scene: Scene, instance: str) -> Iterator[None]:
-    """A client's datagrams, which nobody answers, fill the host's table of connections. They are forgotten at the end.
+    """Fill the node's conntrack table with unanswered UDP flows, and delete them at the end.
 
-    Its size is the machine's, for all namespaces: it is not changed. Above 95 % the kernel drops such flows again.
+    The table's size applies to all namespaces of the machine, so it is not changed. Above 95%, the kernel evicts such
+    flows.
     """
     space = scene.lab.fabric.namespace(instance)
     most, timeout = _tracking(space, "max"), _tracking(space, "udp_timeout")
@@ -196,12 +197,12 @@ def table_full(scene: Scene, instance: str) -> Iterator[None]:
         yield
     finally:
         namespaces.sysctl(space, {"netfilter/nf_conntrack_udp_timeout": timeout})
-        forget = f"conntrack --delete --proto udp --orig-dst {SERVER} >/dev/null 2>&1"  # what it deletes, it prints
+        forget = f"conntrack --delete --proto udp --orig-dst {SERVER} >/dev/null 2>&1"  # it prints each deleted entry
         scene.pair.run(instance, "sh", "-c", forget, timeout=FORGET_SECONDS)
 
 
 def _fill(client: str, space: str, wanted: int) -> None:
-    """Send datagrams of ever new flows until the table of a host's namespace has so many entries."""
+    """Open UDP flows until the namespace's conntrack table has this many entries."""
     began = time.monotonic()
     with ExitStack() as flows:
         while True:
@@ -217,7 +218,7 @@ def _fill(client: str, space: str, wanted: int) -> None:
 
 
 def _tracking(space: str, name: str) -> int:
-    """A number of connection tracking's, as a namespace has it."""
+    """Read a conntrack sysctl value in a namespace."""
 
     def read() -> int:
         with open(f"/proc/sys/net/netfilter/nf_conntrack_{name}") as file:

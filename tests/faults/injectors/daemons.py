@@ -21,22 +21,22 @@ DAEMONS = (
     "pacemaker-fenced", "pacemaker-schedulerd", "conntrackd", "watcher",
 )  # fmt: skip
 
-MEMORY_PLAY = 2 << 20  # bytes: connections and operations come and go
-FILES_PLAY = 8  # a look at EC2 has a socket or two open
+MEMORY_PLAY = 2 << 20  # the normal fluctuation from connections and operations, in bytes
+FILES_PLAY = 8  # an EC2 check opens one or two sockets
 
 Daemon = Literal[DAEMONS]  # type: ignore[valid-type]
 
 
 @injector
 def kill(scene: Scene, instance: str, *, daemon: Daemon, by: Literal["KILL", "SEGV"] = "KILL") -> Iterator[None]:
-    """A signal that ends a daemon; whoever started it has to start it again."""
+    """Kill a daemon with a signal. Its supervisor must restart it."""
     os.kill(_pid(scene, instance, daemon), signal.Signals[f"SIG{by}"])
     yield
 
 
 @injector
 def stop_process(scene: Scene, instance: str, *, daemon: Daemon) -> Iterator[None]:
-    """SIGSTOP, and SIGCONT at the end if it is still there."""
+    """Send SIGSTOP, and SIGCONT at the end if the process still exists."""
     pid = _pid(scene, instance, daemon)
     os.kill(pid, signal.SIGSTOP)
     try:
@@ -48,7 +48,7 @@ def stop_process(scene: Scene, instance: str, *, daemon: Daemon) -> Iterator[Non
 
 @injector
 def left_alone(scene: Scene) -> Iterator[None]:
-    """Nobody does anything. LabError at the end if a daemon has another process, more memory or more open files."""
+    """Inject nothing. Raise LabError at the end if a daemon has restarted, or leaked memory or file descriptors."""
     before = {key: usage(pid) for key, pid in _daemons(scene)}
     yield
     after = {key: usage(pid) for key, pid in _daemons(scene)}
@@ -63,7 +63,7 @@ def left_alone(scene: Scene) -> Iterator[None]:
 
 @dataclass(frozen=True)
 class Usage:
-    """What a process has: bytes of memory, and open files."""
+    """A process's memory in bytes, and its number of open files."""
 
     pid: int
     memory: int
@@ -71,13 +71,13 @@ class Usage:
 
 
 def usage(pid: int) -> Usage:
-    """Read it from the kernel. Raises OSError if there is no such process."""
+    """Read a process's usage from the kernel. Raise OSError if it does not exist."""
     pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
     return Usage(pid, pages * os.sysconf("SC_PAGE_SIZE"), len(os.listdir(f"/proc/{pid}/fd")))
 
 
 def growth(before: Usage, after: Usage) -> Iterator[str]:
-    """Pure: in what a daemon has grown beyond what comes and goes."""
+    """Describe any growth of a daemon beyond the normal fluctuation."""
     if before.pid != after.pid:
         yield f"it is process {after.pid}, and was {before.pid}"
         return

@@ -18,28 +18,28 @@ NETWORKD = "systemd-networkd"
 
 @injector
 def rules_flushed(scene: Scene, instance: str) -> Iterator[None]:
-    """Every rule of the packet filter is gone."""
+    """Flush all firewall rules."""
     namespaces.nft(scene.lab.fabric.namespace(instance), "flush ruleset\n")
     yield
 
 
 @injector
 def sysctl(scene: Scene, instance: str, *, values: dict[str, int]) -> Iterator[None]:
-    """A hardening that resets what a router needs."""
+    """Change a sysctl setting that routing needs, as a hardening script would."""
     namespaces.sysctl(scene.lab.fabric.namespace(instance), values)
     yield
 
 
 @injector
 def address_removed(scene: Scene, instance: str) -> Iterator[None]:
-    """The NAT address is taken off its link."""
+    """Remove the NAT address from its link."""
     scene.pair.run(instance, "ip", "address", "flush", "dev", _nat_link(scene, instance))
     yield
 
 
 @injector
 def routes_removed(scene: Scene, instance: str) -> Iterator[None]:
-    """The table by which the interface's packets leave is empty."""
+    """Flush the NAT link's routing table."""
     routes = ["ip", "-4", "-json", "route", "show", "default", "table", "all", "dev", _nat_link(scene, instance)]
     (found,) = json.loads(scene.pair.run(instance, *routes))
     scene.pair.run(instance, "ip", "route", "flush", "table", found["table"])
@@ -48,7 +48,7 @@ def routes_removed(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def link_down(scene: Scene, instance: str) -> Iterator[None]:
-    """The NAT link is set down."""
+    """Set the NAT link down."""
     scene.pair.run(instance, "ip", "link", "set", "dev", _nat_link(scene, instance), "down")
     yield
 
@@ -66,7 +66,7 @@ def primary_link_down(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def no_link(scene: Scene, instance: str) -> Iterator[None]:
-    """What is attached to the host gets no link in it: EC2 says `attached`, and the kernel never hears of it."""
+    """Keep newly attached ENIs from appearing in the kernel, although EC2 reports them as attached."""
     scene.lab.linkless.add(instance)
     try:
         yield
@@ -76,22 +76,22 @@ def no_link(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def networkd(scene: Scene, instance: str) -> Iterator[None]:
-    """systemd-networkd is told to take the NAT link in hand, and is restarted."""
+    """Ask systemd-networkd to reconfigure the NAT link, and restart it."""
     for link in _nat_links(scene, instance):
-        scene.pair.run(instance, "networkctl", "reconfigure", link, check=False)  # refused for what it leaves alone
+        scene.pair.run(instance, "networkctl", "reconfigure", link, check=False)  # fails for an unmanaged link
     scene.pair.run(instance, "systemctl", "restart", NETWORKD)
     yield
 
 
 def _nat_link(scene: Scene, instance: str) -> str:
-    """The name of the host's link with the interface's MAC."""
+    """Return the name of the link that has the NAT ENI's MAC address."""
     for link in _nat_links(scene, instance):
         return link
     raise LabError(f"host {instance} has no link with the MAC {scene.interface(instance).mac}")
 
 
 def _nat_links(scene: Scene, instance: str) -> list[str]:
-    """The same; empty where there is none."""
+    """Return the names of the links that have the NAT ENI's MAC address, if any."""
     mac = scene.interface(instance).mac
     lines = scene.pair.run(instance, "ip", "-oneline", "link").splitlines()
     return [line.split(": ")[1].partition("@")[0] for line in lines if mac in line]

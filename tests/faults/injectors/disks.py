@@ -18,7 +18,7 @@ from lab.hosts.errors import HostError
 
 STATE = ("/var/lib/pacemaker", "/var/lib/corosync")
 CIB_BACKUPS = "/var/lib/pacemaker/cib/cib-*.raw*"
-# Has mounts of its own (PrivateTmp), so that it must be told of new ones.
+# Has its own mount namespace (PrivateTmp), so new mounts must be added there too.
 APART = ("corosync",)
 RUN_FULL = """
 set -eu
@@ -36,9 +36,9 @@ Trouble = Literal[tuple(disk.TROUBLES)]  # type: ignore[valid-type]
 
 @injector
 def state_disk(scene: Scene, instance: str, *, trouble: Trouble) -> Iterator[None]:
-    """The disk on which Corosync and Pacemaker keep their state is full, or read-only, or stands still.
+    """Make the disk with the state of Corosync and Pacemaker full, read-only or frozen.
 
-    Then an operator has Pacemaker write to it again: it stops that at the first failure.
+    Pacemaker disables its writes after the first failure, so enable them again at the end, as an operator would.
     """
     host = scene.lab.hosts[instance]
     if trouble == "full":
@@ -46,13 +46,13 @@ def state_disk(scene: Scene, instance: str, *, trouble: Trouble) -> Iterator[Non
         scene.pair.run(instance, "sh", "-c", f"rm -f {CIB_BACKUPS}")
     with disk.trouble(host, trouble, STATE, APART):
         yield
-    with contextlib.suppress(HostError):  # one that is yet to start writes by itself
+    with contextlib.suppress(HostError):  # a daemon that starts later has writes enabled
         os.kill(host.daemon_pid("pacemaker-based"), signal.SIGPIPE)
 
 
 @injector
 def run_full(scene: Scene, instance: str) -> Iterator[None]:
-    """Nothing more can be written to /run."""
+    """Fill /run."""
     size = scene.pair.run(instance, "sh", "-c", RUN_FULL)
     try:
         yield

@@ -11,12 +11,12 @@ from scene import Scene
 from injectors.registry import injector
 from lab import faults
 
-BUSY_SECONDS = 600.0  # endless loops end by themselves after this, also if nobody heals them
+BUSY_SECONDS = 600.0  # the busy loops exit after this time even without cleanup
 
 
 @injector
 def power_cut(scene: Scene, instance: str) -> Iterator[None]:
-    """The host has no power while the block lasts; it boots at the end."""
+    """Cut the node's power, and boot it at the end."""
     scene.lab.power_cut(instance)
     try:
         yield
@@ -26,7 +26,7 @@ def power_cut(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def reboot(scene: Scene, instance: str) -> Iterator[None]:
-    """The host falls over and boots at once, as after `reboot -f`."""
+    """Crash the node and boot it at once, as `reboot -f` does."""
     scene.lab.power_cut(instance)
     scene.lab.power_on(instance)
     yield
@@ -34,34 +34,34 @@ def reboot(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def freeze(scene: Scene, instance: str) -> Iterator[None]:
-    """User space stands still; the kernel goes on forwarding."""
+    """Freeze user space. The kernel continues to forward."""
     with faults.frozen(scene.lab, instance):
         yield
 
 
 @injector
 def pause(scene: Scene, instance: str) -> Iterator[None]:
-    """The whole machine stands still: user space, and the kernel on the network."""
+    """Pause the whole instance: freeze user space and drop its packets."""
     with faults.paused(scene.lab, instance):
         yield
 
 
 @injector
 def throttle(scene: Scene, instance: str) -> Iterator[None]:
-    """A tenth of one CPU, and something on the host that would use all."""
+    """Limit the node to a tenth of a CPU, and start a process that competes for it."""
     with faults.throttled(scene.lab, instance, BUSY_SECONDS):
         yield
 
 
 @injector
 def busy(scene: Scene, instance: str) -> Iterator[None]:
-    """Endless loops on every core."""
+    """Run a busy loop on every core."""
     with faults.busy([scene.lab.hosts[instance]], BUSY_SECONDS):
         yield
 
 
 @injector
 def out_of_memory(scene: Scene, instance: str) -> Iterator[None]:
-    """Programs take all the memory that the host has, and its kernel kills some process, again and again."""
+    """Exhaust the node's memory, so that the OOM killer runs repeatedly."""
     with faults.out_of_memory(scene.lab.hosts[instance], BUSY_SECONDS):
         yield

@@ -26,7 +26,7 @@ def cut_ring(
     percent: float = 100.0,
     longer_than: int = 0,
 ) -> Iterator[None]:
-    """So many of Corosync's packets are lost: both ways, or those from one host alone; or those that are too long."""
+    """Drop a share of Corosync's packets, in one or both directions, optionally only above a size."""
     first, second = scene.both if way != "from standby" else reversed(scene.both)
     one_way = way != "both"
     number = scene.lab.fabric.cut(first, second, [faults.RING_PORT], one_way, percent, longer_than)
@@ -38,7 +38,7 @@ def cut_ring(
 
 @injector
 def cut_replication(scene: Scene) -> Iterator[None]:
-    """No packet of conntrackd's between the hosts."""
+    """Drop conntrackd's packets between the nodes."""
     number = scene.lab.fabric.cut(*scene.both, [REPLICATION_PORT])
     try:
         yield
@@ -48,7 +48,7 @@ def cut_replication(scene: Scene) -> Iterator[None]:
 
 @injector
 def delay_ring(scene: Scene, *, seconds: float, jitter: float = 0.0, duplicates: float = 0.0) -> Iterator[None]:
-    """Corosync's packets come so much later, and up to `jitter` seconds more; a share of them comes twice."""
+    """Delay Corosync's packets, add up to `jitter` seconds, and duplicate a share of them."""
     with faults.ring_delayed(scene.lab, seconds, jitter, duplicates):
         yield
 
@@ -62,7 +62,7 @@ def isolate(
     percent: float = 100.0,
     links: LinkKind = "all",
 ) -> Iterator[None]:
-    """Nothing goes between the host, or one kind of its links, and ring, api, internet, imds, or clients."""
+    """Drop packets between the node, or one kind of its links, and ring, api, internet, imds or clients."""
     number = scene.lab.fabric.isolate(instance, partners, percent, links)
     try:
         yield

@@ -24,8 +24,8 @@ from lab.vpc.fabric import SERVER_ADDRESSES
 PATH_TARGETS = f"{SERVER_ADDRESSES[0]}:80,{CHECK_IP_NAME}:443"
 MOVE_SECONDS = 20
 TOOLS = ("systemctl", "crm_attribute", "crm_resource", "crm_standby", "evernat-router")
-UNIT_SECONDS = 120.0  # a stop of Pacemaker stops what it runs
-OVERRIDE = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"  # as the role's README has it
+UNIT_SECONDS = 120.0  # Pacemaker first stops its resources
+OVERRIDE = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"  # from the role's README
 OTHER_KEY = """
 cp --preserve /etc/corosync/authkey /etc/corosync/authkey.own
 head -c 192 /dev/urandom | base64 --wrap=0 >/etc/corosync/authkey
@@ -35,8 +35,8 @@ OWN_KEY = "mv /etc/corosync/authkey.own /etc/corosync/authkey"
 
 @injector
 def standby_mode(scene: Scene, instance: str) -> Iterator[None]:
-    """An operator takes the host out of service by plan, and puts it back."""
-    name, other = scene.pair.name(instance), scene.lab.peer(instance)  # asked there: this host may be fenced meanwhile
+    """Put the node into Pacemaker's standby mode until the end."""
+    name, other = scene.pair.name(instance), scene.lab.peer(instance)  # use the peer, because this node may be fenced
     scene.pair.run(other, "crm_standby", "--node", name, "--update", "on")
     try:
         yield
@@ -72,7 +72,7 @@ def _move(scene: Scene) -> CompletedProcess[str]:
 
 @injector
 def maintenance(scene: Scene) -> Iterator[None]:
-    """An operator has the cluster leave everything as it is."""
+    """Put the cluster into maintenance mode until the end."""
     name = ("crm_attribute", "--name", "maintenance-mode")
     scene.pair.run(scene.standby, *name, "--update", "true")
     try:
@@ -83,13 +83,13 @@ def maintenance(scene: Scene) -> Iterator[None]:
 
 @injector
 def wait(scene: Scene) -> Iterator[None]:
-    """Nobody does anything until what the step waits for."""
+    """Inject nothing, and only wait for the step's condition."""
     yield
 
 
 @injector
 def advice(scene: Scene, instance: str) -> Iterator[None]:
-    """An operator runs each command that `evernat status` names on this host, from the first line to the last."""
+    """Run each command that `evernat status` suggests on this node, in order."""
     said = json.loads(scene.pair.run(instance, "evernat", "status", "--json", check=False))
     for command in commands_in(trouble["remedy"] for trouble in said["troubles"]):
         scene.pair.run(instance, "sh", "-c", command, check=False)
@@ -97,7 +97,7 @@ def advice(scene: Scene, instance: str) -> Iterator[None]:
 
 
 def commands_in(remedies: Iterable[str]) -> list[str]:
-    """Those that change something on a host. HOST and other words in capitals would have to be filled in."""
+    """Return the commands that change a node, except those with placeholders such as HOST."""
     found = [
         match
         for remedy in remedies
@@ -108,7 +108,7 @@ def commands_in(remedies: Iterable[str]) -> list[str]:
 
 @injector
 def unit_stopped(scene: Scene, instance: str, *, unit: str) -> Iterator[None]:
-    """An operator stops a unit of systemd, and starts it again."""
+    """Stop a systemd unit, and start it at the end."""
     _systemctl(scene, instance, "stop", unit)
     try:
         yield
@@ -118,7 +118,7 @@ def unit_stopped(scene: Scene, instance: str, *, unit: str) -> Iterator[None]:
 
 @injector
 def unit_stopped_everywhere(scene: Scene, *, unit: str) -> Iterator[None]:
-    """An operator stops a unit on the standby, then on the holder, and starts both at the same moment."""
+    """Stop a unit on the standby and then on the holder. At the end, start both simultaneously."""
     for instance in (scene.standby, scene.holder):
         _systemctl(scene, instance, "stop", unit)
     try:
@@ -135,7 +135,7 @@ def _systemctl(scene: Scene, instance: str, verb: str, unit: str) -> None:
 
 @injector
 def parameter(scene: Scene, *, resource: Literal["nat", "watch"], name: str, value: str) -> Iterator[None]:
-    """An operator changes a parameter of a resource, and changes it back."""
+    """Change a resource parameter until the end."""
     with _parameter(scene, resource, name, value):
         yield
 
@@ -155,14 +155,14 @@ def _parameter(scene: Scene, resource: str, name: str, value: str) -> Iterator[N
 
 @injector
 def quorum_override(scene: Scene, instance: str) -> Iterator[None]:
-    """An operator knows that the other host is dead, and tells the one that waits for it."""
+    """Tell a node to stop waiting for its peer, as an operator would who knows that the peer is dead."""
     scene.pair.run(instance, *OVERRIDE.split())
     yield
 
 
 @injector
 def wrong_key(scene: Scene, instance: str) -> Iterator[None]:
-    """The host comes back with another key of the ring, as from a wrong backup, until its own one is put back."""
+    """Rejoin with a different Corosync key, as after restoring the wrong backup, until the end."""
     _restart_with(scene, instance, OTHER_KEY)
     try:
         yield
@@ -178,7 +178,7 @@ def _restart_with(scene: Scene, instance: str, key: str) -> None:
 
 @injector
 def path_health(scene: Scene, *, holddown: int = 600) -> Iterator[None]:
-    """An operator has the watchers try servers on the internet, and ends that."""
+    """Enable the watchers' probes of internet servers until the end."""
     with (
         _parameter(scene, "watch", "path_holddown", str(holddown)),
         _parameter(scene, "watch", "path_targets", PATH_TARGETS),
@@ -188,7 +188,7 @@ def path_health(scene: Scene, *, holddown: int = 600) -> Iterator[None]:
 
 @injector
 def start_timeout(scene: Scene, *, seconds: int) -> Iterator[None]:
-    """An operator gives a start of the interface so many seconds, until the end."""
+    """Set the timeout of the resource's start operation until the end."""
     query = ("cibadmin", "--query", "--xpath", "//primitive[@id='eni']//op[@name='start']")
     operation = ET.fromstring(scene.pair.run(scene.standby, *query))
     before = operation.get("timeout", "")

@@ -20,14 +20,14 @@ from lab.operator import PlaybookRun
 LIBRARY = "agent/evernat/__init__.py"  # has the version of the agents
 ON_HOST = "/usr/lib/ocf/lib/evernat-current/evernat/__init__.py"
 VERSION = re.compile(r'^__version__ = "(.*?)"', re.MULTILINE)
-REACHED_SECONDS = 900.0  # as long as a playbook may take: minutes, on a busy machine
+REACHED_SECONDS = 900.0  # a playbook can take minutes on a busy machine
 ATTEMPTS = 3  # a playbook that was refused may be refused again while a host boots
 INTERVALS = ("10", "11")  # of the drift check: the value that the cluster is built with, and another
 
 
 @injector
 def upgraded(scene: Scene, instance: str) -> Iterator[None]:
-    """The operator's playbook brings a newer version of the agents to this host alone."""
+    """Upgrade the agents on only this node with the playbook."""
     installed = scene.lab.operator.collections / "ansible_collections" / "evernat" / "aws" / LIBRARY
     if _version(scene, instance) == version_of(installed.read_text()):
         _renew(installed)
@@ -41,9 +41,9 @@ def upgraded(scene: Scene, instance: str) -> Iterator[None]:
 
 @injector
 def pushed(scene: Scene, *, task: str) -> Iterator[None]:
-    """The operator's playbook changes a setting; the block begins when it comes to this task, and waits for its end.
+    """Change a setting with the playbook. The block starts at this task, and waits for the playbook at its end.
 
-    It may refuse because of what happens meanwhile; run again, it does not.
+    A concurrent fault may make the playbook fail, but a repeated run must succeed.
     """
     present = _check_interval(scene)
     value = next(other for other in INTERVALS if other != present)
@@ -72,7 +72,7 @@ def pushed(scene: Scene, *, task: str) -> Iterator[None]:
 
 
 def version_of(library: str) -> str:
-    """Pure: the version that the agents' library tells."""
+    """Return the version in the node library's source."""
     found = VERSION.search(library)
     if found is None:
         raise LabError(f"the agents' library tells no version: {library[:100]!r}")
@@ -80,7 +80,7 @@ def version_of(library: str) -> str:
 
 
 def newer(library: str, mark: int) -> str:
-    """Pure: the library as a later version, told by a mark from all others."""
+    """Return the library's source with a later version that has a unique marker."""
     return VERSION.sub(f'__version__ = "{version_of(library).partition("+")[0]}+{mark}"', library)
 
 

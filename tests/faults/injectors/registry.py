@@ -16,9 +16,9 @@ from scene import Scene
 
 @dataclass(frozen=True)
 class Injector:
-    """`begin(scene, instance, **options)` is the block for one host; `on_host` says whether it wants an instance.
+    """A fault. `begin(scene, instance, **options)` is its context manager; `on_host` is set if it takes an instance.
 
-    `options` tells the type of each option, `required` those that have no default.
+    `options` has the type of each option, and `required` lists those without a default.
     """
 
     begin: Callable[..., AbstractContextManager[None]]
@@ -28,7 +28,7 @@ class Injector:
 
     @contextmanager
     def on(self, scene: Scene, at: str | None, options: Mapping[str, Any]) -> Iterator[None]:
-        """The block, on every host that `at` names if it is done to a host."""
+        """Inject the fault during the block. A node fault applies to each node that `at` selects."""
         with ExitStack() as stack:
             if at is None:
                 stack.enter_context(self.begin(scene, **options))
@@ -42,7 +42,7 @@ REGISTRY: dict[str, Injector] = {}
 
 
 def injector(function: Callable[..., Iterator[None]]) -> None:
-    """Put a generator into the registry under its own name; its keyword-only arguments are the case's options."""
+    """Register a generator under its name. Its keyword-only arguments are the step's options."""
     parameters = signature(function).parameters
     options = {name: one for name, one in parameters.items() if one.kind is Parameter.KEYWORD_ONLY}
     hints = typing.get_type_hints(function)
@@ -55,7 +55,7 @@ def injector(function: Callable[..., Iterator[None]]) -> None:
 
 
 def fits(value: Any, hint: Any) -> bool:
-    """Whether a value of a case's file is of an option's type."""
+    """Return whether a value from the catalogue matches an option's type."""
     origin, arguments = typing.get_origin(hint), typing.get_args(hint)
     if origin is Literal:
         return value in arguments

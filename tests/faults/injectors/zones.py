@@ -28,7 +28,7 @@ def partition(
     percent: float = 100.0,
 ) -> Iterator[None]:
     """Drop packets between two nodes' private addresses. In multi-AZ, drop them between the nodes' whole AZs."""
-    words = sorted(between.split(", "), key=lambda word: way != f"from {word}")  # the one that they come from is first
+    words = sorted(between.split(", "), key=lambda word: way != f"from {word}")  # the sender comes first
     nodes = [scene.hosts(word)[0] for word in words]
     first, second = (_zone(scene, node) for node in nodes)
     if first == second:
@@ -43,7 +43,7 @@ def partition(
 
 @injector
 def zone_lost(scene: Scene, instance: str) -> Iterator[None]:
-    """The host's zone has no power and no network while the block lasts, its clients among them."""
+    """Cut the power and network of the node's AZ, including its clients, until the end."""
     zone = _zone(scene, instance)
     scene.lab.lose_zone(zone)
     try:
@@ -82,7 +82,7 @@ def address_swapped(scene: Scene, *, seconds: float) -> Iterator[None]:
 
 @injector
 def route_moved(scene: Scene) -> Iterator[None]:
-    """Somebody has the default routes of the holder's clients lead to the standby, until the end."""
+    """Point the routes of the holder's clients at the standby until the end."""
     service = _service(scene)
     service.route(scene.lab.ec2, scene.standby)
     try:
@@ -109,8 +109,8 @@ def _service(scene: Scene) -> Service:
 
 @injector
 def goes_home(scene: Scene) -> Iterator[None]:
-    """Services go home by themselves, soon after their home is well again, until the end."""
-    names = [service.name for service in cast("ServicesScene", scene).services]  # of their homes, too
+    """Enable automatic failback with a short delay until the end."""
+    names = [service.name for service in cast("ServicesScene", scene).services]  # also their preferred nodes
     ids = [f"watch-{name}-on-{name}-home_after" for name in names]
     _set_values(scene, ids, str(HOME_SECONDS))
     try:

@@ -17,15 +17,15 @@ __all__ = ["INVARIANTS", "Facts", "check", "outage_bound"]
 ASSOCIATE = "AssociateAddress"
 FREE = "DisassociateAddress"
 ROUTES = ("ReplaceRoute", "CreateRoute")
-CLAIM = "CreateTags"  # "I serve": it changes nothing for anybody else
-PLANNED = ("planned_move", "standby_mode", "goes_home")  # faults within which both hosts serve, and know of it
+CLAIM = "CreateTags"  # a lease, which does not affect traffic
+PLANNED = ("planned_move", "standby_mode", "goes_home")  # faults during which both nodes forward on purpose
 # Faults during which a node does not forward, although its kernel state says so.
 DEAD = ("power_cut", "power_cut_at_call", "zone_lost", "reboot", "pause")
-OBSERVED = 0.1  # seconds within which the observer sees what a call has changed
-SURE = 1.0  # seconds for which a host must have served to be called one that serves
-HELD = 3.0  # seconds: a host looks again whether it has the Elastic IP where its last look is older than 2
-COPIES = 20  # packets whose copies were on their way to the other host when the Elastic IP went there
-BOTH = 30.0  # seconds after the healing in which a host may still learn that it serves no more
+OBSERVED = 0.1  # the observer's delay after a call, in seconds
+SURE = 1.0  # seconds that a node must have forwarded to count as active
+HELD = 3.0  # seconds; a node checks its association again if the last read is older than 2 s
+COPIES = 20  # mirrored packets that may be in flight when the Elastic IP moves
+BOTH = 30.0  # seconds after the faults in which a node may still detect that it is no longer active
 CHECK_INTERVAL = 10.0  # the cluster_check_interval of the tested cluster, in seconds
 STANDBY_READS_SINGLE_AZ, STANDBY_READS_MULTI_AZ = 2, 5  # for each check (aws/own_interface.py)
 
@@ -44,11 +44,11 @@ class Facts(checker.Facts):
         return (super().most_calls() + checks * reads) * len(self.services)
 
     def serving(self, service: str, host: str, surely: bool = True) -> list[Span]:
-        """When a host's kernel served a service."""
+        """Return the periods in which a node's kernel forwarded for an egress IP."""
         return checker.live_spans(self.of("path", host=host, service=service), self.end, surely)
 
     def host_calls(self) -> list[Event]:
-        """Without the rehearsals: the pair is built to make one every ten seconds, not every five minutes."""
+        """Exclude dry runs, which this cluster makes every ten seconds instead of every five minutes."""
         return [event for event in super().host_calls() if not event.get("dry_run")]
 
     def changes(self) -> list[Event]:
@@ -58,24 +58,24 @@ class Facts(checker.Facts):
         return [event for event in super().changes() if event["action"] != CLAIM and event not in asks]
 
     def moves(self) -> list[Event]:
-        """The associations that the hosts changed."""
+        """Return the nodes' calls that changed an association."""
         return [event for event in self.changes() if event["action"] == ASSOCIATE]
 
     def about(self, event: Event) -> dict[str, Any]:
-        """The service whose Elastic IP a call is about."""
+        """Return the service whose Elastic IP a call refers to."""
         allocation = event["params"].get("AllocationId")
         return next(each for each in self.services if each["allocation"] == allocation)
 
     def service_of(self, event: Event) -> str:
-        """The same by its name."""
+        """Return the name of the service that a call refers to."""
         return str(self.about(event)["name"])
 
     def word_of(self, service: dict[str, Any]) -> str:
-        """What the case's expectations call the outage of its clients."""
+        """Return the expectation that limits the downtime of a service's clients."""
         return {self.hosts[0]: "outage", self.hosts[1]: "others"}.get(service["home"], "third")
 
     def taken_at(self, event: Event) -> float:
-        """When a move began: a host may wake up after the other one has taken the Elastic IP off it."""
+        """Return when a failover began. A node may resume after its peer has disassociated the Elastic IP."""
         (*_earlier, place) = (
             each for each in self.of("attachment", service=self.service_of(event)) if each["t"] < event["t"]
         )
@@ -84,7 +84,7 @@ class Facts(checker.Facts):
         return float(by_host[0] if place["instance"] is None and by_host else event["t"])
 
     def _had(self, event: Event) -> bool:
-        """Whether the Elastic IP led to this host already, or was just coming there by an earlier call."""
+        """Return whether the caller already had the Elastic IP, or an earlier call was just associating it."""
         same = {"host": event["host"], "action": ASSOCIATE}
         coming = [
             each
@@ -105,37 +105,37 @@ class Facts(checker.Facts):
         return any(each["t"] < event["t"] and each["target"] == wanted for each in last)
 
     def cut_off(self, host: str) -> list[Span]:
-        """When nothing reached a host, clients neither."""
+        """Return the periods in which a node was isolated from everything, including its clients."""
         heals = {event["number"]: event["t"] for event in self.of("heal")}
         alone = [event for event in self.of("inject", do="isolate") if not event["options"] and host in event["hosts"]]
         return [Span(event["t"], heals[event["number"]]) for event in alone]
 
     def planned(self) -> list[Span]:
-        """When both hosts were to serve: such faults, and each migration until the new host is done with it."""
+        """Return the periods of switchovers: PLANNED faults, and each migration until its target has finished."""
         done = [event["t"] for event in self.of("agent", task="migrate_from")]
         begun = [event["t"] for event in self.of("agent", task="migrate_to")]
         migrations = [Span(start, next((end for end in done if end >= start), self.end)) for start in begun]
         return [*self.lasting(*PLANNED), *migrations]
 
     def shared(self) -> list[Span]:
-        """When both hosts may have got the clients' packets: also after one of them woke up."""
+        """Return the periods in which both nodes may get client packets: switchovers, and after a pause."""
         woken = [Span(span.end, span.end + BOTH) for span in self.lasting("pause")]
         return [*self.planned(), *woken]
 
     def led(self, service: str, host: str) -> list[Span]:
-        """When EC2 said that the Elastic IP leads to a host."""
+        """Return the periods in which EC2 reported the Elastic IP as associated with a node."""
         places = self.of("attachment", service=service)
         ends = [*(event["t"] for event in places[1:]), self.end]
         return [Span(event["t"], end) for event, end in zip(places, ends) if event["instance"] == host]
 
 
 def check(events: Sequence[Event]) -> list[Violation]:
-    """Every violation; of a history that is not whole only what it lacks."""
+    """Return all violations. For an incomplete history, return only what is missing."""
     return checker.check_by(events, Facts, INVARIANTS)
 
 
 def whole(facts: Facts) -> Iterator[str]:
-    """I0: all that the other invariants look at was observed."""
+    """I0: the history has all the data that the other invariants need."""
     before = Span(facts.phases["steady"], facts.phases["fault"])
     for service in facts.services:
         name, home = service["name"], service["home"]
@@ -156,7 +156,7 @@ def whole(facts: Facts) -> Iterator[str]:
 
 
 def one_host(facts: Facts) -> Iterator[str]:
-    """I1: no packet reaches the internet twice, and at the end one host serves each service, with its routes."""
+    """I1: no packet reaches the internet twice, and each egress IP ends on one active node, with its routes."""
     shared = facts.shared()
     doubled = facts.of("doubled")
     moving = [event for event in doubled if any(span.start <= event["t"] <= span.end for span in shared)]
@@ -189,7 +189,7 @@ def one_host(facts: Facts) -> Iterator[str]:
 
 
 def outages(facts: Facts) -> Iterator[str]:
-    """I2: each zone's clients are without the internet for no longer than the case says, and keep connections."""
+    """I2: each client's downtime is within the case's limit, and its connections survive."""
     for service in facts.services if facts.run["traffic"] else ():
         bound = outage_bound(facts, facts.word_of(service))
         for text in checker.client_outages(facts, bound, owes_connections(facts, service), service=service["name"]):
@@ -197,7 +197,7 @@ def outages(facts: Facts) -> Iterator[str]:
 
 
 def owes_connections(facts: Facts, service: dict[str, Any]) -> bool:
-    """Whether the connections of a service's clients have to live on: always, where these should notice nothing."""
+    """Return whether a service's connections must survive. They always must if no downtime is allowed."""
     word = facts.word_of(service)
     if not facts.expect[word]:
         return True
@@ -206,7 +206,7 @@ def owes_connections(facts: Facts, service: dict[str, Any]) -> bool:
 
 
 def moves(facts: Facts) -> Iterator[str]:
-    """I3: as many moves as the case says, the holder's service where it says, the others where they were."""
+    """I3: the failovers are as expected, the targeted egress IP ends on the expected node, and the others stay."""
     yield from checker.wishes(facts)
     made = facts.moves()
     least, most = facts.expect["least_moves"], facts.expect["most_moves"]
@@ -223,7 +223,7 @@ def moves(facts: Facts) -> Iterator[str]:
 
 
 def fair(facts: Facts) -> Iterator[str]:
-    """I13: no host takes a service from one that serves it, but by plan."""
+    """I13: no node takes an Elastic IP from one that forwards, except in a switchover."""
     if facts.expect["taken"]:
         return
     planned = facts.planned()
@@ -245,7 +245,7 @@ def fair(facts: Facts) -> Iterator[str]:
 
 
 def routes(facts: Facts) -> Iterator[str]:
-    """I14: routes are written only by the host to which the Elastic IP leads."""
+    """I14: only the node that has the Elastic IP changes its routes."""
     for event in facts.changes():
         if event["action"] not in ROUTES:
             continue

@@ -30,13 +30,13 @@ from plugins.module_utils._traffic.record import Record
 from services.scene import DEFAULT_ROUTE, PREFIX, Service, ServicesScene
 
 CHANGES = ("AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", "DeleteRoute")
-LOOK_SECONDS = 0.2  # within which the end is noticed
+LOOK_SECONDS = 0.2  # how often the thread checks whether to exit
 END_SECONDS = 5.0
-REHEARSED_SECONDS = 60.0  # for a takeover that is being tried, and the next try
+REHEARSED_SECONDS = 60.0  # enough for a dry run in progress, and the next one
 
 
 class ServicesObserver(Observer):
-    """`attachment`, `path`, `outage` and `client` have the name of their `service`."""
+    """An observer whose `attachment`, `path`, `outage` and `client` events name their `service`."""
 
     scene: ServicesScene
 
@@ -71,7 +71,7 @@ class ServicesObserver(Observer):
             self._look(time.monotonic())
 
     def _look(self, moment: float) -> None:
-        """Note what has changed in EC2."""
+        """Record changed associations and routes."""
         with self._lock:
             snapshot = self.scene.lab.aws.snapshot()
             for service in self.scene.services:
@@ -89,7 +89,7 @@ class ServicesObserver(Observer):
 
     @contextmanager
     def _arrivals(self) -> Iterator[None]:
-        """Count the clients' probes where the servers are: one that comes twice was sent by two hosts."""
+        """Count the probes that reach the servers. A duplicate was forwarded by two nodes."""
         names = {service.elastic_ip: service.name for service in self.scene.services}
         seen: set[tuple[str, int, int]] = set()
         counts = dict.fromkeys(names.values(), 0)
@@ -137,9 +137,9 @@ class ServicesObserver(Observer):
         }  # fmt: skip
 
     def _said(self, instance: str) -> dict[str, Any]:
-        """What `evernat status` says, once all hosts are ready there, or when it is too late for that.
+        """Return the output of `evernat status` when it reports all nodes as ready, or at the timeout.
 
-        A host that tried the takeover while EC2 was away may tell so only now, and tries again soon.
+        A dry run that failed during an EC2 outage may be reported only now, and is repeated soon.
         """
         told: dict[str, Any] = {}
 
@@ -148,19 +148,19 @@ class ServicesObserver(Observer):
             told.update(Services(self.scene.pair).said(instance))
             return bool(told) and all(host["ready"] for host in told["hosts"])
 
-        with contextlib.suppress(HostTimeout):  # the checker tells of it
+        with contextlib.suppress(HostTimeout):  # the checker reports it
             wait_for(f"{instance} is ready", is_ready, REHEARSED_SECONDS, lambda: str(told.get("troubles")))
         return told
 
 
 def active_on(report: Any, service: str) -> list[str]:
-    """Pure: the names of the hosts on which `crm_mon` says that a service is active."""
+    """Return the names of the nodes on which `crm_mon` reports a service as active."""
     found = report.iterfind(f".//resource[@id='{PREFIX}{service}'][@active='true']/node")
     return [node.get("name") for node in found]
 
 
 def probe_in(packet: bytes) -> tuple[str, int, int] | None:
-    """Pure: source address, port and number of a client's UDP probe; None if the IP packet is none."""
+    """Return the source address, port and number of a client's UDP probe, or None for another packet."""
     start = (packet[0] & 15) * 4
     port, target, length = struct.unpack_from("!HHH", packet, start)
     if target != ECHO_PORT or length != 16:

@@ -23,7 +23,7 @@ DEFAULT_ROUTE = "0.0.0.0/0"
 
 @dataclass(frozen=True)
 class Place:
-    """Where a host serves a service: its interface, and the private address there."""
+    """A node's NAT ENI, and its private address for one egress IP."""
 
     interface: str
     mac: str
@@ -49,11 +49,11 @@ class Service:
         return (DEFAULT_ROUTE, dns64.PREFIX) if self.ipv6_client else (DEFAULT_ROUTE,)
 
     def host_of(self, interface: str) -> str | None:
-        """The instance whose interface this is; None if it is neither's."""
+        """Return the node that has this ENI, or None."""
         return next((host for host, place in self.places.items() if place.interface == interface), None)
 
     def led_to(self, snapshot: Snapshot) -> str | None:
-        """The instance that the Elastic IP leads to; None if it is neither's."""
+        """Return the node that the Elastic IP is associated with, or None."""
         interface, _ = snapshot.associations.get(self.elastic_ip, ("", ""))
         return self.host_of(interface)
 
@@ -90,7 +90,7 @@ class ServicesScene(Scene):
 
     @staticmethod
     def about(holder: str, pair: Pair, services: tuple[Service, ...], variables: tuple[str, ...] = ()) -> ServicesScene:
-        """The scene of a case that is about this host's service."""
+        """Return the scene of a case that targets this node's egress IP."""
         standby = next(service.stand_in for service in services if service.home == holder)
         return ServicesScene(pair, holder, standby, variables, services)
 
@@ -100,7 +100,7 @@ class ServicesScene(Scene):
 
     @property
     def service(self) -> Service:
-        """The holder's own."""
+        """The holder's egress IP."""
         return next(service for service in self.services if service.home == self.holder)
 
     @property
@@ -142,7 +142,7 @@ class ServicesScene(Scene):
 
 
 def services_of(cib: ET.Element, instances: Mapping[str, str], clients: Sequence[str]) -> tuple[Service, ...]:
-    """Pure: the services that a CIB has. instances: by the hosts' names, in the order of `clients`."""
+    """Parse the services in a CIB. `instances` maps node names to IDs, in the order of `clients`."""
     found = []
     for resource in cib.iter("primitive"):
         name = resource.get("id", "").removeprefix(PREFIX)

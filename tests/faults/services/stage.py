@@ -39,14 +39,14 @@ from services.observer import ServicesObserver, active_on
 from services.scene import PREFIX, Service, ServicesScene, services_of
 
 DELAYS = replace(QUICK_DELAYS, api=0.05, association=1.0, route=1.0)
-CALLS = 4  # of a takeover, one after the other
+CALLS = 4  # sequential EC2 calls in a failover
 LIGHT = {"udp_interval": 0.02, "tcp_interval": 0.25, "echo_flows": 5, "download_flows": 5}  # there are several clients
-STAYS_AWAY = "cluster_home_after=0"  # a service goes home where the case says so
+STAYS_AWAY = "cluster_home_after=0"  # failback is off unless a case enables it
 FINDINGS = "/run/evernat-eipalloc-*.drift"
 
 
 class ServicesStage(Stage):
-    forget_failures = ("crm_resource", "--refresh")  # for a cleanup, Pacemaker restarts what has just moved by plan
+    forget_failures = ("crm_resource", "--refresh")  # a cleanup would restart a resource that has just migrated
 
     def __init__(self, pair: Pair, extra_vars: Sequence[str] = ()) -> None:
         self.services = Services(pair)
@@ -72,7 +72,7 @@ class ServicesStage(Stage):
         the active node is the holder, and only a case with a failback needs that to be the preferred node.
         """
         starts_at_home = self.topology == MULTI_AZ or any(step.do == "goes_home" for step in case.steps)
-        is_ready = self._turn > 0  # by the end of the case before
+        is_ready = self._turn > 0  # checked at the end of the previous case
         if starts_at_home and any(self._where(service) != service.home for service in self._kept):
             self.services.start_pacemaker()
             self.services.bring_home()
@@ -99,9 +99,9 @@ class ServicesStage(Stage):
             yield clients
 
     def is_sound(self) -> bool:
-        """All hosts are members, and each service leads to the host where it is active.
+        """Return whether all nodes are members, and each Elastic IP is associated with its active node.
 
-        Whether each could take over is asked at the end: three answers take 4 s of a processor.
+        Readiness is checked only at the end, because three status commands take 4 CPU seconds.
         """
         for host in self.pair.lab.pair_hosts():
             report = crm_mon(host)
@@ -113,11 +113,11 @@ class ServicesStage(Stage):
         return True
 
     def has_findings(self) -> bool:
-        """A look may have seen a route that was moved for some seconds. The next one clears that."""
+        """Return whether a drift finding is left, such as a briefly moved route. The next check clears it."""
         return any(self.pair.run(host, "sh", "-c", f"cat {FINDINGS}", check=False) for host in self.pair.lab.pair())
 
     def _where(self, service: Service) -> str | None:
-        """The host that its Elastic IP leads to."""
+        """Return the node that the Elastic IP is associated with."""
         return service.led_to(self.pair.lab.aws.snapshot())
 
     def restore(self) -> None:
@@ -159,5 +159,5 @@ def build(name: str, variant: str, release: str, extra_vars: Sequence[str] = (),
 
 
 def variables(extra_vars: Sequence[str]) -> tuple[str, ...]:
-    """Arguments of the collection's playbooks for such a pair."""
+    """Return the playbook arguments for this cluster."""
     return as_arguments(CHECKS_OFTEN, STAYS_AWAY, *extra_vars)
