@@ -65,7 +65,7 @@
       register: __configure_wanted
       tags: [always, check]
 
-    - name: Check that each multi-AZ node has its NAT ENI
+    - name: Check that each node has its NAT ENI for Elastic IP failover
       ansible.builtin.assert:
         that: cluster_eni_mac in __configure_macs
         fail_msg: >-

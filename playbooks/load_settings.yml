@@ -14,18 +14,22 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    # True if the `site` playbook, which also creates the AWS resources, manages the cluster. Such a cluster has no settings to load,
-    # but the user may still list its nodes in the inventory to set connection variables.
-    # __provision_is_node is defined on nodes that the provision role has added to the inventory.
+    # The inventory shows which tool manages a node. The first match counts:
+    #
+    #   tool       evidence                                            source of the settings
+    #   terraform  evernat_owner, from the module's output             the node's /etc/evernat/inventory.json
+    #   site       provision variables, or a node that the role added  AWS, in a later play; the inventory has only SSH settings
+    #   configure  cluster_nodes                                       the inventory
+    __load_is_terraform: "{{ evernat_owner is defined }}"
     __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_is_node is defined }}"
+    __load_is_configure: "{{ cluster_nodes is defined and not __load_is_site }}"
   tasks:
-    # Only the Terraform module's inventory sets evernat_owner.
     - name: Read the node's settings
       evernat.aws.nat_host_settings:
       register: __load_settings
-      when: evernat_owner is defined or (cluster_nodes is defined and not __load_is_site)
+      when: __load_is_terraform or __load_is_configure
 
-    # Ansible runs this task once, not for each host.
+    # add_host runs only once per play, so it loops over the nodes whose settings were read.
     - name: Add the settings to the inventory
       ansible.builtin.add_host: "{{ hostvars[item].__load_settings.variables | combine({'name': item, 'groups': ['evernat_preexisting']}) }}"
       loop: "{{ ansible_play_hosts }}"

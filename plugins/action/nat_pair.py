@@ -14,7 +14,8 @@ import fnmatch
 import itertools
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from ansible.module_utils.urls import open_url
@@ -24,6 +25,7 @@ from ansible_collections.evernat.aws.plugins.action.role_settings import Validat
 from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import discover
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, execute, preview
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import REQUEST_TIMEOUT_SECONDS, AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._deadline import call_with_timeout
@@ -44,15 +46,45 @@ LIMIT_HINT = "--limit {0} leaves them out: add them, as in --limit '{1},{2}-*'."
 DISCOVERY_ATTEMPTS = 5  # EC2 is eventually consistent, so a new resource may not be visible yet
 DISCOVERY_RETRY_SECONDS = 2.0
 ARGUMENT_SPEC = {
-    "routes": {"choices": ["with", "without", "only"]},  # whether to change the client routes too, or only those
-    "is_served": {"type": "bool", "default": True},  # whether a node is ready for client traffic
-    "active_nodes": {"type": "dict", "default": {}},  # by the name of the egress IP
-    "egress_url": {"default": ""},  # a URL that returns the caller's public IP
-    # These override what the nodes' SSH settings show.
-    "has_own_way": {"type": "bool", "default": False},  # whether SSH uses a bastion or a similar indirect route
+    "routes": {"choices": ["with", "without", "only"]},
+    "is_served": {"type": "bool", "default": True},
+    "active_nodes": {"type": "dict", "default": {}},
+    "egress_url": {"default": ""},
+    "has_own_way": {"type": "bool", "default": False},
     "public_key": {"default": ""},
     "key_files": {"type": "list", "elements": "str", "default": []},
 }
+
+
+@dataclass(frozen=True)
+class Options:
+    """The task's options."""
+
+    routes: str  # "with", "without" or "only" the client routes
+    is_served: bool = True  # whether a node is ready for client traffic
+    active_nodes: Mapping[str, str] = field(default_factory=dict)  # by the name of the egress IP
+    egress_url: str = ""  # a URL that returns the caller's public IP
+    # These override what the nodes' SSH settings show.
+    has_own_way: bool = False  # whether SSH uses a bastion or a similar indirect route
+    public_key: str = ""
+    key_files: Sequence[str] = ()
+
+    def detects_public_ip(self, wanted: Mapping[str, Any]) -> bool:
+        """Return whether the control node's public IP can be the default for SSH access."""
+        return bool(wanted["public_addresses"] and self.egress_url)
+
+
+@dataclass
+class Outcome:
+    """The task's return values, which plugins/modules/nat_pair.py documents. Each stage of a run adds its own."""
+
+    warnings: list[str]
+    steps: list[str] = field(default_factory=list)
+    hosts: list[dict[str, Any]] = field(default_factory=list)
+    leaving: list[str] = field(default_factory=list)
+    cutover: list[str] = field(default_factory=list)
+    asked_route_table_ids: list[str] = field(default_factory=list)
+    owners_part: str = ""
 
 
 class ActionModule(RoleSettings, AwsAction):
@@ -60,39 +92,41 @@ class ActionModule(RoleSettings, AwsAction):
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables = task_vars or {}
         validated = self.pair_settings(variables)
-        result["warnings"] = validated.warnings
-        if not validated.settings:
-            return {**result, **failure(validated.problems)}
-        wanted = validated.settings
-        options = self.options(ARGUMENT_SPEC)
-        options["routes"] = options["routes"] or ("with" if wanted["put_routes"] else "without")
-        options["asks"] = bool(wanted["public_addresses"] and options["egress_url"])
+        wanted, outcome = validated.settings, Outcome(validated.warnings)
+        if not wanted:
+            return {**result, "warnings": outcome.warnings, **failure(validated.problems)}
+        given = self.options(ARGUMENT_SPEC)
+        given["routes"] = given["routes"] or ("with" if wanted["put_routes"] else "without")
+        options = Options(**{name: given[name] for name in ARGUMENT_SPEC})
         try:
             self._validate(validated, options, variables)
-            made = self._make(wanted, options, variables, result["warnings"])
+            if options.routes == "only":
+                self._cut_over(wanted, options, outcome)
+            else:
+                self._provision(wanted, options, variables, outcome)
         except Refused as refused:
-            return {**result, **failure([str(refused)])}
-        hosts = SshAccess(self._task, self._templar, variables, wanted).entries(made["hosts"])
-        return {**result, **made, "hosts": hosts}
+            return {**result, "warnings": outcome.warnings, **failure([str(refused)])}
+        outcome.hosts = SshAccess(self._task, self._templar, variables, wanted).entries(outcome.hosts)
+        return {**result, **vars(outcome), "changed": bool(outcome.steps)}
 
-    def _validate(self, validated: Validated, options: Mapping[str, Any], variables: Mapping[str, Any]) -> None:
+    def _validate(self, validated: Validated, options: Options, variables: Mapping[str, Any]) -> None:
         """Raise Refused if the variables are invalid. Also list the problems that AWS reveals in the valid ones."""
-        wanted, only_routes = validated.settings, options["routes"] == "only"
-        knows_admins = options["asks"] or only_routes  # with only_routes, the nodes were already configured from here
+        wanted, only_routes = validated.settings, options.routes == "only"
+        admin_cidrs_are_optional = only_routes or options.detects_public_ip(wanted)
         more_problems = [
-            *variable_checks.problems(wanted, knows_admins),
+            *variable_checks.problems(wanted, admin_cidrs_are_optional),
             *variable_checks.conflicts_between_pairs(self._pairs(variables)),
         ]
         problems = [*validated.problems, *_typos.additional_problems(validated.problems, more_problems)]
-        if not options["is_served"] and not self._task.check_mode:
+        if not options.is_served and not self._task.check_mode:
             problems.append(unconfigured_message(wanted, variables))
         elif problems and not only_routes and wanted["region"] is not None:
             known = variable_checks.without_invalid(wanted, _typos.invalid_variables(problems))
             try:
-                refused, _warned = self._preflight(*self._account(known, options, variables, attempts=1))
+                errors, _warnings = self._preflight(*self._account(known, options, variables, attempts=1))
             except Refused as refusal:
-                refused = [str(refusal)]
-            problems += _typos.additional_problems(problems, refused)
+                errors = [str(refusal)]
+            problems += _typos.additional_problems(problems, errors)
         if problems:
             raise Refused("\n".join(problems))
 
@@ -102,25 +136,23 @@ class ActionModule(RoleSettings, AwsAction):
     def _account(
         self,
         wanted: Mapping[str, Any],
-        options: Mapping[str, Any],
+        options: Options,
         variables: Mapping[str, Any],
         attempts: int = DISCOVERY_ATTEMPTS,
     ) -> tuple[Account, Inspection]:
         """Collect the cluster's state in AWS, and the control node's public IP and SSH settings."""
         pair = self._discover(wanted, attempts)
-        if options["routes"] == "only":
-            return Account(pair, ControlNode()), Inspection(pair.ssh_port)
-        needs_address = not wanted["admin_cidrs"] or not pair.is_complete()
-        address = controller_public_ip(options["egress_url"]) if options["asks"] and needs_address else ""
+        needs_address = options.detects_public_ip(wanted) and not (wanted["admin_cidrs"] and pair.is_complete())
+        address = controller_public_ip(options.egress_url) if needs_address else ""
         ssh = SshAccess(self._task, self._templar, variables, wanted).inspect(pair)
-        key, files = options["public_key"] or ssh.public_key, options["key_files"] or ssh.key_files
-        controller = ControlNode(address, options["egress_url"], options["has_own_way"] or ssh.is_indirect, key, files)
+        key, files = options.public_key or ssh.public_key, options.key_files or ssh.key_files
+        controller = ControlNode(address, options.egress_url, options.has_own_way or ssh.is_indirect, key, files)
         return Account(build_pair({**wanted, "ssh_port": ssh.port}, pair.found), controller), ssh
 
     def _preflight(self, account: Account, ssh: Inspection) -> tuple[list[str], list[str]]:
         """Return the problems that prevent provisioning, and the warnings."""
-        refused, warned = preflight.problems(account)
-        return [*refused, *self._absent_tables(account.pair, account.region), *ssh.problems], [*warned, *ssh.warnings]
+        errors, warnings = preflight.problems(account)
+        return [*errors, *self._absent_tables(account.pair, account.region), *ssh.problems], [*warnings, *ssh.warnings]
 
     def _absent_tables(self, pair: Pair, region: str) -> list[str]:
         """Return a message for each missing route table. If the VPC is known, the preflight checks cover this."""
@@ -129,47 +161,48 @@ class ActionModule(RoleSettings, AwsAction):
         if pair.vpc_id or pair.wanted["network"] or not named:
             return []
         try:
-            shown = self._apis["ec2"].with_deadline(REQUEST_TIMEOUT_SECONDS).route_tables({"route-table-id": named})
+            tables = self._apis["ec2"].with_deadline(REQUEST_TIMEOUT_SECONDS).route_tables({"route-table-id": named})
         except ApiError:
             return []
-        found = [each["RouteTableId"] for each in shown]
+        found = [each["RouteTableId"] for each in tables]
         variable = f"provision_{'hosts' if by_host else 'route_table_ids'}"
         return [f"There is no route table {each} ({variable}) in {region}." for each in named if each not in found]
 
-    def _make(
-        self, wanted: Mapping[str, Any], options: Mapping[str, Any], variables: Mapping[str, Any], warnings: list[str]
-    ) -> dict[str, Any]:
-        """Run the preflight checks, apply the plan and return the task's result."""
+    def _provision(
+        self, wanted: Mapping[str, Any], options: Options, variables: Mapping[str, Any], outcome: Outcome
+    ) -> None:
+        """Run the preflight checks, and create or update the resources."""
         account, ssh = self._account(wanted, options, variables)
-        pair, controller = account.pair, account.controller
-        data = self._templar.template(variables.get("provision_user_data", ""))
-        plan = build_plan(account, data)
-        if options["routes"] == "only":
-            conflicts = terraform.conflicts(pair) or [*plan.cutover.problems()]
-            if conflicts:
-                raise Refused("\n".join(conflicts))
-            return self._put_routes(plan, options["active_nodes"], warnings)
-        refused, warned = self._preflight(account, ssh)
-        warnings += warned
-        if not refused and account.missing and not wanted["network"]:
-            _steps, refused = execute(plan.hosts.dry_run(), self._apis)
-        if refused:
-            raise Refused("\n".join(refused))
-        if pair.leaving_in_service and not self._task.check_mode:
-            current = build_pair(
-                {**wanted, "hosts": [{**host, "state": "present"} for host in wanted["hosts"]]}, pair.found
-            )
-            others = [host for host in current.hosts() if host["name"] in pair.host_names]
-            return {"changed": False, "steps": [], "hosts": others, "leaving": pair.leaving_in_service}
-        steps = self._apply(plan, build_plan(account, data))
-        warnings += plan.warnings
+        user_data = self._templar.template(variables.get("provision_user_data", ""))
+        pair, plan = account.pair, build_plan(account, user_data)
+        errors, warnings = self._preflight(account, ssh)
+        outcome.warnings += warnings
+        if not errors and account.missing and not wanted["network"]:
+            _steps, errors = execute(plan.hosts.dry_run(), self._apis)
+        if errors:
+            raise Refused("\n".join(errors))
+        if pair.leaving_in_service and not self._task.check_mode:  # the role switches over, and runs this task again
+            outcome.leaving, outcome.hosts = pair.leaving_in_service, remaining_hosts(pair)
+            return
+        outcome.steps += self._apply(plan, build_plan(account, user_data))
+        outcome.warnings += plan.warnings
         # Read the state again after a change, or if a node was missing from it, for example while starting.
-        if not self._task.check_mode and (steps or len(pair.hosts()) < len(pair.host_names)):
-            pair = self._discover(wanted, DISCOVERY_ATTEMPTS, made=plan)
-        if options["routes"] == "with":
-            routes = self._put_routes(build_plan(Account(pair, controller)), {}, warnings)
-            return {**routes, "changed": bool(steps) or routes["changed"], "steps": [*steps, *routes["steps"]]}
-        return {"changed": bool(steps), "steps": steps, "hosts": pair.hosts(), "cutover": Cutover(pair).pending_ids}
+        if not self._task.check_mode and (outcome.steps or len(pair.hosts()) < len(pair.host_names)):
+            pair = self._discover(wanted, DISCOVERY_ATTEMPTS, executed=plan)
+        outcome.hosts = pair.hosts()
+        if options.routes == "with":
+            self._set_routes(pair, {}, outcome)
+        else:
+            outcome.cutover = Cutover(pair).pending_ids
+
+    def _cut_over(self, wanted: Mapping[str, Any], options: Options, outcome: Outcome) -> None:
+        """Switch the client routes, and the Elastic IPs that move with them, to a cluster that is configured."""
+        pair = self._discover(wanted, DISCOVERY_ATTEMPTS)
+        conflicts = terraform.conflicts(pair) or [*Cutover(pair).problems()]
+        if conflicts:
+            raise Refused("\n".join(conflicts))
+        outcome.hosts = pair.hosts()
+        self._set_routes(pair, options.active_nodes, outcome)
 
     def _pairs(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Return the settings that clusters must not share, for each cluster in this play by inventory name."""
@@ -178,16 +211,15 @@ class ActionModule(RoleSettings, AwsAction):
         known = {host: variables["hostvars"][host] for host in hosts} if len(hosts) > 1 else {}
         return {host: {"name": host, **self.exclusive_settings(host_vars)} for host, host_vars in known.items()}
 
-    def _discover(self, wanted: Mapping[str, Any], attempts: int, made: PairPlan | None = None) -> Pair:
-        """Read the cluster and its VPC from AWS. If `made` is an executed plan, retry until its results are visible."""
+    def _discover(self, wanted: Mapping[str, Any], attempts: int, executed: PairPlan | None = None) -> Pair:
+        """Read the cluster and its VPC from AWS. Retry until the results of the `executed` plan are visible."""
         for left in reversed(range(attempts)):
             found = self.request(
                 wanted["region"], lambda apis: discover(wanted["name"], discovery_filters(wanted), apis)
             )
             pair = build_pair(wanted, found)
-            is_visible = (
-                pair.is_settled(made.obtained) if made else len(pair.user_elastic_ips) == len(wanted["elastic_ips"])
-            )
+            has_listed_addresses = len(pair.user_elastic_ips) == len(wanted["elastic_ips"])
+            is_visible = pair.is_settled(executed.obtained) if executed else has_listed_addresses
             if is_visible or not left:
                 break
             time.sleep(DISCOVERY_RETRY_SECONDS)
@@ -200,10 +232,12 @@ class ActionModule(RoleSettings, AwsAction):
         except Refused as refused:
             with contextlib.suppress(Refused):
                 execute(plan.wait_for_elastic_ips(), self._apis)
-            paid = " and ".join(plan.obtained)
-            allocated = f" This run allocated the Elastic IP {paid}, which AWS charges for." if paid else ""
-            hint = " The next run uses it, and teardown removes it." if paid else ""
-            raise Refused(f"{refused}{allocated}{hint}") from refused
+            if not plan.obtained:
+                raise
+            raise Refused(
+                f"{refused} This run allocated the Elastic IP {' and '.join(plan.obtained)}, which AWS charges for."
+                " The next run uses it, and teardown removes it."
+            ) from refused
 
     def _run_steps(self, pair: str, preview_plan: Plan, plan: Plan) -> list[str]:
         """Display and return the steps, and execute them unless in check mode. The preview consumes its own copy."""
@@ -215,20 +249,32 @@ class ActionModule(RoleSettings, AwsAction):
             execute(plan, self._apis, lambda text: self._report(pair, f"{next(numbers)}/{len(steps)} {text}"))
         return steps
 
-    def _put_routes(self, plan: PairPlan, active: Mapping[str, str], warnings: list[str]) -> dict[str, Any]:
-        """Set the clients' default routes, or warn that only the VPC's owner can change them."""
-        steps = self._run_steps(plan.pair.name, plan.routes(active), plan.routes(active))
-        warnings += plan.warnings
-        table_ids, request = plan.tables_for_vpc_owner(), ""
-        if table_ids:
-            request = (
-                f"{plan.pair.vpc_id} belongs to account {plan.pair.owner}, and only it can change the routes of the"
-                f" clients. Ask its owner to route 0.0.0.0/0 of {' and '.join(table_ids)} to"
-                f" {next(iter(plan.pair.interface_ids), 'the interface')}."
-            )
-            warnings.append(request)
-        for_owner = {"asked_route_table_ids": table_ids, "owners_part": request}
-        return {"changed": bool(steps), "steps": steps, "hosts": plan.pair.hosts(), **for_owner}
+    def _set_routes(self, pair: Pair, active_nodes: Mapping[str, str], outcome: Outcome) -> None:
+        """Set the client routes, or warn that only the VPC's owner can change them."""
+        plan = build_plan(Account(pair, ControlNode()))
+        outcome.steps += self._run_steps(pair.name, plan.routes(active_nodes), plan.routes(active_nodes))
+        outcome.warnings += plan.warnings
+        outcome.asked_route_table_ids = plan.tables_for_vpc_owner()
+        if outcome.asked_route_table_ids:
+            outcome.owners_part = vpc_owner_request(pair, outcome.asked_route_table_ids)
+            outcome.warnings.append(outcome.owners_part)
+
+
+def remaining_hosts(pair: Pair) -> list[dict[str, Any]]:
+    """Return the inventory entries of the nodes that stay, as they are configured before the others leave."""
+    all_present = [{**host, "state": "present"} for host in pair.wanted["hosts"]]
+    current = build_pair({**pair.wanted, "hosts": all_present}, pair.found)
+    return [host for host in current.hosts() if host["name"] in pair.host_names]
+
+
+def vpc_owner_request(pair: Pair, table_ids: Sequence[str]) -> str:
+    """Describe the route change that the owner of a shared VPC has to make."""
+    destinations = f"{DEFAULT_ROUTE_CIDR} and {NAT64_PREFIX}" if pair.has_nat64 else DEFAULT_ROUTE_CIDR
+    return (
+        f"{pair.vpc_id} belongs to account {pair.owner}, and only it can change the routes of the clients. Ask its"
+        f" owner to route {destinations} of {' and '.join(table_ids)} to"
+        f" {next(iter(pair.interface_ids), 'the interface')}."
+    )
 
 
 def unconfigured_message(wanted: Mapping[str, Any], variables: Mapping[str, Any]) -> str:

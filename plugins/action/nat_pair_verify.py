@@ -18,6 +18,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import nat64
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
@@ -50,6 +51,8 @@ class ActionModule(RoleSettings, AwsAction):
             return {**result, **outcome, "troubles": [str(not_found)], "hosts": []}
         pair = build_pair(settings, resources, options["asked_route_table_ids"])
         troubles, warnings = pair.troubles()
+        nat64_troubles, nat64_warnings = nat64.verify(pair)
+        troubles, warnings = [*troubles, *nat64_troubles], [*warnings, *nat64_warnings]
         if options["replacement"] and options["must_be_sound"]:
             result["warnings"] += self.request(settings["region"], lambda apis: replacement.verify(settings, {}, apis))
         if troubles and options["must_be_sound"]:

@@ -90,24 +90,25 @@ hosts:
   elements: dict
 cutover:
   description: The IDs of the Elastic IPs and route tables that O(routes=only) will switch to the cluster.
-  returned: if O(routes=without)
+    Empty unless O(routes=without).
+  returned: success
   type: list
   elements: str
 leaving:
   description:
     - Nodes that are marked as absent but still carry client traffic.
-    - In this case nothing was changed. Run the module again after a switchover to other nodes.
-  returned: if there are such nodes
+    - If there are any, nothing was changed. Run the module again after a switchover to other nodes.
+  returned: success
   type: list
   elements: str
 asked_route_table_ids:
-  description: Route tables that another account has to change, because it owns the VPC.
-  returned: unless O(routes=without)
+  description: Route tables that another account has to change, because it owns the VPC. Empty with O(routes=without).
+  returned: success
   type: list
   elements: str
 owners_part:
   description: The change to request from that account, or an empty string.
-  returned: unless O(routes=without)
+  returned: success
   type: str
 """
 

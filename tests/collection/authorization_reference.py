@@ -40,6 +40,7 @@ REFERENCE: dict[str, dict[str, list[str]]] = {
         "ipv4pool-ec2": ["aws:ResourceTag"],
         "": [],
     },
+    "ec2:AssignIpv6Addresses": {"network-interface": ["aws:ResourceTag"], "": []},
     "ec2:AssignPrivateIpAddresses": {"network-interface": ["aws:ResourceTag"], "": []},
     "ec2:AssociateAddress": {
         "elastic-ip": ["aws:ResourceTag"],
@@ -185,6 +186,7 @@ REFERENCE: dict[str, dict[str, list[str]]] = {
     "ec2:StartInstances": {"instance": ["aws:ResourceTag"], "license-configuration": [], "": []},
     "ec2:StopInstances": {"instance": ["aws:ResourceTag"], "": []},
     "ec2:TerminateInstances": {"instance": ["aws:ResourceTag"], "": []},
+    "ec2:UnassignIpv6Addresses": {"network-interface": ["aws:ResourceTag"], "": []},
     "ec2:UnassignPrivateIpAddresses": {"network-interface": ["aws:ResourceTag"], "": []},
     "ec2:UpdateSecurityGroupRuleDescriptionsEgress": {"security-group": ["aws:ResourceTag"], "": []},
     "ec2:UpdateSecurityGroupRuleDescriptionsIngress": {"security-group": ["aws:ResourceTag"], "": []},

@@ -207,8 +207,8 @@ class Scene:
         def carry_out(plan: Any, apis: Any, say: Callable[[str], None] = lambda text: None) -> Any:
             return walk(plan, lambda steps: [answers.to(step) for step in steps], say)
 
-        def look(wanted: Mapping[str, Any], looks: int, made: Any = None) -> Any:
-            self.is_made = self.is_made or not self.is_new or made is not None
+        def look(wanted: Mapping[str, Any], looks: int, executed: Any = None) -> Any:
+            self.is_made = self.is_made or not self.is_new or executed is not None
             if self.migrates:
                 return build_pair(wanted, before_cutover())
             return build_pair(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
@@ -239,13 +239,14 @@ class Scene:
         if self.shown:
             Pair.hosts = lambda pair: self.shown
         if name == "nat_pair":
-            make = handler._make
+            provision = handler._provision
 
-            def with_leaving(*given: Any) -> Any:
-                made = make(*given)
-                return {**made, "leaving": [self.leaving.pop()]} if self.leaving else made
+            def with_leaving(wanted: Any, options: Any, variables: Any, outcome: Any) -> None:
+                provision(wanted, options, variables, outcome)
+                if self.leaving:
+                    outcome.leaving = [self.leaving.pop()]
 
-            handler._make = with_leaving
+            handler._provision = with_leaving
         assert stand_ins.get(name, {}).keys() <= vars(sys.modules[action]).keys()  # or the real function would run
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
         handler.request, handler._discover = ask, look

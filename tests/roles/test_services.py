@@ -75,7 +75,7 @@ def test_hosts_that_are_not_described_in_full_are_named(zones: Site, change: Any
 
 def test_what_describes_one_interface_is_refused(zones: Site) -> None:
     run = zones.provision(check=False, **pair(zones, provision_eni_ip="10.0.1.100"))
-    assert "provision_eni_ip is for a cluster with a floating ENI" in " ".join(run.output.split())
+    assert "provision_eni_ip is for a single-AZ cluster" in " ".join(run.output.split())
 
 
 def test_check_mode_writes_nothing(zones: Site) -> None:
@@ -143,11 +143,11 @@ def test_the_role_may_move_these_addresses_and_routes_and_no_others(zones: Site)
     addresses = [f"{prefix}elastic-ip/{addresses_of(zones)[name]['AllocationId']}" for name in ("nat-a", "nat-b")]
     interfaces = [f"{prefix}network-interface/{each['NetworkInterfaceId']}" for each in interfaces_of(zones).values()]
     tables = [f"{prefix}route-table/{zone.private_route_table_id}" for zone in zones.account.zones]
-    assert sorted(by_name["MoveTheElasticIps"]["Resource"]) == sorted([*addresses, *interfaces])
-    assert sorted(by_name["LeadTheClientsHere"]["Resource"]) == sorted(tables)
-    assert sorted(by_name["SayWhoServes"]["Resource"]) == sorted(addresses)
+    assert sorted(by_name["FailOver"]["Resource"]) == sorted([*addresses, *interfaces])
+    assert sorted(by_name["MoveRoutes"]["Resource"]) == sorted(tables)
+    assert sorted(by_name["RecordTheActiveInstance"]["Resource"]) == sorted(addresses)
     keys = {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}
-    assert by_name["SayWhoServes"]["Condition"] == {
+    assert by_name["RecordTheActiveInstance"]["Condition"] == {
         "ForAllValues:StringEquals": keys,
         "Null": {"aws:ResourceTag/evernat:owner": "true"},
     }

@@ -20,7 +20,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift, firewalls
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route_target
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import NAT64_PREFIX, default_route_target
 
 CUT_OFF = drift.CUT_OFF
 DRIFT = "drift"
@@ -33,7 +33,7 @@ def find(
 ) -> list[dict[str, str]]:
     """Return the kind and text of each problem.
 
-    pair: the cluster as nat_pair_info returns it. Only a multi-AZ cluster has the key `services` (its egress IPs).
+    pair: the cluster as nat_pair_info returns it. Only Elastic IP failover has the key `services` (its egress IPs).
     seen: boto3's descriptions of the nodes' ENIs, the route tables and the security groups.
     expected: the configured values. A check is skipped if its value is absent.
     """
@@ -114,8 +114,13 @@ def _vpc_routes(
     found = [
         finding for subnet_id in sorted(subnets) for finding in drift.egress_route_findings(subnet_id, seen["tables"])
     ]
-    for finding in (*found, *drift.extra_route_findings(seen["tables"], clients, own)):
+    tables = [_without_nat64_route(each) if expected.get("nat64") else each for each in seen["tables"]]
+    for finding in (*found, *drift.extra_route_findings(tables, clients, own)):
         yield (CUT_OFF if finding.cuts_off else DRIFT), finding.text
+
+
+def _without_nat64_route(table: Mapping[str, Any]) -> Mapping[str, Any]:
+    return {**table, "Routes": [r for r in table["Routes"] if r.get("DestinationIpv6CidrBlock") != NAT64_PREFIX]}
 
 
 def _addresses(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

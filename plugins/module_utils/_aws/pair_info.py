@@ -19,6 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_healt
 PAIR_TAG = "evernat:pair"  # marks a cluster's resources; the value is the cluster name
 HOST_TAG = "evernat:host"  # replaces PAIR_TAG on the nodes' primary ENIs, which carry no client traffic
 OWNER_TAG = "evernat:owner"  # only on resources of the Terraform module; its value is unique to a cluster
+NAT64_TAG = "evernat:nat64"  # on the forwarding ENIs while NAT64 is enabled
 # The Name tag of a node's primary ENI, and of that ENI's Elastic IP, ends with this suffix. It cannot collide with the
 # name of a node or of an egress IP.
 HOST_NAME_SUFFIX = " host"
@@ -58,6 +59,7 @@ def describe_with_troubles(
         "tables": [table for table in tables if table["VpcId"] == interface["VpcId"]],
         "groups": [group for group in groups if group["GroupId"] in security_group_ids],
     }
+    expected = {"nat64": NAT64_TAG in tags_of(interface), **expected}
     return {**pair, "troubles": pair_health.find(pair, resources, expected)}
 
 

@@ -107,6 +107,14 @@ argument_specs:
         description:
           - CIDRs of additional clients whose packets can arrive in any Availability Zone, such as networks behind a transit gateway.
           - They use the egress IP of the instance that receives them.
+      provision_nat64:
+        type: bool
+        default: false
+        description:
+          - Whether IPv6 clients can reach IPv4 servers through the cluster. The cluster's subnets need an IPv6 CIDR block, and the client subnets DNS64.
+          - Each NAT ENI gets an IPv6 address and security group rules, and each client route table a route for C(64:ff9b::/96). C(::/0) stays as it is.
+            V(false) removes them again.
+          - The clients are the subnets that use these route tables. A dual-stack subnet must also be an IPv4 client as a whole.
       provision_admin_cidrs:
         type: list
         elements: str
@@ -241,7 +249,7 @@ argument_specs:
         default: true
         description:
           - Whether each new instance gets a public address of its own, for SSH and for the EC2 API.
-          - In multi-AZ or with O(provision_replace_hosts), it is an Elastic IP, which an instance keeps when it is stopped and started.
+          - With Elastic IP failover or O(provision_replace_hosts), it is an Elastic IP, which an instance keeps when it is stopped and started.
           - With V(false), the control node must reach the instances' private addresses.
           - The instances cannot use their own NAT. So with V(false) they need another path to the EC2 API, for example an interface endpoint of the VPC.
             It needs private DNS, or you name it in O(evernat.aws.cluster#role:main:cluster_endpoint).
@@ -300,6 +308,7 @@ argument_specs:
         default: false
         description:
           - Whether to replace a 0.0.0.0/0 of the clients that leads elsewhere, for example to a NAT gateway. With V(false), such a route is an error.
+          - With O(provision_nat64), the same applies to their route for C(64:ff9b::/96).
           - It also lets the playbook C(evernat.aws.site) take an address in O(provision_elastic_ips) from the NAT instance or cluster that it replaces.
           - The teardown does not restore the old route.
       provision_put_routes:
@@ -381,7 +390,7 @@ argument_specs:
       - Removes what C(main) created and what a trial has left, and nothing else, also if that run was interrupted. If nothing is left, it changes
         nothing.
       - If something would block the removal, it reports that and changes nothing.
-      - A VPC, subnets and route tables that existed before stay. Only routes for 0.0.0.0/0 that lead to the cluster's interface are deleted.
+      - A VPC, subnets and route tables that existed before stay. Only routes for 0.0.0.0/0 and 64:ff9b::/96 that point to the cluster are deleted.
       - It takes the variables of C(main).
     options: {}
   verify:

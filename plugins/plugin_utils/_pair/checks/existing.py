@@ -6,7 +6,7 @@
 The nat_pair_parts action calls this module. `settings` holds the type-converted variables of the cluster role, without
 the `cluster_` prefix. No I/O. PRIVATE to the collection.
 
-In a multi-AZ cluster, each entry of `settings["nodes"]` describes that node's AWS resources. In a single-AZ cluster,
+With Elastic IP failover, each entry of `settings["nodes"]` describes that node's AWS resources. Otherwise,
 the nodes share one floating ENI, which has variables of its own (the *_SHARED_ENI_KEYS below).
 """
 

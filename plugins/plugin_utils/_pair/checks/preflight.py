@@ -17,7 +17,7 @@ from collections.abc import Iterator, Sequence
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import nat64, terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, reachability
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import format_tags, is_live, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import is_public
@@ -54,6 +54,10 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     if is_placed and not account.pair.wanted["network"] and not unresolved:
         network_problems, new_warnings = _check_network(account)
         errors += [*routes.problems(account), *network_problems, *_check_free_addresses(account)]
+        warnings += new_warnings
+    if not unresolved and (is_placed or account.pair.wanted["network"]):
+        nat64_errors, new_warnings = nat64.preflight(account.pair)
+        errors += nat64_errors
         warnings += new_warnings
     if account.missing or not account.pair.wanted["admin_cidrs"]:
         ssh_errors, new_warnings = _check_ssh_access(account)
@@ -187,7 +191,7 @@ def _check_network(account: Account) -> tuple[list[str], list[str]]:
         *pair.placement_problems({subnet: zones[subnet] for subnet in pair.subnet_ids}),
         *account.zones.problems(),
     ]
-    if not pair.required_cidrs:
+    if not pair.required_cidrs and not (pair.has_nat64 and pair.nat64_subnets(pair.route_table_ids)):
         refused.append(
             f"No subnet uses {' or '.join(pair.route_table_ids)}, so the NAT would have no clients. Associate the"
             " clients' subnets with it, or name their networks in provision_client_cidrs."
@@ -202,7 +206,7 @@ def _check_network(account: Account) -> tuple[list[str], list[str]]:
         pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.required_cidrs, *own
     )
     refused += network_problems["refused"]
-    left = extra_routes.old_nat_warnings(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids)
+    left = extra_routes.old_nat_warnings(pair.vpc["tables"], pair.route_table_ids, pair.interface_ids, pair.has_nat64)
     return refused, [*network_problems["warned"], *left]
 
 

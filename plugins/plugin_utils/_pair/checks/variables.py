@@ -33,8 +33,8 @@ NETWORK_KEYS = ("cidr", "private_cidrs", "public_cidr", "zone")  # required in p
 ID_PREFIXES = {"vpc_id": "vpc", "subnet_id": "subnet", "route_table_ids": "rtb", "image_id": "ami"}
 # Variables that select existing resources by ID, and their alternatives that select by tags.
 TAG_VARIABLES = {"vpc_id": "vpc_tags", "subnet_id": "subnet_tags", "route_table_ids": "route_table_tags"}
-# Variables for a single-AZ cluster, whose nodes share one ENI. They are not allowed in a multi-AZ cluster.
-SHARED_ENI_VARIABLES = (
+# Variables for a single-AZ cluster, with either failover method. They are not allowed in a multi-AZ cluster.
+SINGLE_AZ_VARIABLES = (
     "eni_ip",
     "subnet_id",
     "subnet_tags",
@@ -224,10 +224,10 @@ def _check_per_zone(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str
     if max(Counter(tables).values()) > 1:
         named = ", ".join(tables)
         yield f"provision_hosts: a route table is named twice in {named}. Assign each table to one host only."
-    others = [f"provision_{name}" for name in SHARED_ENI_VARIABLES if wanted[name]]
+    others = [f"provision_{name}" for name in SINGLE_AZ_VARIABLES if wanted[name]]
     if others:
         yield (
-            f"{' and '.join(others)} {'is' if len(others) == 1 else 'are'} for a cluster with a floating ENI. Leave"
+            f"{' and '.join(others)} {'is' if len(others) == 1 else 'are'} for a single-AZ cluster. Leave"
             " this out, or remove route_table_ids from provision_hosts."
         )
 

@@ -3,9 +3,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Warn about routes that still depend on the NAT gateway or instance that the cluster replaces.
 
-The cluster takes over only the default routes of its client route tables. Other routes to the old NAT break when the
-user deletes it. The preflight and verification checks call these functions with `tables`, the route tables of the VPC
-in EC2's format. No I/O. PRIVATE to the collection.
+The cluster takes over only the default and NAT64 routes of its client route tables. Other routes to the old NAT break
+when the user deletes it. The preflight and verification checks call these functions with `tables`, the route tables of
+the VPC in EC2's format. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -16,15 +16,14 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes
 
 AwsObject = Mapping[str, Any]
-NAT64 = "64:ff9b::/96"  # the well-known NAT64 prefix
 NAT64_HINT = (
-    f" {NAT64} is for NAT64, which the cluster does not support: disable DNS64 in the client subnets, or they cannot"
-    " reach IPv4-only servers."
+    f" {routes.NAT64_PREFIX} is for NAT64: run site with provision_nat64=true, or disable DNS64 in the client subnets."
+    " Otherwise they cannot reach IPv4-only servers."
 )
 
 
 def old_nat_warnings(
-    tables: Collection[AwsObject], client_table_ids: Collection[str], interface_ids: Collection[str]
+    tables: Collection[AwsObject], client_table_ids: Collection[str], interface_ids: Collection[str], has_nat64: bool
 ) -> list[str]:
     """Return a warning for each replaced NAT gateway or instance that other routes still point to.
 
@@ -35,6 +34,7 @@ def old_nat_warnings(
         for table in tables
         if table["RouteTableId"] in client_table_ids and (route := routes.default_route(table["Routes"]))
     }
+    taken = [routes.DEFAULT_ROUTE_CIDR, *([routes.NAT64_PREFIX] if has_nat64 else [])]
     warnings = []
     for gateway in sorted(
         {target for _table, target in replaced if target.startswith(routes.NAT_ID_PREFIXES)} - {*interface_ids}
@@ -42,12 +42,13 @@ def old_nat_warnings(
         others = [
             (table, destination)
             for table, destination, target in _all_routes(tables)
-            if target == gateway and ((table, target) not in replaced or destination != routes.DEFAULT_ROUTE_CIDR)
+            if target == gateway and (table not in client_table_ids or destination not in taken)
         ]
         if others:
             warnings.append(
                 f"Keep {gateway}, or change these routes before you delete it: the cluster takes over only the"
-                f" clients' 0.0.0.0/0, and the old NAT is also the target of {_format(others)}.{_hint(others)}"
+                f" clients' {' and '.join(taken)}, and the old NAT is also the target of {_format(others)}."
+                f"{'' if has_nat64 else _hint(others)}"
             )
     return warnings
 
@@ -81,4 +82,4 @@ def _format(routes: Iterable[tuple[str, str]]) -> str:
 
 
 def _hint(routes: Iterable[tuple[str, str]]) -> str:
-    return NAT64_HINT if NAT64 in [destination for _table, destination in routes] else ""
+    return NAT64_HINT if routes.NAT64_PREFIX in [destination for _table, destination in routes] else ""

@@ -49,7 +49,7 @@ def variables(pair: Settings, host: str) -> dict[str, Any]:
     nodes = [{key: node[key] for key in NODE_KEYS if key in node} for node in present]
     addresses = {node["name"]: node.get("address", "") for node in nodes}
     peers = {name: address for name, address in addresses.items() if name != host}
-    services = _services(pair["nodes"]) if has_zones(pair) else []
+    services = _services(pair["nodes"], bool(pair.get("nat64"))) if has_zones(pair) else []
     egress = _primary_service(host, services) if services else _shared_interface(pair)
     return {
         "evernat_instance_id": next(node.get("instance_id", "") for node in nodes if node["name"] == host),
@@ -77,6 +77,15 @@ def variables(pair: Settings, host: str) -> dict[str, Any]:
         "cluster_subnet_cidr": egress["subnet"],
         "cluster_egress_ip": egress["public_ip"],
         "cluster_eip_allocation_id": egress["allocation_id"],
+        **(_nat64_variables(pair, services) if pair.get("nat64") else {}),
+    }
+
+
+def _nat64_variables(pair: Settings, services: Sequence[Settings]) -> dict[str, Any]:
+    return {
+        "router_nat64": True,
+        "router_client_ipv6_cidrs": pair.get("client_ipv6_cidrs") or _unique_values(services, "client_ipv6_cidrs"),
+        "cluster_nat64": True,
     }
 
 
@@ -136,7 +145,7 @@ def ring_of(nodes: Sequence[Settings]) -> Ring:
     return Ring(names, homes, [node["name"] for node in nodes if _is_absent(node)])
 
 
-def _services(nodes: Sequence[Settings]) -> list[dict[str, Any]]:
+def _services(nodes: Sequence[Settings], has_nat64: bool) -> list[dict[str, Any]]:
     """Return one service per home, with the settings of the two hosts that can run it."""
     ring, by_name = ring_of(nodes), {node["name"]: node for node in nodes}
     return [
@@ -145,6 +154,7 @@ def _services(nodes: Sequence[Settings]) -> list[dict[str, Any]]:
             "home": ring.hosts_of(home)[0],
             **{key: by_name[home][key] for key in EGRESS_IP_KEYS},
             **{key: by_name[home].get(key) or [] for key in CLIENT_LIST_KEYS},
+            **({"client_ipv6_cidrs": by_name[home].get("client_ipv6_cidrs") or []} if has_nat64 else {}),
             "mark": FIRST_FWMARK - 1 + (by_name[home].get("node_id") or index),
             "hosts": {
                 host: _service_on_host(host, home, ring, by_name)
@@ -186,7 +196,7 @@ def _for_router(service: Settings, host: str, others: Mapping[str, str]) -> dict
         "public_ip": service["public_ip"],
         "address": own["private_ip"],
         "mark": service["mark"],
-        "client_cidrs": service["client_cidrs"],
+        **{key: service[key] for key in ("client_cidrs", "client_ipv6_cidrs") if key in service},
         "link": own["link"],
         "port_offset": own["port_offset"],
         "peer": next(others[name] for name in service["hosts"] if name in others),

@@ -22,7 +22,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     escape_filter,
     name_of,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls, nat64_vpc
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, extra_routes, host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import (
@@ -54,6 +54,7 @@ class Pair(ABC):
         self.found = found
         self.asked = asked
         self.name: str = wanted["name"]
+        self.has_nat64 = bool(wanted.get("nat64"))
         self.iam_name = f"{self.name}-{found['region']}"  # IAM is global, and another region may use the same name
         self.interfaces: Sequence[JsonObject] = found["interfaces"]
         self.present = [host for host in wanted["hosts"] if not is_absent(host)]
@@ -83,6 +84,11 @@ class Pair(ABC):
     @abstractmethod
     def client_cidrs(self) -> list[str]:
         """The networks that may use the NAT."""
+
+    @property
+    @abstractmethod
+    def client_ipv6_cidrs(self) -> list[str]:
+        """The networks that may use NAT64 if it is enabled."""
 
     @property
     @abstractmethod
@@ -171,10 +177,11 @@ class Pair(ABC):
         """Check the existing cluster against its variables, and return (errors, warnings)."""
         expected = {
             "hosts": self.host_names,
-            "route_table_ids": self._tables_to_verify(),
+            "route_table_ids": self.tables_to_verify(),
             "elastic_ips": [self.elastic_ip(name).get("PublicIp", "") for name in self.elastic_ip_names],
             "client_cidrs": self._clients_to_verify(),
             "untracked_flows": self.wanted["untracked_flows"],
+            "nat64": self.has_nat64,
         }
         found = (self.found[kind] for kind in ("instances", "tables", "groups"))
         pair = pair_info.describe_with_troubles([*self.interfaces], *found, expected)
@@ -352,7 +359,7 @@ class Pair(ABC):
         tables = self.network["route_tables"]
         return [t["id"] for t in tables if default_route(t["routes"]).get("network_interface_id") in self.interface_ids]
 
-    def _tables_to_verify(self) -> list[str]:
+    def tables_to_verify(self) -> list[str]:
         """Return the client route tables that can be verified.
 
         In a shared VPC some tables are not visible, and a change requested from the owner may take a while.
@@ -362,6 +369,28 @@ class Pair(ABC):
 
     def cidrs_using(self, table_ids: Sequence[str]) -> list[str]:
         return cidrs_behind(self.network["subnets"], self.network["route_tables"], table_ids)
+
+    # --- NAT64
+
+    def nat64_subnets(self, table_ids: Sequence[str]) -> list[JsonObject]:
+        """Return the subnets of these route tables that may use NAT64."""
+        return nat64_vpc.client_subnets(self.vpc["subnets"], self.vpc["tables"], table_ids, self.client_cidrs)
+
+    def _ipv6_clients(self, table_ids: Sequence[str], admits_vpc: bool) -> list[str]:
+        return nat64_vpc.ipv6_cidrs(self.vpc["vpcs"] if admits_vpc else self.nat64_subnets(table_ids))
+
+    @cached_property
+    def nat64_targets(self) -> dict[str, str]:
+        """The name of the ENI to which each table's NAT64 route points, for the routes that point to the cluster."""
+        names = {each["NetworkInterfaceId"]: name_of(each) for each in self.interfaces}
+        return {
+            table: names[route["NetworkInterfaceId"]]
+            for table, route in nat64_vpc.prefix_routes(self.vpc["tables"]).items()
+            if route.get("NetworkInterfaceId") in names
+        }
+
+    def lacks_nat64_route(self, table_id: str) -> bool:
+        return self.has_nat64 and table_id not in self.nat64_targets
 
     # --- automatic replacement of lost instances
 
@@ -570,6 +599,7 @@ class Pair(ABC):
             "route_table_ids": [t for t in self.route_table_ids if not self.owner or t in self.routed_table_ids],
             "nodes": [{**self._node(host), **self.zone_of(host)} for host in self.wanted["hosts"]],
             **self.shared_interface(),
+            **({"nat64": True, "client_ipv6_cidrs": self.client_ipv6_cidrs} if self.has_nat64 else {}),
         }
 
     def _node(self, host: JsonObject) -> dict[str, Any]:

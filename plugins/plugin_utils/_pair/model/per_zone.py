@@ -76,8 +76,14 @@ class PerZonePair(Pair):
         """Return the VPC for an only egress IP. Otherwise return the subnets that are assigned or routed to `home`."""
         if len(self.homes) == 1:
             return self._led_by_subnet(self._vpc_without_nodes)
-        unlisted = [table for table, name in self._unlisted_tables.items() if name == self.full_name(home)]
-        return [*self.cidrs_using(home["route_table_ids"]), *self.cidrs_using(unlisted)]
+        return [*self.cidrs_using(home["route_table_ids"]), *self.cidrs_using(self._unlisted_tables_of(home))]
+
+    def _ipv6_clients_of(self, home: JsonObject) -> list[str]:
+        tables = [*home["route_table_ids"], *self._unlisted_tables_of(home)]
+        return self._ipv6_clients(tables, admits_vpc=len(self.homes) == 1 and not home.get("client_cidrs"))
+
+    def _unlisted_tables_of(self, home: JsonObject) -> list[str]:
+        return [table for table, name in self._unlisted_tables.items() if name == self.full_name(home)]
 
     @property
     def _vpc_without_nodes(self) -> list[str]:
@@ -115,6 +121,10 @@ class PerZonePair(Pair):
     @cached_property
     def client_cidrs(self) -> list[str]:
         return list(dict.fromkeys(cidr for each in self._clients for cidr in each))
+
+    @cached_property
+    def client_ipv6_cidrs(self) -> list[str]:
+        return [cidr for home in self.homes for cidr in self._ipv6_clients_of(home)]
 
     @cached_property
     def auto_client_tables(self) -> list[str]:
@@ -222,6 +232,7 @@ class PerZonePair(Pair):
             "allocation_id": address["AllocationId"],
             "route_table_ids": self.homes[index]["route_table_ids"],
             "client_cidrs": self._clients[index],
+            **({"client_ipv6_cidrs": self._ipv6_clients_of(self.homes[index])} if self.has_nat64 else {}),
         }
 
     def _addresses_by_home(self, host: str) -> list[str]:

@@ -38,6 +38,10 @@ class SingleZonePair(Pair):
         """The configured networks, or else the VPC's, so that a subnet that is created later has NAT at once."""
         return self._with_shared(self.wanted["client_cidrs"] or self._default_clients())
 
+    @cached_property
+    def client_ipv6_cidrs(self) -> list[str]:
+        return self._ipv6_clients(self.route_table_ids, admits_vpc=not self.wanted["client_cidrs"])
+
     def document(self) -> dict[str, Any]:
         return {**super().document(), "client_cidrs": self._led_by_subnet(self.client_cidrs)}
 

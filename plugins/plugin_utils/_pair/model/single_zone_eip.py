@@ -29,6 +29,9 @@ class SingleZoneEipPair(SingleZonePair, PerZonePair):
     def _default_clients(self) -> list[str]:
         return self._vpc_without_nodes
 
+    def _ipv6_clients_of(self, home: JsonObject) -> list[str]:
+        return self.client_ipv6_cidrs
+
     def topology_conflict(self, interface_ids: str) -> str:
         if all(name_of(each) != self.name for each in self.interfaces):
             return f"has ENIs of other hosts ({interface_ids}). List these hosts in provision_hosts"

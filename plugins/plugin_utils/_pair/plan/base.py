@@ -24,6 +24,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     iam_policy,
     iam_role,
     key_pair,
+    nat64,
     placement_group,
     scaling_groups,
     security_groups,
@@ -36,7 +37,7 @@ AwsObject = Mapping[str, Any]
 
 
 class PairPlan(ABC):
-    """The provisioning steps common to single-AZ clusters (shared_eni.py) and multi-AZ clusters (per_zone.py).
+    """The provisioning steps common to a floating ENI (shared_eni.py) and Elastic IP failover (per_zone.py).
 
     account: the current state of the AWS account, including the model of the cluster (`pair`).
     user_data: the EC2 user data that new instances run at first boot.
@@ -69,6 +70,8 @@ class PairPlan(ABC):
         yield from self._ensure_elastic_ips()
         if self.wanted["network"]:
             self.placement = yield from vpc.steps(self.pair, self.tags)
+        if not self.pair.has_nat64:
+            yield from nat64.disable(self.pair)
         hosts_group, _role = yield from concurrently(
             [self._hosts_group(), iam_role.ensure_role(self.account, self.tags)]
         )
@@ -77,6 +80,8 @@ class PairPlan(ABC):
             [self._interface_group(hosts_group), profile, key_pair.create(self.account, self.tags)]
         )
         yield from self._ensure_interfaces(interface_group)
+        if self.pair.has_nat64:
+            yield from nat64.enable(self.pair, self.interfaces)
         yield from self._start_hosts(hosts_group)
         yield from self._connect()
 
@@ -184,7 +189,11 @@ class PairPlan(ABC):
     def _interface_group(self, hosts_group: str) -> Plan:
         name, description = f"{self.pair.name}-nat", f"Interface of the NAT pair {self.pair.name}"
         rules = security_groups.interface_rules(self.wanted, hosts_group, self.pair.client_cidrs, self.account.served)
-        wanted = security_groups.Group(name, description, self.placement.vpc_id, rules, security_groups.EGRESS_RULES)
+        egress = [*security_groups.EGRESS_RULES]
+        if self.pair.has_nat64:
+            rules += security_groups.nat64_rules(self.wanted, self.pair.client_ipv6_cidrs)
+            egress.append(security_groups.NAT64_EGRESS_RULE)
+        wanted = security_groups.Group(name, description, self.placement.vpc_id, rules, egress)
         return security_groups.plan(self.account.interface_group, wanted, self.tags)
 
     # --- hosts
@@ -257,8 +266,6 @@ class PairPlan(ABC):
 
     def tables_for_vpc_owner(self) -> list[str]:
         """Return the route tables that the owner of a shared VPC still has to change."""
-        return (
-            [each for each in self.pair.route_table_ids if each not in self.pair.routed_table_ids]
-            if self.pair.owner
-            else []
-        )
+        pair = self.pair
+        tables = pair.route_table_ids if pair.owner else []
+        return [each for each in tables if each not in pair.routed_table_ids or pair.lacks_nat64_route(each)]

@@ -13,7 +13,12 @@ from typing import NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import AwsResponse, Plan, concurrently, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of, pair_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.nat64_vpc import prefix_routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    DEFAULT_ROUTE_CIDR,
+    NAT64_PREFIX,
+    default_route,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Slot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -32,6 +37,7 @@ class Target(NamedTuple):
     name: str
     slot: Slot
     tables: Sequence[str]
+    nat64_tables: Sequence[str] = ()  # the tables whose NAT64 route is to be set
 
 
 def switch(cutover: Cutover, targets: Sequence[Target], interface_label: str) -> Plan:
@@ -46,6 +52,7 @@ def switch(cutover: Cutover, targets: Sequence[Target], interface_label: str) ->
     yield from _set_routes([each for each in targets if each not in moving], interface_label)
     yield from concurrently(_move(cutover, each, interface_label) for each in moving)
     yield from _wait_until_visible(cutover, targets)
+    yield from _wait_for_nat64_routes(cutover, [table for each in targets for table in each.nat64_tables])
     return warnings
 
 
@@ -62,6 +69,15 @@ def _wait_until_visible(cutover: Cutover, targets: Sequence[Target]) -> Plan:
     yield [query(call, {key: ids}, until=is_switched, seconds=VISIBLE_SECONDS) for call, key, ids in reads if ids]
 
 
+def _wait_for_nat64_routes(cutover: Cutover, tables: Sequence[str]) -> Plan:
+    def is_routed(response: AwsResponse) -> bool:
+        found = prefix_routes(response["RouteTables"])
+        return all(found.get(each, {}).get("NetworkInterfaceId") in cutover.pair.interface_ids for each in tables)
+
+    if tables:
+        yield query("describe_route_tables", {"route-table-id": tables}, until=is_routed, seconds=VISIBLE_SECONDS)
+
+
 def _move(cutover: Cutover, target: Target, interface_label: str) -> Plan:
     address = cutover.incoming[target.name]
     replaced = " and ".join(each["PublicIp"] for each in cutover.outgoing(target.name))
@@ -72,13 +88,17 @@ def _move(cutover: Cutover, target: Target, interface_label: str) -> Plan:
 
 def _set_routes(targets: Sequence[Target], interface_label: str) -> Plan:
     return concurrently(
-        routes.set_default_route(
-            f"point 0.0.0.0/0 of {table or 'the private route table'} to {each.slot.interface_id or interface_label}",
+        set_route(
+            f"point {cidr} of {table or 'the private route table'} to {each.slot.interface_id or interface_label}",
             table,
             NetworkInterfaceId=each.slot.interface_id,
         )
         for each in targets
-        for table in each.tables
+        for cidr, set_route, tables in (
+            (DEFAULT_ROUTE_CIDR, routes.set_default_route, each.tables),
+            (NAT64_PREFIX, routes.set_nat64_route, each.nat64_tables),
+        )
+        for table in tables
     )
 
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plan the provisioning steps specific to a multi-AZ ("per-zone") cluster; base.py has the common steps.
+"""Plan the provisioning steps specific to Elastic IP failover ("per-zone"); base.py has the common steps.
 
 Each instance has its own ENI for client traffic. A failover moves a "service", which is an egress IP and its routes,
 to another instance. The ENI has one private IP for each service that the instance can run.
@@ -158,15 +158,18 @@ class PerZonePlan(PairPlan):
 
     def _targets(self, active: Mapping[str, str]) -> list[Target]:
         return [
-            Target(name, slot, [table for table in home["route_table_ids"] if self._is_misrouted(table, name, slot)])
+            self._target(name, slot, home["route_table_ids"])
             for name, home in zip(self.pair.elastic_ip_names, self.pair.homes)
             if (slot := self._active_slot(name, active.get(name, "")))
         ]
 
-    def _is_misrouted(self, table: str, name: str, slot: Slot) -> bool:
+    def _target(self, name: str, slot: Slot, tables: list[str]) -> Target:
         """Accept a route to either host of an egress IP, because a failover may be in progress."""
         holders = [name_of(each) for each in self.pair.interfaces if each["NetworkInterfaceId"] == slot.interface_id]
-        return self.pair.route_targets.get(table) not in (*self.pair.ring.hosts_of(name), *holders)
+        accepted = (*self.pair.ring.hosts_of(name), *holders)
+        default = [each for each in tables if self.pair.route_targets.get(each) not in accepted]
+        nat64 = [each for each in tables if self.pair.nat64_targets.get(each) not in accepted]
+        return Target(name, slot, default, nat64 if self.pair.has_nat64 else [])
 
     def _active_slot(self, name: str, host: str) -> Slot | None:
         """Return the private IP that carries an egress IP's clients, or None if a start will choose it."""

@@ -87,7 +87,8 @@ class SharedEniPlan(PairPlan):
         pair = self.pair
         tables = [] if pair.owner else self.placement.route_table_ids or [""]
         unrouted = [table for table in tables if table not in pair.routed_table_ids]
-        return [
-            Target(name, pair.slots(name).get(pair.name, Slot("", "")), [] if index else unrouted)
-            for index, name in enumerate(self.cutover.incoming or [pair.name])
-        ]
+        first, *others = (
+            Target(name, pair.slots(name).get(pair.name, Slot("", "")), [])
+            for name in self.cutover.incoming or [pair.name]
+        )
+        return [first._replace(tables=unrouted, nat64_tables=[*filter(pair.lacks_nat64_route, tables)]), *others]

@@ -112,11 +112,16 @@ def summarize(found: TeardownScope) -> list[str]:
     own = found.of("NetworkInterfaces")
     major = {
         "default route": routes.tables_routed_to(found, found.interface_ids()),
+        "NAT64 route": routes.nat64_tables_routed_to(found, found.interface_ids()),
         "Elastic IP": [each["PublicIp"] for each in released],
         "instance": [describe_instance(each) for each in found.live_instances()],
         "network interface": [f"{each['NetworkInterfaceId']} ({each['PrivateIpAddress']})" for each in own],
     }
-    wording = {"default route": " of {}: these clients lose internet access", "Elastic IP": " {}, permanently"}
+    wording = {
+        "default route": " of {}: these clients lose internet access",
+        "NAT64 route": " of {}",
+        "Elastic IP": " {}, permanently",
+    }
     lines = [
         f"{what}{'s' if len(each) > 1 else ''}{wording.get(what, ' {}').format(join_words(each))}"
         for what, each in major.items()

@@ -66,16 +66,14 @@ def trust_policy(partition: str) -> PolicyDocument:
 def shared_eni_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
     repairs = wanted["repair_drift"]
     moves = ["ec2:AttachNetworkInterface", "ec2:DetachNetworkInterface"]
-    statements, instance_actions = [_allow("MoveTheInterface", moves, [*resources.interfaces])], [*moves]
+    statements, instance_actions = [_allow("FailOver", moves, [*resources.interfaces])], [*moves]
     if "elastic_ip" in repairs and resources.elastic_ips:
         arns = [*resources.interfaces, *resources.elastic_ips]
-        statements.append(
-            {**_allow("RepairTheElasticIp", "ec2:AssociateAddress", arns), "Condition": EXCLUDE_TERRAFORM}
-        )
+        statements.append({**_allow("RepairElasticIp", "ec2:AssociateAddress", arns), "Condition": EXCLUDE_TERRAFORM})
         instance_actions.append("ec2:AssociateAddress")
     if "route" in repairs and resources.route_tables:
         routes = ["ec2:CreateRoute", "ec2:ReplaceRoute"]
-        statements.append(_allow("RepairTheRoutes", routes, [*resources.route_tables]))
+        statements.append(_allow("MoveRoutes", routes, [*resources.route_tables]))
     reads = ["NetworkInterfaces", "InstanceStatus", *(DRIFT_CHECK_RESOURCE_TYPES if wanted["drift_check"] else [])]
     return _document(wanted, resources, reads, statements, instance_actions)
 
@@ -85,15 +83,15 @@ def per_zone_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
     arns = [*resources.elastic_ips, *resources.interfaces]
     keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **EXCLUDE_TERRAFORM}
     statements = [
-        {**_allow("MoveTheElasticIps", moves, arns), "Condition": EXCLUDE_TERRAFORM},
-        _allow("LeadTheClientsHere", ["ec2:CreateRoute", "ec2:ReplaceRoute"], [*resources.route_tables]),
-        {**_allow("SayWhoServes", "ec2:CreateTags", [*resources.elastic_ips]), "Condition": keys},
+        {**_allow("FailOver", moves, arns), "Condition": EXCLUDE_TERRAFORM},
+        _allow("MoveRoutes", ["ec2:CreateRoute", "ec2:ReplaceRoute"], [*resources.route_tables]),
+        {**_allow("RecordTheActiveInstance", "ec2:CreateTags", [*resources.elastic_ips]), "Condition": keys},
     ]
     instance_actions = [*moves]
     if resources.groups:
         # Auto Scaling launches an instance with only its primary ENI. The instance attaches the forwarding ENI itself.
         attach = "ec2:AttachNetworkInterface"
-        statements.append(_allow("TakeTheClientsInterface", attach, [*resources.interfaces]))
+        statements.append(_allow("AttachNatEni", attach, [*resources.interfaces]))
         instance_actions.append(attach)
     # Even without the drift check, a switchover checks the target's ENI, and the active node reconciles the routes.
     checked = DRIFT_CHECK_RESOURCE_TYPES if wanted["drift_check"] else ["RouteTables"]
@@ -113,24 +111,26 @@ def _document(
     reads += ["InstanceStatus"] if is_replaced and "InstanceStatus" not in reads else []
     read_actions = [f"ec2:Describe{each}" for each in reads]
     statements = [
-        _allow("Look", [*read_actions, *(["autoscaling:DescribeAutoScalingInstances"] if is_replaced else [])], "*")
+        _allow("Describe", [*read_actions, *(["autoscaling:DescribeAutoScalingInstances"] if is_replaced else [])], "*")
     ]
     statements += moves
     if wanted["topic_arn"]:
-        statements.append(_allow("TellWhatHappens", "sns:Publish", wanted["topic_arn"]))
+        statements.append(_allow("PublishEvents", "sns:Publish", wanted["topic_arn"]))
     if wanted["cloudwatch_namespace"]:
         namespace = {"StringEquals": {"cloudwatch:namespace": wanted["cloudwatch_namespace"]}}
-        statements.append({**_allow("TellCloudWatch", "cloudwatch:PutMetricData", "*"), "Condition": namespace})
+        statements.append({**_allow("PublishMetrics", "cloudwatch:PutMetricData", "*"), "Condition": namespace})
     if {"source_dest_check", "delete_on_termination"} & {*wanted["repair_drift"]}:
         attributes = "ec2:ModifyNetworkInterfaceAttribute"
-        statements.append(_allow("RepairTheInterfaces", attributes, [*resources.interfaces]))
+        statements.append(_allow("RepairEniAttributes", attributes, [*resources.interfaces]))
         instance_actions.append(attributes)
     if is_replaced:
         standby = ["autoscaling:EnterStandby", "autoscaling:ExitStandby"]
-        statements.append(_allow("StayWhenStopped", standby, [*resources.groups]))
+        statements.append(_allow("ManageOwnLifecycle", standby, [*resources.groups]))
     in_cluster = {"StringEquals": {f"aws:ResourceTag/{PAIR_TAG}": wanted["name"]}, **EXCLUDE_TERRAFORM}
     instance_actions += ["ec2:StopInstances"] if fences else []
-    statements.append({**_allow("OfThePairsHosts", instance_actions, resources.instances), "Condition": in_cluster})
+    statements.append(
+        {**_allow("FailOverBetweenOwnInstances", instance_actions, resources.instances), "Condition": in_cluster}
+    )
     return {"Version": "2012-10-17", "Statement": statements}
 
 

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plan the changes to the default routes of the client route tables.
+"""Plan the changes to the default and NAT64 routes of the client route tables.
 
 A Plan is a generator that yields AWS calls (Steps) and receives their responses, so this module does no I/O itself.
 Provisioning, its preflight checks and teardown use it. PRIVATE to the collection.
@@ -14,7 +14,12 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, default_route
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.nat64_vpc import prefix_routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    DEFAULT_ROUTE_CIDR,
+    NAT64_PREFIX,
+    default_route,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import default_route_problem
@@ -26,11 +31,24 @@ TARGET_KEYS = (
     "NetworkInterfaceId", "NatGatewayId", "TransitGatewayId", "GatewayId", "VpcPeeringConnectionId", "LocalGatewayId",
     "CarrierGatewayId", "CoreNetworkArn",
 )  # fmt: skip
+NAT64_DESTINATION = {"DestinationIpv6CidrBlock": NAT64_PREFIX}
 
 
 def set_default_route(label: str, table_id: str, **target: str) -> Plan:
     """Create or replace a table's default route. `label` describes the steps in the output."""
-    route = {"RouteTableId": table_id, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR, **target}
+    return _set_route(label, {"RouteTableId": table_id, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR, **target})
+
+
+def set_nat64_route(label: str, table_id: str, **target: str) -> Plan:
+    return _set_route(label, {"RouteTableId": table_id, **NAT64_DESTINATION, **target})
+
+
+def delete_nat64_route(table_id: str) -> Step:
+    step = ec2("delete_route", RouteTableId=table_id, **NAT64_DESTINATION)
+    return step._replace(text=f"delete the route {NAT64_PREFIX} of {table_id}")
+
+
+def _set_route(label: str, route: Mapping[str, str]) -> Plan:
     response = yield Step(label, "ec2", "create_route", route, tolerates=["RouteAlreadyExists"])
     if response.get("code"):
         yield Step(label, "ec2", "replace_route", route)
@@ -68,9 +86,9 @@ def problems(account: Account) -> Iterator[str]:
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
-    """Delete the default routes that point to the cluster, or restore the target that they had before teardown.
+    """Delete the routes that point to the cluster, or restore the target that they had before teardown.
 
-    The last host to shut down may have taken back routes that the user had already pointed elsewhere.
+    The last host to shut down may have taken back default routes that the user had already pointed elsewhere.
     """
     cluster_enis = before.interface_ids()
     elsewhere = {
@@ -83,6 +101,13 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
             yield ec2("replace_route", **wanted, **{target: elsewhere[table][target]})
         else:
             yield ec2("delete_route", **wanted)
+    yield from map(delete_nat64_route, nat64_tables_routed_to(found, cluster_enis))
+
+
+def nat64_tables_routed_to(found: TeardownScope, interface_ids: set[str]) -> list[str]:
+    """Return the route tables whose NAT64 route points to one of these ENIs."""
+    routes = prefix_routes(found.all_tables)
+    return [table for table, route in routes.items() if route.get("NetworkInterfaceId") in interface_ids]
 
 
 def tables_routed_to(found: TeardownScope, interface_ids: set[str]) -> list[str]:

@@ -32,6 +32,7 @@ JsonObject = Mapping[str, Any]
 # The response key and API call with which teardown finds these resources by tag.
 TAGGED = {"SecurityGroups": "describe_security_groups"}
 ANY_IPV4 = ("0.0.0.0/0",)
+ANY_IPV6 = ("::/0",)
 OWN_GROUP = ("",)  # as a rule's source: the group that contains the rule
 RuleKey = tuple[str, "int | None", "int | None", str]  # protocol, ports and source of a rule
 # The source lists of a rule in the EC2 API, and the key that identifies an entry of each.
@@ -78,6 +79,9 @@ EXPORTER_PORTS = (9100, 9664)
 SSH = "ssh"
 OPEN_PORTS = "provision_open_ports"
 EGRESS_RULES = [Rule("", "-1", None, None, ANY_IPV4)]
+# ICMPv6 errors come only from clients, so they need no rule of their own.
+NAT64_UNTRACKED_RULES = tuple(Rule("untracked NAT64 flows", each, 0, 65535, ANY_IPV6) for each in ("tcp", "udp"))
+NAT64_EGRESS_RULE = Rule("NAT64", "-1", None, None, ANY_IPV6)
 
 
 def _cluster_rules(wanted: JsonObject) -> tuple[Rule, ...]:
@@ -134,6 +138,31 @@ def interface_rules(
     ]
 
 
+def nat64_rules(wanted: JsonObject, client_cidrs: Sequence[str]) -> list[Rule]:
+    """Return the additional inbound rules of the forwarding ENIs for these IPv6 clients."""
+    return [
+        Rule("NAT64 clients", "-1", None, None, merged_cidrs(client_cidrs, _max_nat64_rules(wanted))),
+        *(NAT64_UNTRACKED_RULES if wanted["untracked_flows"] else ()),
+    ]
+
+
+def nat64_problems(wanted: JsonObject, client_cidrs: Sequence[str]) -> Iterator[str]:
+    """Yield an error if the IPv6 clients need more rules than a security group can hold."""
+    limit = _max_nat64_rules(wanted)
+    count = len(merged_cidrs(client_cidrs, limit))
+    if count > limit:
+        yield (
+            f"There are {count} IPv6 client networks after merging adjacent ones, and the security group of the ENI has"
+            f' room for {limit}. Have AWS raise the quota "Inbound or outbound rules per security group", and set'
+            " provision_rules_per_group to it."
+        )
+
+
+def _max_nat64_rules(wanted: JsonObject) -> int:
+    """Return the number of rules available for IPv6 clients. The quota is per family, and a group counts in both."""
+    return int(wanted["rules_per_group"]) - 1 - (len(NAT64_UNTRACKED_RULES) if wanted["untracked_flows"] else 0)
+
+
 def served_cidrs(group: JsonObject) -> list[str]:
     """Return the client CIDRs that the forwarding ENIs' group allows."""
     return [
@@ -186,7 +215,7 @@ def merged_cidrs(cidrs: Sequence[str], limit: int) -> list[str]:
     """Return the CIDRs, merging adjacent ones if there are more than `limit`."""
     if len(set(cidrs)) <= int(limit):
         return list(cidrs)
-    return [str(cidr) for cidr in ipaddress.collapse_addresses(map(ipaddress.IPv4Network, cidrs))]
+    return [str(cidr) for cidr in ipaddress.collapse_addresses(map(ipaddress.ip_network, cidrs))]
 
 
 # --- creating and updating
@@ -254,7 +283,8 @@ def _permissions(rules: Sequence[Rule], own_id: str) -> Iterator[JsonObject]:
         ports = {} if rule.first is None else {"FromPort": rule.first, "ToPort": rule.last}
         about = {"Description": rule.description} if rule.description else {}
         for source in rule.sources:
-            kind = "IpRanges" if source and not source.startswith("sg-") else "UserIdGroupPairs"
+            ranges = "Ipv6Ranges" if ":" in source else "IpRanges"
+            kind = ranges if source and not source.startswith("sg-") else "UserIdGroupPairs"
             yield {"IpProtocol": rule.protocol, **ports, kind: [{SOURCE_KEYS[kind]: source or own_id, **about}]}
 
 

@@ -11,7 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_pair
-from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, unconfigured_message
+from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, Options, unconfigured_message
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import inside, module
@@ -45,7 +45,7 @@ def test_the_advice_is_about_the_limit_of_this_run() -> None:
     action._task = SimpleNamespace(check_mode=False)
     judged = action.pair_settings(inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
     with pytest.raises(Refused, match="--limit east leaves them out"):
-        action._validate(judged, {"routes": "only", "asks": False, "is_served": False}, variables)
+        action._validate(judged, Options("only", is_served=False), variables)
 
 
 TABLES = ["rtb-1", "rtb-2"]
@@ -100,8 +100,8 @@ def test_the_controllers_address_is_asked_only_if_it_is_needed(
     action = module(ActionModule)
     action._task = None
     action._discover = lambda wanted, looks: SimpleNamespace(found={}, is_complete=lambda: is_complete)
-    options = {**dict.fromkeys(nat_pair.ARGUMENT_SPEC), "routes": "with", "asks": asks}
-    controller, _ssh = action._account({"admin_cidrs": admins}, options, {})
+    options = Options("with", egress_url="https://checkip.example.com")
+    controller, _ssh = action._account({"admin_cidrs": admins, "public_addresses": asks}, options, {})
     assert controller.address == "192.0.2.50" * is_asked
 
 
@@ -117,7 +117,7 @@ def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
         inside("provision", {**same, "provision_subnet_id": "subnet-1"}, "east")
     )
     with pytest.raises(Refused, match=r"^provision_route_table_ids is the same for several of east, west: rtb-1\."):
-        module(ActionModule)._validate(judged, {"routes": "only", "asks": False, "is_served": True}, variables)
+        module(ActionModule)._validate(judged, Options("only"), variables)
 
 
 def test_a_pair_without_a_name_claims_the_one_that_it_has_in_the_inventory() -> None:

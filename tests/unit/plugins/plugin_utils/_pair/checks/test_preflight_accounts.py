@@ -172,7 +172,7 @@ def routes(*more: dict[str, str]) -> list[dict[str, Any]]:
         ([{"DestinationCidrBlock": "203.0.113.0/24", "NatGatewayId": "nat-1"}], "203.0.113.0/24 (rtb-clients)."),
         (
             [{"DestinationIpv6CidrBlock": "64:ff9b::/96", "NatGatewayId": "nat-1"}],
-            "64:ff9b::/96 (rtb-clients). 64:ff9b::/96 is for NAT64, which the cluster does not support",
+            "64:ff9b::/96 (rtb-clients). 64:ff9b::/96 is for NAT64: run site with provision_nat64=true",
         ),
         ([{"DestinationCidrBlock": "10.8.0.0/16", "TransitGatewayId": "tgw-1"}], ""),
     ],

@@ -165,7 +165,7 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
         {**OF_SERVICES, "hosts": [HOMES[0], {**HOMES[1], "route_table_ids": ["rtb-a"]}]},
         "provision_hosts: a route table is named twice in rtb-a, rtb-a. Assign each table to one host only.",
     ),
-    "both kinds": ({**OF_SERVICES, "eni_ip": "10.0.1.7"}, "provision_eni_ip is for a cluster with a floating ENI."),
+    "both kinds": ({**OF_SERVICES, "eni_ip": "10.0.1.7"}, "provision_eni_ip is for a single-AZ cluster."),
 }
 
 

@@ -1,0 +1,110 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Check the prerequisites of NAT64 before provisioning, and its AWS resources afterwards.
+
+`pair` is the cluster. Without NAT64, nothing is reported. No I/O. PRIVATE to the collection.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import IPv6Network
+
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls, nat64_vpc
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import NAT64_PREFIX, target
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import security_groups
+
+
+def preflight(pair: Pair) -> tuple[list[str], list[str]]:
+    """Return (errors, warnings) about the VPC in which the cluster is to provide NAT64."""
+    if not pair.has_nat64:
+        return [], []
+    if pair.wanted["network"] and not pair.subnet_id:
+        return [
+            "provision_nat64 needs IPv6, and provision_network creates an IPv4-only VPC. Use an existing VPC, or run"
+            " site without provision_nat64 first and add IPv6 CIDR blocks to the new VPC and its subnets."
+        ], []
+    errors = [*_subnets_without_ipv6(pair), *_foreign_routes(pair)]
+    errors += security_groups.nat64_problems(pair.wanted, pair.client_ipv6_cidrs)
+    return errors, [] if errors else [*_client_warnings(pair)]
+
+
+def verify(pair: Pair) -> tuple[list[str], list[str]]:
+    """Return (errors, warnings) about an existing cluster."""
+    if not pair.has_nat64:
+        return [], []
+    errors = [
+        f"{each['NetworkInterfaceId']} has no IPv6 address for NAT64"
+        for each in pair.remaining_interfaces
+        if not each.get("Ipv6Addresses")
+    ]
+    errors += [
+        f"{table} does not route {NAT64_PREFIX} to the cluster"
+        for table in filter(pair.lacks_nat64_route, pair.tables_to_verify())
+    ]
+    errors += _security_group_gaps(pair)
+    return [f"{each}: run the playbook site" for each in errors], [*_client_warnings(pair)]
+
+
+def _subnets_without_ipv6(pair: Pair) -> Iterator[str]:
+    for subnet in pair.vpc["subnets"]:
+        if subnet["SubnetId"] in pair.forwarding_subnet_ids and not nat64_vpc.ipv6_cidrs([subnet]):
+            first = "" if nat64_vpc.ipv6_cidrs(pair.vpc["vpcs"]) else f"to {pair.vpc_id}, and then "
+            yield (
+                f"The cluster's subnet {subnet['SubnetId']} has no IPv6 CIDR block, which provision_nat64 needs. Add"
+                f" one {first}to the subnet: aws ec2 associate-subnet-cidr-block --subnet-id {subnet['SubnetId']}"
+                " --ipv6-cidr-block CIDR"
+            )
+
+
+def _foreign_routes(pair: Pair) -> Iterator[str]:
+    """Yield an error for each working NAT64 route that would be replaced without the user's consent."""
+    if pair.wanted["replace_default_routes"] or pair.owner:
+        return
+    for table, route in nat64_vpc.prefix_routes(pair.vpc["tables"]).items():
+        if table in pair.route_table_ids and pair.lacks_nat64_route(table) and route["State"] != "blackhole":
+            yield (
+                f"Route table {table} sends {NAT64_PREFIX} to {target(route)}. Set"
+                " provision_replace_default_routes=true to replace that route, or remove provision_nat64."
+            )
+
+
+def _client_warnings(pair: Pair) -> Iterator[str]:
+    clients = pair.nat64_subnets(pair.route_table_ids)
+    routed = nat64_vpc.client_subnets(pair.vpc["subnets"], pair.vpc["tables"], pair.route_table_ids, pair.vpc_cidrs)
+    if not routed and not pair.owner:  # some subnets of a shared VPC are not visible
+        yield (
+            f"NAT64 has no clients: no subnet with an IPv6 CIDR block uses {' or '.join(pair.route_table_ids)}. Add"
+            " the route tables of your IPv6 subnets to the cluster."
+        )
+    for subnet in routed:
+        subnet_id = subnet["SubnetId"]
+        if subnet in clients and not subnet.get("EnableDns64"):
+            yield (
+                f"DNS64 is disabled in {subnet_id}, so its IPv6-only clients cannot reach IPv4 servers by name. To"
+                f" enable it: aws ec2 modify-subnet-attribute --subnet-id {subnet_id} --enable-dns64"
+            )
+        elif subnet not in clients and subnet.get("EnableDns64"):
+            yield (
+                f"{subnet_id} has DNS64 but gets no NAT64, because the client list does not include all of"
+                f" {subnet['CidrBlock']}. Add that network, or disable DNS64 there."
+            )
+    cidrs = nat64_vpc.ipv6_cidrs(clients)
+    for subnet_id in pair.forwarding_subnet_ids:
+        acls = pair.vpc["network_acls"] or ()
+        reported = firewalls.acl_of_pair(subnet_id, acls, [])  # by model/reachability.py
+        gaps = firewalls.acl_of_pair(subnet_id, acls, cidrs)
+        yield from (f"NAT64 is blocked: {gap.text}." for gap in gaps if gap not in reported)
+
+
+def _security_group_gaps(pair: Pair) -> Iterator[str]:
+    used = {group["GroupId"] for each in pair.interfaces for group in each["Groups"]}
+    groups = [each for each in pair.vpc["groups"] if each["GroupId"] in used]
+    for key, direction in (("IpPermissions", "from"), ("IpPermissionsEgress", "to")):
+        rules = [rule for group in groups for rule in group[key] if rule["IpProtocol"] == firewalls.EVERY_PROTOCOL]
+        allowed = [IPv6Network(each["CidrIpv6"]) for rule in rules for each in rule.get("Ipv6Ranges", ())]
+        for cidr in nat64_vpc.ipv6_cidrs(pair.nat64_subnets(pair.route_table_ids)):
+            if not any(map(IPv6Network(cidr).subnet_of, allowed)):
+                yield f"the NAT ENI's security group does not allow all traffic {direction} the NAT64 clients {cidr}"
