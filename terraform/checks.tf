@@ -116,7 +116,7 @@ data "aws_ec2_instance_type_offerings" "of_subnet" {
   }
 }
 
-# Checks that each subnet is public, in the same VPC, and in an AZ that offers one of the instance types.
+# Checks that each subnet is public, in the same VPC, and in an AZ that offers one of the instance types. NAT64 also needs IPv6.
 resource "terraform_data" "placement" {
   for_each = local.checked_hosts
 
@@ -133,6 +133,10 @@ resource "terraform_data" "placement" {
         ])
       ])
       error_message = "${each.value.subnet_id} is a private subnet: its route table ${data.aws_route_table.of_subnet[each.key].id} uses a NAT, or is one that this cluster is to serve. Choose a subnet whose default route leads to an internet gateway."
+    }
+    precondition {
+      condition     = local.has_nat64 ? length(compact([data.aws_subnet.host[each.key].ipv6_cidr_block])) > 0 : true
+      error_message = "${each.value.subnet_id} has no IPv6 CIDR block, which nat64 needs. Add one to the VPC and to this subnet, or remove nat64."
     }
     precondition {
       condition     = length(data.aws_ec2_instance_type_offerings.of_subnet[each.key].instance_types) > 0

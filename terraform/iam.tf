@@ -21,7 +21,7 @@ locals {
   address_arns   = [for eip in values(local.elastic_ips) : "${local.ec2_arn}:elastic-ip/${eip.id}"]
   is_owned       = { StringEquals = { "aws:ResourceTag/evernat:owner" = local.owner } } # IAM condition: resources of this cluster
 
-  # A multi-AZ failover moves Elastic IPs and routes. A single-AZ failover only moves one ENI (the "floating" ENI).
+  # Elastic IP failover moves Elastic IPs and routes. With a floating ENI, a failover moves only that ENI.
   # There, the instances may change Elastic IPs and routes only if the setting cluster_repair_drift lets them undo
   # outside changes to these, or for var.take_over. `repairs` is that setting as a string.
   # var.hand_over withdraws both permissions, so that no failover or repair takes anything back from the successor.

@@ -41,6 +41,8 @@ resource "aws_network_interface" "nat" {
   source_dest_check = false
   tags              = merge(local.tags, { Name = each.key })
 
+  ipv6_address_count = local.ipv6_address_counts[each.key]
+
   # On destroy, deleting the ENIs first frees the Elastic IPs, wherever a failover has put them.
   depends_on = [aws_eip.nat, aws_network_interface.host]
 

@@ -49,6 +49,11 @@ output "instance_addresses" {
   }
 }
 
+output "subnets_without_dns64" {
+  description = "With `nat64`: the IPv6 subnets that are explicitly associated with the route tables and still need `enable_dns64 = true`."
+  value       = local.subnets_without_dns64
+}
+
 output "inventory" {
   description = "An Ansible inventory in YAML for the playbooks `verify`, `switchover`, `trial` and `upgrade`."
   value = yamlencode({

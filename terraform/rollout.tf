@@ -9,7 +9,7 @@
 locals {
   nodes = [for name in keys(local.hosts) : { name = name, address = aws_network_interface.host[name].private_ip }]
 
-  # The Ansible role variables of each topology: floating_eni_variables for single-AZ, zone_variables for multi-AZ. Each is
+  # The Ansible role variables of each method: floating_eni_variables, or zone_variables for Elastic IP failover. Each is
   # a list of one element or none, because a conditional expression cannot choose between different types.
   floating_eni_variables = [for name in keys(local.interfaces) : {
     cluster_nodes              = local.nodes
@@ -52,6 +52,8 @@ locals {
     cluster_managed_by     = "terraform"
   }
 
+  nat64_variables = { for name in ["cluster_nat64"] : name => true if local.has_nat64 }
+
   # A cluster that hands over loses its addresses and routes, so its waits would fail.
   rollout_minutes = var.hand_over ? 0 : coalesce(var.rollout_timeout, 15 + 10 * length(local.hosts))
 
@@ -59,7 +61,7 @@ locals {
     # An inventory for the playbook `configure`.
     evernat_hosts = {
       hosts = { for name in keys(local.hosts) : name => {} }
-      vars  = merge(concat(local.floating_eni_variables, local.zone_variables, [local.cluster_variables, var.settings])...)
+      vars  = merge(concat(local.floating_eni_variables, local.zone_variables, [local.cluster_variables, local.nat64_variables, var.settings])...)
     }
     rollout = {
       collection_version = aws_s3_object.collection.version_id

@@ -44,7 +44,7 @@ resource "aws_route" "this" {
   depends_on             = [aws_cloudformation_stack.instances_ready, terraform_data.route_keys]
 }
 
-# The routes of var.route_table_ids in a single-AZ cluster, whose instances share one floating ENI.
+# The routes of var.route_table_ids with a floating ENI.
 resource "aws_route" "clients" {
   count                  = local.has_floating_eni && !var.hand_over ? length(local.listed_tables) : 0
   route_table_id         = local.listed_tables[count.index]

@@ -10,7 +10,7 @@ locals {
   sync_port      = try(tonumber(coalesce(local.setting.router_sync_port)), local.options.router_sync_port.default)
   last_sync_port = local.sync_port + (length(local.hosts) > 2 ? length(local.hosts) - 1 : 0)
 
-  # Traffic between the instances. Echo is ping, and Tunnel is the VXLAN tunnel of a multi-AZ cluster.
+  # Traffic between the instances. Echo is ping, and Tunnel is the VXLAN tunnel of Elastic IP failover.
   cluster_traffic = merge(
     {
       Corosync   = { protocol = "udp", from = 5405, to = 5405 }
@@ -131,6 +131,38 @@ resource "aws_security_group" "nat" {
     from_port   = 0
     to_port     = 0
     cidr_blocks = ["0.0.0.0/0"]
+  }
+
+  # NAT64 has rules of its own, so that turning it on or off touches no IPv4 rule.
+  dynamic "ingress" {
+    for_each = local.has_nat64 ? [true] : []
+    content {
+      description      = "NAT64 clients"
+      protocol         = "-1"
+      from_port        = 0
+      to_port          = 0
+      ipv6_cidr_blocks = compact([data.aws_vpc.this.ipv6_cidr_block])
+    }
+  }
+  dynamic "ingress" {
+    for_each = local.has_nat64 ? (var.untracked_flows ? ["tcp", "udp"] : []) : []
+    content {
+      description      = "Untracked NAT64 flows"
+      protocol         = ingress.value
+      from_port        = 0
+      to_port          = 65535
+      ipv6_cidr_blocks = ["::/0"]
+    }
+  }
+  dynamic "egress" {
+    for_each = local.has_nat64 ? [true] : []
+    content {
+      description      = "NAT64"
+      protocol         = "-1"
+      from_port        = 0
+      to_port          = 0
+      ipv6_cidr_blocks = ["::/0"]
+    }
   }
 
   lifecycle {

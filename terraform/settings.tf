@@ -26,7 +26,7 @@ locals {
   # Settings that the user must not set, because the module derives them from the resources that it creates.
   reserved_settings = [
     for name in local.setting_names : name
-    if can(regex("^(cluster_(nodes|services|region|managed_by|subnet_cidr|route_table_ids|eni_(id|mac|ip))|router_(services|hosts|node_ids|eni_(mac|ip|last_ip)))$", name))
+    if can(regex("^(cluster_(nodes|services|nat64|region|managed_by|subnet_cidr|route_table_ids|eni_(id|mac|ip))|router_(services|hosts|nat64|client_ipv6_cidrs|node_ids|eni_(mac|ip|last_ip)))$", name))
   ]
 
   unknown_settings = concat(

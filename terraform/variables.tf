@@ -87,6 +87,12 @@ variable "failover" {
   }
 }
 
+variable "nat64" {
+  description = "Whether IPv6 clients can reach IPv4 servers through the cluster. Each route table gets a route for `64:ff9b::/96`. The public subnets need an IPv6 CIDR block, and the client subnets DNS64. Off by default. To turn it off again, set `false`, which also removes the ENIs' IPv6 addresses."
+  type        = bool
+  default     = null
+}
+
 variable "name" {
   description = "Name of the cluster. The instances are `NAME-a`, `NAME-b` and so on, or `NAME-KEY` with several `zones`. It cannot be changed later."
   type        = string

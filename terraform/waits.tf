@@ -87,7 +87,7 @@ resource "aws_cloudformation_stack" "routes_ready" {
   template_body = local.wait_condition
   on_failure    = "DO_NOTHING"
   tags          = local.stack_tags
-  depends_on    = [aws_cloudformation_stack.instances_ready, aws_route.this, aws_route.clients, aws_route.clients_of_zone]
+  depends_on    = [aws_cloudformation_stack.instances_ready, aws_route.this, aws_route.clients, aws_route.clients_of_zone, aws_route.nat64]
 
   timeouts {
     create = "${local.rollout_minutes + 5}m"

@@ -61,6 +61,9 @@ class World:
         self.objects: dict[str, list[bytes]] = {}
         self.holders = {"eipalloc-a": "eni-a", "eipalloc-b": "eni-b"}
         self.routes = {"rtb-a": "eni-a", "rtb-b": "eni-b"}
+        self.has_nat64, self.ipv6_cidrs = False, ["2001:db8:1::/56"]
+        self.nat64_routes: dict[str, str] = {}  # Terraform creates none here
+        self.ipv6_clients: list[str] = []  # of nat-a, in the last run of the playbook
         self.homes, self.cidrs = HOSTS, ["10.0.0.0/16"]
         self.subnets: dict[str, str] = {}  # the route table of each CIDR block, or "" for the main table
         self.main_table = ""
@@ -115,7 +118,7 @@ class World:
             "launch": {"image_id": image}, "instance_types": ["t4g.small"], "image_is_pinned": True,
             "timeout": 0 if options.get("hand_over") else WAIT_SECONDS,
         }  # fmt: skip
-        variables = {"cluster_nodes": nodes, "cluster_token": token}
+        variables = {"cluster_nodes": nodes, "cluster_token": token, "cluster_nat64": self.has_nat64}
         document = {"evernat_hosts": {"vars": variables}, "rollout": rollout, "options": options}
         self.objects.setdefault("pair.json", []).append(json.dumps(document).encode())
         self.stacks, self.calls, self.writes = {}, [], []
@@ -180,6 +183,7 @@ class World:
             for table, eni in self.routes.items()
         ]
         tables[0]["Routes"] += [{"DestinationCidrBlock": cidr, "GatewayId": "local"} for cidr in self.cidrs]
+        tables[0]["Routes"] += [{"DestinationIpv6CidrBlock": cidr, "GatewayId": "local"} for cidr in self.ipv6_cidrs]
         target = loop.build_target(config, last_good, clients.Vpc(tables, []))
         report = {
             "applied": config.revision, "digest": target.digest, "layout": target.layout, "role": model.ACTIVE,
@@ -205,7 +209,9 @@ class World:
         action, target = request["Action"], request.get("NetworkInterfaceId", "")
         if action == "AssociateAddress":
             self.holders = {address: "" if eni == target else eni for address, eni in self.holders.items()}
-        if not action.startswith("Describe"):
+        if "DestinationIpv6CidrBlock" in request:
+            self.nat64_routes[request["RouteTableId"]] = target
+        elif not action.startswith("Describe"):
             changed = request.get("RouteTableId") or request.get("AllocationId") or request["AssociationId"]
             (self.routes if action == "ReplaceRoute" else self.holders)[changed] = target
             self.writes.append(changed)
@@ -216,6 +222,7 @@ class World:
                     "routeSet": [
                         {"destinationCidrBlock": "0.0.0.0/0", "networkInterfaceId": eni},
                         *({"destinationCidrBlock": cidr, "gatewayId": "local"} for cidr in self.cidrs),
+                        *self._ipv6_routes(table),
                     ],
                     "associationSet": [
                         *({"subnetId": cidr, "main": "false"} for cidr, own in self.subnets.items() if own == table),
@@ -231,6 +238,12 @@ class World:
                 if {each, eni} & {*request.values()}
             ],
         }
+
+    def _ipv6_routes(self, table: str) -> list[dict[str, str]]:
+        routes = [{"destinationIpv6CidrBlock": cidr, "gatewayId": "local"} for cidr in self.ipv6_cidrs]
+        if table in self.nat64_routes:
+            routes.append({"destinationIpv6CidrBlock": "64:ff9b::/96", "networkInterfaceId": self.nat64_routes[table]})
+        return routes
 
     def _query(self, request: dict[str, str]) -> dict[str, Any]:
         action = request["Action"]
@@ -287,12 +300,13 @@ class Machine(node.Node):
     def target_lifecycle_state(self) -> str:
         return self._world.lifecycle.replace(model.PENDING_WAIT, model.IN_SERVICE)
 
-    def vpc_cidrs(self) -> list[str]:
-        return self._world.cidrs
+    def vpc_cidrs(self, family: str = "ipv4") -> list[str]:
+        return self._world.cidrs if family == "ipv4" else self._world.ipv6_cidrs
 
     def configure(self, target: model.Target, *_options: str) -> None:
         self._store.authkey()
         self._world.clients = target.variables["cluster_nodes"][0]["client_cidrs"]
+        self._world.ipv6_clients = target.variables["cluster_nodes"][0].get("client_ipv6_cidrs", [])
         self._world.pending_at_configure.append(cutover.pending())
 
     def status(self) -> model.Json:

@@ -226,8 +226,27 @@ def test_every_zone_lists_a_shared_network_beside_the_subnets_that_it_contains()
     assert [cidrs for cidrs, _tables in found] == [["10.0.1.0/24", "10.0.2.0/24", "10.0.0.0/8"], ["10.0.0.0/8"]]
 
 
+def test_nat64_serves_the_routed_subnets_that_no_client_list_excludes():
+    def subnet(number, ipv4="", state="associated"):
+        block = {"Ipv6CidrBlock": f"2001:db8:{number}::/64", "Ipv6CidrBlockState": {"State": state}}
+        return {"SubnetId": number, "CidrBlock": ipv4, "Ipv6CidrBlockAssociationSet": [block]}
+
+    def variables(**given):
+        return build_target(config("ab", cluster_nat64=True, **given), LastGood(), vpc).variables
+
+    tables = [{"RouteTableId": "one", "Associations": [{"SubnetId": 1}]}]
+    tables += [{"RouteTableId": "main", "Associations": [{"Main": "true"}]}]
+    vpc = clients.Vpc(tables, [subnet(1), subnet(2, "10.0.2.0/24"), subnet(3), subnet(4, state="disassociated")])
+    first, second, third = (f"2001:db8:{number}::/64" for number in (1, 2, 3))
+    nodes = variables(cluster_nodes=[zone("a", ["one"]), zone("b", ["main"])])["cluster_nodes"]
+    assert [each["client_ipv6_cidrs"] for each in nodes] == [[first], [second, third]]
+    floating = variables(cluster_eni_id="eni", cluster_route_table_ids=["main"], router_client_cidrs=["10.0.2.0/25"])
+    assert floating["router_client_ipv6_cidrs"] == [third]
+
+
 def test_only_a_route_to_a_peer_counts_as_misrouted():
-    assert clients.misrouted(zone("a", ["one", "two", "main"]), "eni-a", {"eni-a", "eni-b"}, VPC) == ["one"]
+    found = clients.misrouted(zone("a", ["one", "two", "main"]), "eni-a", config("ab").variables, VPC)
+    assert found == [clients.Route("one")]
 
 
 # --- the cutover
@@ -246,7 +265,7 @@ def test_a_new_address_goes_to_the_active_node(active, expected):
 
 @pytest.mark.parametrize(
     ("take_over", "holder", "expected"),
-    [(True, "elsewhere", [("eipalloc-1", "eni-b", "b.1", ["two"])]), (True, "b.1", []), (False, "", [])],
+    [(True, "elsewhere", [("eipalloc-1", "eni-b", "b.1", [clients.Route("two")])]), (True, "b.1", []), (False, "", [])],
 )
 def test_a_floating_eni_takes_its_address_with_the_routes_that_lead_elsewhere(take_over, holder, expected):
     variables = {

@@ -209,6 +209,43 @@ def test_a_new_lifecycle_state_is_reported_within_a_minute(prepare: Prepare) -> 
     assert json.loads(world.objects["hosts/nat-a.json"][-1])["lifecycle"] == "Standby"
 
 
+# --- NAT64
+
+
+def enabling_nat64(world: World) -> None:
+    settled_in_one_zone(world)
+    world.has_nat64 = True
+    world.begin_apply()
+
+
+@pytest.mark.parametrize(
+    ("problems", "reason"), [(["nat64-down"], "not ready for NAT64"), ([], "the NAT64 route of rtb-a does not lead")]
+)
+def test_apply_waits_for_the_translator_and_then_its_route(prepare: Prepare, problems: list[str], reason: str) -> None:
+    world = prepare(enabling_nat64)
+    world.problems = problems
+    world.run(600)
+    assert reason in world.outcome
+
+
+def test_a_nat64_route_to_the_standby_is_repaired_and_a_new_block_is_served(prepare: Prepare) -> None:
+    world = prepare(enabling_nat64)
+    world.nat64_routes["rtb-a"] = "eni-b"
+    world.run()
+    assert (world.outcome, world.nat64_routes) == ("ready", {"rtb-a": "eni-a"})
+    world.ipv6_cidrs.append("2001:db8:2::/56")
+    world.run(60, until_outcome=False)
+    assert (world.ipv6_clients, management_calls(world)) == (world.ipv6_cidrs, set())
+
+
+def test_a_cutover_includes_the_nat64_routes(prepare: Prepare) -> None:
+    world = prepare(lambda _world: None)
+    world.has_nat64, world.nat64_routes = True, dict.fromkeys(world.routes, "eni-other")
+    take_over(world)
+    world.run()
+    assert (world.outcome, world.nat64_routes) == ("ready", world.routes)
+
+
 # --- AWS errors
 
 

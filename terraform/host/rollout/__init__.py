@@ -15,9 +15,9 @@ From the configuration and the reports of all instances, each one decides on its
 - An instance with an outdated image or type hands its traffic over and terminates itself, one at a time.
 - While `terraform apply` waits, each instance signals success, or the reason for a failure.
 
-Pure modules: `model` (data), `layout` (order and addresses of the nodes), `clients` (who is served), `launch` (when an
-instance is outdated), `cutover` (which addresses and routes move), `decisions` (the next step) and `readiness` (when a
-wait is over).
+Pure modules: `model` (data), `layout` (order and addresses of the nodes), `clients` and `nat64` (who is served),
+`launch` (when an instance is outdated), `cutover` (which addresses and routes move), `decisions` (the next step) and
+`readiness` (when a wait is over).
 I/O: `store` (the bucket), `cloud` (other AWS APIs), `vpc_cache`, `node` (this machine), `packages` (apt), `waits`,
 `cutover_tracker` and `route_repair`. `steps` carries a decision out, and `loop` joins everything.
 

@@ -5,18 +5,28 @@
 This runs on the NAT instances, because Terraform does not know a route table's subnets at plan time, and more may be
 added later.
 
-The argument `variables` holds the Ansible role variables that Terraform has written. In a multi-AZ cluster, a node is
-called a "home" if it has its own Elastic IP and client networks.
+The argument `variables` holds the Ansible role variables that Terraform has written. With Elastic IP failover, a node
+is called a "home" if it has its own Elastic IP and client networks.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from ipaddress import IPv4Network
+from ipaddress import IPv4Network, IPv6Network
 from typing import NamedTuple
 
-from _evernat_core import routes
+from _evernat_core import nat64_vpc, routes
 from rollout.model import Json
+
+
+class Route(NamedTuple):
+    """The default route or the NAT64 route of a table."""
+
+    table_id: str
+    destination: str = routes.DEFAULT_ROUTE_CIDR
+
+    def __str__(self) -> str:
+        return f"the {'NAT64' if self.destination == routes.NAT64_PREFIX else 'default'} route of {self.table_id}"
 
 
 class Vpc(NamedTuple):
@@ -27,9 +37,16 @@ class Vpc(NamedTuple):
 
     def cidrs(self) -> list[str]:
         """Return the VPC's IPv4 CIDR blocks. Each has a local route."""
-        routes = [route for table in self.tables for route in table.get("Routes") or ()]
-        local = {route.get("DestinationCidrBlock") for route in routes if route.get("GatewayId") == "local"}
-        return _outermost([cidr for cidr in local if cidr])
+        return _outermost(self._local_destinations("DestinationCidrBlock"))
+
+    def ipv6_cidrs(self) -> list[str]:
+        """Return the VPC's IPv6 CIDR blocks."""
+        local = sorted(map(IPv6Network, self._local_destinations("DestinationIpv6CidrBlock")))
+        return [str(cidr) for index, cidr in enumerate(local) if not any(map(cidr.subnet_of, local[:index]))]
+
+    def _local_destinations(self, key: str) -> list[str]:
+        found = [route for table in self.tables for route in table.get("Routes") or ()]
+        return [*{route[key] for route in found if route.get("GatewayId") == "local" and route.get(key)}]
 
     def subnets_of(self, table_ids: Collection[str]) -> list[str]:
         """Return the CIDR blocks of the subnets that are explicitly or implicitly associated with these tables."""
@@ -46,6 +63,21 @@ class Vpc(NamedTuple):
         return {
             table["RouteTableId"]: str(routes.default_route_target(table.get("Routes") or ())) for table in self.tables
         }
+
+    def targets(self, destination: str) -> dict[str, str]:
+        """Return the targets of the tables' routes for one of destinations()."""
+        if destination == routes.DEFAULT_ROUTE_CIDR:
+            return self.default_targets()
+        return {table: routes.target(route) for table, route in nat64_vpc.prefix_routes(self.tables).items()}
+
+
+def has_nat64(variables: Json) -> bool:
+    return bool(variables.get("cluster_nat64"))
+
+
+def destinations(variables: Json) -> list[str]:
+    """Return the destinations that each client route table sends to the cluster."""
+    return [routes.DEFAULT_ROUTE_CIDR, *([routes.NAT64_PREFIX] if has_nat64(variables) else [])]
 
 
 def interface_ids(variables: Json) -> set[str]:
@@ -96,7 +128,7 @@ def resolve(
     if not depends_on_subnets(variables):
         cidrs = {homes[0]["name"]: _without(vpc.cidrs(), [node["subnet_cidr"] for node in nodes])}
     else:
-        tables = _served_tables(nodes, former, vpc)
+        tables = served_tables(nodes, former, vpc)
         cidrs = _assign_client_cidrs([{**node, "route_table_ids": tables[node["name"]]} for node in homes], vpc)
     resolved = {
         node["name"]: {
@@ -109,7 +141,7 @@ def resolve(
     return {**variables, "cluster_nodes": [resolved.get(node["name"], node) for node in nodes]}
 
 
-def _served_tables(nodes: Sequence[Json], former: Sequence[Json], vpc: Vpc) -> dict[str, set[str]]:
+def served_tables(nodes: Sequence[Json], former: Sequence[Json], vpc: Vpc) -> dict[str, set[str]]:
     """Return the route tables whose subnets each home serves. Clients leave only when their route does.
 
     A table that no zone lists belongs to the node that its route leads to. One that changes zones is served by both for
@@ -146,10 +178,23 @@ def _assign_client_cidrs(homes: Sequence[Json], vpc: Vpc) -> dict[str, list[str]
     return {name: listed[name] + [cidr for cidr in subnets[name] if not _covers(all_listed, cidr)] for name in listed}
 
 
-def misrouted(node: Json, interface_id: str, cluster_eni_ids: Collection[str], vpc: Vpc) -> list[str]:
-    """Return a zone's route tables that lead to another ENI of the cluster than the one that has the zone's address."""
-    targets = vpc.default_targets()
-    return [table for table in node["route_table_ids"] if targets.get(table) in set(cluster_eni_ids) - {interface_id}]
+def route_targets(variables: Json, table_ids: Sequence[str], vpc: Vpc) -> dict[Route, str]:
+    """Return the current target of each route that these tables need, or "" for a missing route."""
+    targets = {each: vpc.targets(each) for each in destinations(variables)}
+    return {Route(table, each): targets[each].get(table, "") for each in targets for table in table_ids}
+
+
+def unrouted(variables: Json, vpc: Vpc) -> dict[Route, str]:
+    """Return the client routes that do not lead to the cluster, with their targets."""
+    targets, own = route_targets(variables, route_table_ids(variables), vpc), interface_ids(variables)
+    return {route: target for route, target in targets.items() if target not in own}
+
+
+def misrouted(node: Json, interface_id: str, variables: Json, vpc: Vpc) -> list[Route]:
+    """Return a zone's routes that lead to another ENI of the cluster than the one that has the zone's address."""
+    peers = interface_ids(variables) - {interface_id}
+    targets = route_targets(variables, node["route_table_ids"], vpc)
+    return [route for route, target in targets.items() if target in peers]
 
 
 def _extended(cidrs: Sequence[str], more: Sequence[str]) -> list[str]:

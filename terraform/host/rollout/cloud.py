@@ -21,7 +21,7 @@ from evernat.aws.boto_format import from_xml
 from evernat.aws.ec2 import Ec2
 from evernat.aws.imds import Metadata
 from evernat.resources.eip import association
-from rollout.clients import Vpc
+from rollout.clients import Route, Vpc
 from rollout.cutover import Move
 from rollout.errors import calling
 from rollout.model import Json, WaitCondition
@@ -81,8 +81,8 @@ class Cloud:
         self._ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, API_TIMEOUT_SECONDS)
 
     @calling("EC2")
-    def replace_route(self, table_id: str, interface_id: str) -> None:
-        self._ec2.ask(association.default_route("ReplaceRoute", table_id, interface_id), API_TIMEOUT_SECONDS)
+    def replace_route(self, route: Route, interface_id: str) -> None:
+        self._ec2.ask(_route_call(route, interface_id), API_TIMEOUT_SECONDS)
 
     @calling("Auto Scaling")
     def membership(self) -> tuple[str, str]:
@@ -192,7 +192,13 @@ def _address_calls(move: Move) -> list[Mapping[str, str]]:
 
 
 def _route_calls(move: Move) -> list[Mapping[str, str]]:
-    return [association.default_route("ReplaceRoute", table, move.interface_id) for table in move.route_table_ids]
+    return [_route_call(route, move.interface_id) for route in move.routes]
+
+
+def _route_call(route: Route, interface_id: str) -> Mapping[str, str]:
+    key = "DestinationIpv6CidrBlock" if ":" in route.destination else "DestinationCidrBlock"
+    target = {"NetworkInterfaceId": interface_id}
+    return {"Action": "ReplaceRoute", "RouteTableId": route.table_id, key: route.destination, **target}
 
 
 def _write(ec2: Ec2, request: Mapping[str, str]) -> None:

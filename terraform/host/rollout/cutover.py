@@ -24,7 +24,7 @@ class Move(NamedTuple):
     allocation_id: str  # empty if the address is in place
     interface_id: str
     private_ip: str
-    route_table_ids: list[str]
+    routes: list[clients.Route]
 
 
 def tables_by_address(target: Target) -> dict[str, list[str]]:
@@ -64,11 +64,13 @@ def plan(target: Target, holders: Mapping[str, str], vpc: clients.Vpc, status: J
     tables = tables_by_address(target)
     if not awaited_addresses(target, holders) or destinations.keys() != tables.keys():
         return []
+    foreign = [route for route in _foreign_routes(target, vpc) if route.table_id in pending]
+    routes = {address: [route for route in foreign if route.table_id in tables[address]] for address in tables}
     moves = [
-        Move(address if address in pending else "", *destination, [each for each in tables[address] if each in pending])
+        Move(address if address in pending else "", *destination, routes[address])
         for address, destination in destinations.items()
     ]
-    return [move for move in moves if move.allocation_id or move.route_table_ids]
+    return [move for move in moves if move.allocation_id or move.routes]
 
 
 def misplaced_addresses(target: Target, holders: Mapping[str, str]) -> list[str]:
@@ -82,10 +84,12 @@ def misplaced_addresses(target: Target, holders: Mapping[str, str]) -> list[str]
 
 
 def _foreign_tables(target: Target, vpc: clients.Vpc) -> list[str]:
-    """Return the listed tables whose default route leads elsewhere. A missing route is Terraform's to create."""
-    targets, own = vpc.default_targets(), clients.interface_ids(target.variables)
-    listed = clients.route_table_ids(target.config.variables)
-    return [table for table in listed if targets.get(table) and targets[table] not in own]
+    return [*dict.fromkeys(route.table_id for route in _foreign_routes(target, vpc))]
+
+
+def _foreign_routes(target: Target, vpc: clients.Vpc) -> list[clients.Route]:
+    """Return the client routes that lead elsewhere. A missing route is Terraform's to create."""
+    return [route for route, next_hop in clients.unrouted(target.config.variables, vpc).items() if next_hop]
 
 
 def _destinations(target: Target, status: Json) -> dict[str, tuple[str, str]]:

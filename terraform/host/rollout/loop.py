@@ -19,7 +19,7 @@ import time
 from bucket import Bucket
 
 from _evernat_core.api import ApiError
-from rollout import clients, decisions, launch, layout, readiness, vpc_cache
+from rollout import clients, decisions, launch, layout, nat64, readiness, vpc_cache
 from rollout.cloud import Cloud
 from rollout.commands import CommandError
 from rollout.cutover_tracker import CutoverTracker
@@ -83,14 +83,9 @@ def build_target(config: Config, last_good: LastGood, vpc: clients.Vpc, earlier:
     earlier: the last working configuration, if it is another one.
     """
     nodes = layout.arrange(config.variables["cluster_nodes"], last_good.layout)
-    variables = clients.resolve(
-        {**config.variables, "cluster_nodes": nodes},
-        vpc,
-        last_good.route_table_ids,
-        config.shared_client_cidrs,
-        earlier.variables["cluster_nodes"] if earlier else (),
-    )
-    return Target(config, variables, layout.describe(nodes))
+    given, former = {**config.variables, "cluster_nodes": nodes}, earlier.variables["cluster_nodes"] if earlier else ()
+    resolved = clients.resolve(given, vpc, last_good.route_table_ids, config.shared_client_cidrs, former)
+    return Target(config, nat64.with_clients(resolved, given, vpc, former), layout.describe(nodes))
 
 
 class Run:

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 Json = dict[str, Any]
-# An ordered list of the cluster's nodes. Each has a name and a node_id. In multi-AZ, each also has the allocation_id
-# of its own Elastic IP, and one private address for every Elastic IP that it can hold.
+# An ordered list of the cluster's nodes. Each has a name and a node_id. With Elastic IP failover, each also has the
+# allocation_id of its own Elastic IP, and one private address for every Elastic IP that it can hold.
 Layout = list[Json]
 Record = TypeVar("Record")
 

@@ -101,10 +101,10 @@ class Node:
             return metadata("autoscaling/target-lifecycle-state")
         return ""
 
-    def vpc_cidrs(self) -> list[str]:
-        """Return the VPC's IPv4 CIDR blocks, or none if they are unknown."""
+    def vpc_cidrs(self, family: str = "ipv4") -> list[str]:
+        """Return the VPC's CIDR blocks of the family "ipv4" or "ipv6", or none if they are unknown."""
         with contextlib.suppress(OSError):
-            return metadata(f"network/interfaces/macs/{metadata('mac')}/vpc-ipv4-cidr-blocks").split()
+            return metadata(f"network/interfaces/macs/{metadata('mac')}/vpc-{family}-cidr-blocks").split()
         return []
 
     # -- files

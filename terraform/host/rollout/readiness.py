@@ -25,6 +25,8 @@ BLOCKING_PROBLEM_KINDS = {
     "unprepared",
     "watcher",
 }
+# This problem delays the routes, but costs no instance, because IPv4 NAT works without the translator.
+NAT64_DOWN_KIND = "nat64-down"
 
 
 def _node(status: Json, host: str) -> Json:
@@ -75,23 +77,23 @@ def _unready_reason(name: str, report: Report | None, target: Target, status: Js
         return f"{name} is not up to date ({report.activity})"
     if not (is_in_service(name, report, status) and status.get("served")):
         return f"{name} could not take over ({next(iter(report.problems), report.lifecycle)})"
+    for each in report.status.get("troubles") or ():
+        if each["kind"] == NAT64_DOWN_KIND:
+            return f"{name} is not ready for NAT64 ({each['text']})"
     return ""
 
 
 def unready_routes(target: Target, own: Report, vpc: clients.Vpc) -> Iterator[str]:
     """Yield what keeps the routes from working now, and after a failover."""
-    targets, interfaces = vpc.default_targets(), clients.interface_ids(target.variables)
-    for table in clients.route_table_ids(target.config.variables):
-        if targets.get(table) not in interfaces:
-            yield f"the default route of {table} does not lead to the cluster"
+    yield from (f"{route} does not lead to the cluster" for route in clients.unrouted(target.config.variables, vpc))
     if own.digest != target.digest:
         yield f"the instance has not taken over the route tables ({own.activity})"
     nodes = {node["name"]: node for node in target.variables["cluster_nodes"]}
     for service in own.status.get("services") or ():
         if service["name"] in nodes and service["holder"] in nodes:
             holder = nodes[service["holder"]]["interface_id"]
-            for table in clients.misrouted(nodes[service["name"]], holder, interfaces, vpc):
-                yield f"the default route of {table} does not lead to {service['holder']}"
+            for route in clients.misrouted(nodes[service["name"]], holder, target.variables, vpc):
+                yield f"{route} does not lead to {service['holder']}"
     yield from (text for text in own.problems if text.startswith("critical"))
     if not own.could_take_over:
         yield f"the instance could not take over ({next(iter(own.problems), own.activity)})"

@@ -19,7 +19,7 @@ GRACE_SECONDS = 10.0  # a route may lag behind its Elastic IP for this long duri
 class RouteRepair:
     def __init__(self, cloud: Cloud, host: str) -> None:
         self._cloud, self._host = cloud, host
-        self._misrouted_since: dict[str, float] = {}
+        self._misrouted_since: dict[clients.Route, float] = {}
 
     @property
     def is_pending(self) -> bool:
@@ -27,20 +27,20 @@ class RouteRepair:
 
     def run(self, target: Target, vpc: clients.Vpc, status: Json) -> None:
         """Replace the routes that have been wrong for the grace period. Raises ServiceError."""
-        nodes, own = target.config.variables["cluster_nodes"], clients.interface_ids(target.variables)
+        nodes = target.config.variables["cluster_nodes"]
         interface_id = next((node.get("interface_id", "") for node in nodes if node["name"] == self._host), "")
         active = {each["name"] for each in status.get("services") or () if each["holder"] == self._host}
         suspects = {
-            node["allocation_id"]: clients.misrouted(node, interface_id, own, vpc)
+            node["allocation_id"]: clients.misrouted(node, interface_id, target.variables, vpc)
             for node in nodes
             if interface_id and node["name"] in active and "allocation_id" in node
         }
         addresses = self._cloud.addresses_on(interface_id) if any(suspects.values()) else []
-        tables, now = (
-            [table for each in addresses for table in suspects.get(each["AllocationId"], ())],
+        routes, now = (
+            [route for each in addresses for route in suspects.get(each["AllocationId"], ())],
             time.monotonic(),
         )
-        self._misrouted_since = {table: self._misrouted_since.get(table, now) for table in tables}
-        for table in [table for table, since in self._misrouted_since.items() if now - since > GRACE_SECONDS]:
-            print(f"Pointing the default route of {table} at this instance, which has its Elastic IP.")
-            self._cloud.replace_route(table, interface_id)
+        self._misrouted_since = {route: self._misrouted_since.get(route, now) for route in routes}
+        for route in [route for route, since in self._misrouted_since.items() if now - since > GRACE_SECONDS]:
+            print(f"Pointing {route} at this instance, which has its Elastic IP.")
+            self._cloud.replace_route(route, interface_id)
