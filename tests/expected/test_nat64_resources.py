@@ -78,7 +78,8 @@ def account(ipv4_account: Nat64Account) -> Nat64Account:
 def test_enabling_and_disabling_restores_a_cluster(account: Nat64Account, topology: str, clients: list[str]) -> None:
     tables, before = account.start(topology), account.state()
     account.set(nat64=True)
-    assert all(text in account.problems() for text in ("no IPv6 address", f"not route {PREFIX}", "security group"))
+    problems = account.problems()
+    assert all(text in problems for text in ("no IPv6 address", f"not route {PREFIX}", "security group"))
     planned = account.site(is_check=True)["steps"] + account.run("nat_pair", True, routes="only")["steps"]
     assert account.state() == before
     result = account.site()

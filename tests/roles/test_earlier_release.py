@@ -17,7 +17,7 @@ from lab.aws import Aws, AwsSettings
 from lab.operator import BUNDLE, install_collection
 from lab.released import RELEASES, unpack
 
-MEANT = ["PutRolePolicy"]  # the hosts may read more of what can cut their clients off
+MEANT = ["PutRolePolicy"]  # the policy has new statement IDs, and more read permissions than in early releases
 # Each host gets an Elastic IP of its own, because AWS replaces lost hosts. With a host per zone it has one.
 WITH_SHARED_INTERFACE = ["AllocateAddress", "AllocateAddress", "AssociateAddress", "AssociateAddress", *MEANT]
 
@@ -61,7 +61,7 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
     old.provision(**wanted)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
-    meant = {"3215b85": MEANT if has_services else WITH_SHARED_INTERFACE, "3a49e224": MEANT, "4feba8cc": []}
+    meant = {"3215b85": MEANT if has_services else WITH_SHARED_INTERFACE, "3a49e224": MEANT, "4feba8cc": MEANT}
     assert sorted(new.writes(mark)) == meant[release]
     mark = new.aws.calls.mark()
     new.provision(**wanted)

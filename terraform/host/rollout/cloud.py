@@ -196,9 +196,9 @@ def _route_calls(move: Move) -> list[Mapping[str, str]]:
 
 
 def _route_call(route: Route, interface_id: str) -> Mapping[str, str]:
-    key = "DestinationIpv6CidrBlock" if ":" in route.destination else "DestinationCidrBlock"
-    target = {"NetworkInterfaceId": interface_id}
-    return {"Action": "ReplaceRoute", "RouteTableId": route.table_id, key: route.destination, **target}
+    if route.destination == association.NAT64_PREFIX:
+        return association.nat64_route(route.table_id, interface_id)
+    return association.default_route("ReplaceRoute", route.table_id, interface_id)
 
 
 def _write(ec2: Ec2, request: Mapping[str, str]) -> None:

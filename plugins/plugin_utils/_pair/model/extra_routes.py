@@ -81,5 +81,5 @@ def _format(routes: Iterable[tuple[str, str]]) -> str:
     return " and ".join(f"{destination} ({table})" for table, destination in routes)
 
 
-def _hint(routes: Iterable[tuple[str, str]]) -> str:
-    return NAT64_HINT if routes.NAT64_PREFIX in [destination for _table, destination in routes] else ""
+def _hint(found: Iterable[tuple[str, str]]) -> str:
+    return NAT64_HINT if routes.NAT64_PREFIX in [destination for _table, destination in found] else ""

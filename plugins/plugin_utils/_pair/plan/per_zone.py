@@ -73,7 +73,7 @@ class PerZonePlan(PairPlan):
             )
         yield [
             Step(
-                f"delete the interface of {name_of(each)}",
+                f"delete the forwarding ENI of {name_of(each)}",
                 "ec2",
                 "delete_network_interface",
                 {"NetworkInterfaceId": each["NetworkInterfaceId"]},
@@ -124,7 +124,7 @@ class PerZonePlan(PairPlan):
 
     def _attach(self, name: str) -> Plan:
         """Attach a host's forwarding ENI so that it survives the instance's termination."""
-        text, host = f"attach the interface of {name} to it", self.instances.get(name, {}).get("InstanceId", "")
+        text, host = f"attach the forwarding ENI of {name}", self.instances.get(name, {}).get("InstanceId", "")
         held: JsonObject = next(
             (each.get("Attachment", {}) for each in self.pair.interfaces if name_of(each) == name), {}
         )

@@ -96,7 +96,7 @@ def ensure_policy(account: Account, name: str, document: iam_policy.PolicyDocume
     pair = account.pair
     if not iam_policy.is_same(pair.found["role"].get("policies", {}).get(name), document):
         wanted = {"RoleName": pair.iam_name, "PolicyName": name, "PolicyDocument": json.dumps(document)}
-        yield Step(f"let the hosts {name.replace('-', ' ')}", "iam", "put_role_policy", wanted)
+        yield Step("grant the IAM permissions for failover", "iam", "put_role_policy", wanted)
 
 
 def revoke_resources(text: str, role: str, policy: str, ids: Sequence[str]) -> Plan:

@@ -34,7 +34,7 @@ FIRST_RUN = [
     "start the instance nat-b",
     "associate the Elastic IP nat with the floating ENI",
     "disable the source/dest check",
-    "let the hosts move the interface",
+    "grant the IAM permissions for failover",
 ]
 
 
