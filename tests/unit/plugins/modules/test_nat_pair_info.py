@@ -108,7 +108,7 @@ def test_a_pair_is_judged_by_its_hosts_interfaces_and_by_the_tables_of_its_own_v
     private = {**public, "VpcId": "vpc-2", "Routes": []}
     aws = Aws(SHARED, hosts=hosts, RouteTables=[private, public, private])
     (trouble,) = task(aws)["pairs"][0]["troubles"]
-    assert trouble["text"].endswith(" by eni-a")
+    assert trouble["text"].endswith(" on eni-a")
 
 
 @pytest.mark.parametrize(
