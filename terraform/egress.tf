@@ -85,12 +85,13 @@ locals {
   ]
   egress_fields = [
     for entry in local.egress_parsed : merge(entry, {
+      is_ipv6 = entry.is_client && can(regex(":.*:", entry.text))
       is_url  = !entry.is_client && entry.cidr == null && entry.by_address == null
       name    = replace(entry.host, "/^\\*?\\.|\\.$/", "")
       network = entry.is_client ? entry.text : entry.cidr != null ? entry.cidr : try(regex("^[0-9.]+$", entry.host), "")
       ports = [
         for port in try(split("-", entry.range), split("-", entry.service_range), entry.cidr == null && entry.port != null ? split("-", entry.port) : []) :
-        try(tonumber(regex("^[0-9]{1,5}$", port)), 0)
+        try(tonumber(regex("^[0-9]{1,5}$", port)), 0) if !entry.is_client
       ]
     })
   ]
@@ -98,6 +99,10 @@ locals {
   egress_cidrs = {
     for network in toset(local.egress_fields[*].network) : network => try(cidrsubnet(network, 0, 0), cidrsubnet("${network}/32", 0, 0), "")
     if !can(regex("(^|\\.)0[0-9]|:", network))
+  }
+  egress_ipv6_cidrs = {
+    for network in toset(local.egress_fields[*].network) : network => try(cidrsubnet(network, 0, 0), cidrsubnet("${network}/128", 0, 0), "")
+    if can(regex("^([0-9a-fA-F]{0,4}:)+[0-9a-fA-F]{0,4}(/[0-9]+)?$", network))
   }
 
   # For each entry, the end of a sentence for each rule that it breaks. Only the first is reported.
@@ -108,7 +113,7 @@ locals {
         can(regex(" ", entry.text)) || can(regex(",", entry.authority)) ? "contains a space or comma. Use one entry per name and port: a.com:8443, or a.com tcp/22" : "",
         can(regex("@", entry.authority)) ? "contains credentials. Use only the host name" : "",
         contains(["http", "https", "ws", "wss"], coalesce(entry.scheme, "https")) ? "" : "is not an HTTP(S) URL. Use NAME:PORT for TLS, or NAME tcp/PORT for other protocols",
-        can(regex(":", entry.port)) ? "has more than one colon. Use a name or an IPv4 network: IPv6 does not pass through the NAT" : "",
+        can(regex(":", entry.port)) ? "has more than one colon. Use a name or an IPv4 network: the NAT reaches no IPv6 servers" : "",
         entry.network != "" && entry.scheme == null ? "is not a network. Use a form such as 192.0.2.0/24 or 192.0.2.0/24 tcp/22" : "",
       ],
       entry.is_client || entry.by_address == null ? [] : [
@@ -118,7 +123,11 @@ locals {
       [for cidr in [try(local.egress_cidrs[entry.network], "")] : [
         cidr == "" ? "is not an IPv4 address or CIDR. Use a form such as 192.0.2.0/24" : "",
         split("/", cidr)[0] != split("/", entry.network)[0] ? "has host bits set. Use ${cidr}" : "",
-      ] if entry.network != ""],
+      ] if entry.network != "" && !entry.is_ipv6],
+      [for cidr in [try(local.egress_ipv6_cidrs[entry.network], "")] : [
+        cidr == "" ? "is not an IPv6 address or CIDR. Use a form such as 2001:db8:0:1::/64" : "",
+        try(cidrhost(cidr, 0) != cidrhost("${split("/", entry.network)[0]}/128", 0), false) ? "has host bits set. Use ${cidr}" : "",
+      ] if entry.is_ipv6],
       [
         for service in [entry.service] : can(regex("^(icmp|(tcp|udp)(/.*)?|protocol/0{0,2}([1-9][0-9]?|1[0-9][0-9]|2[0-4][0-9]|25[0-5]))$", service)) ? "" :
         "has an unknown protocol. Use a form such as tcp/22, udp/500-510, icmp or protocol/47" if service != null

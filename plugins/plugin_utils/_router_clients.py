@@ -12,32 +12,35 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from ipaddress import IPv4Network, collapse_addresses
-from typing import Any
+from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
+from typing import Any, TypeVar
+
+Network = TypeVar("Network", IPv4Network, IPv6Network)
 
 
 def assign(services: Sequence[Mapping[str, Any]], clients: Sequence[str]) -> tuple[list[dict[str, Any]], list[str]]:
     """Return the services with only their own clients, and the shared clients.
 
-    A network that one service lists inside a shared one stays with that service.
+    A network that one service lists inside a shared one stays with that service. All networks are of one IP version.
     """
     listed = Counter(network for service in services for network in {*_networks(service["client_cidrs"])})
-    shared = _subtract(_networks(clients), listed)
+    shared = subtract(_networks(clients), listed)
     for network in (each for each, count in listed.items() if count > 1):
-        shared += _subtract([network], (each for each in listed if listed[each] == 1 and each.subnet_of(network)))
+        shared += subtract([network], (each for each in listed if listed[each] == 1 and each.subnet_of(network)))
 
     def own_clients(service: Mapping[str, Any]) -> list[str]:
         exclusive = [network for network in _networks(service["client_cidrs"]) if listed[network] == 1]
-        return [*map(str, _subtract(exclusive, shared))]
+        return [*map(str, subtract(exclusive, shared))]
 
     return [{**each, "client_cidrs": own_clients(each)} for each in services], [*map(str, collapse_addresses(shared))]
 
 
-def _networks(cidrs: Iterable[str]) -> list[IPv4Network]:
-    return [IPv4Network(cidr, strict=False) for cidr in cidrs]
+def _networks(cidrs: Iterable[str]) -> list[Any]:
+    return [ip_network(cidr, strict=False) for cidr in cidrs]
 
 
-def _subtract(networks: list[IPv4Network], holes: Iterable[IPv4Network]) -> list[IPv4Network]:
+def subtract(networks: list[Network], holes: Iterable[Network]) -> list[Network]:
+    """Return the parts of the networks that are in none of the holes."""
     for hole in holes:
         networks = [
             part

@@ -19,18 +19,20 @@ NODE_SETTINGS = ("sync_address", "sync_peer", "firewall", "fast_path", "table", 
 NODE_SERVICE_KEYS = ("address", "peer", "link")
 NODE_CONNTRACK_KEYS = ("nf_conntrack_max", "nf_conntrack_buckets")
 # These describe the service only with a floating ENI.
-FLOATING_ENI_SETTINGS = ("client_cidrs", "eni_ip", "eni_last_ip", "eni_mac")
+FLOATING_ENI_SETTINGS = ("client_cidrs", "client_ipv6_cidrs", "eni_ip", "eni_last_ip", "eni_mac")
+NAT64_SETTINGS = ("nat64", "client_ipv6_cidrs")
 
 
 def digests(settings: Mapping[str, Any]) -> dict[str, str]:
     """Return a hash for each service, by its Elastic IP. The key of a floating ENI is the empty string."""
-    shared = _without(settings, (*NODE_SETTINGS, "services"))
+    unused = () if settings.get("nat64") else NAT64_SETTINGS
+    shared = _without(settings, (*NODE_SETTINGS, *unused, "services"))
     shared["conntrack"] = _without(settings.get("conntrack") or {}, NODE_CONNTRACK_KEYS)
     if not settings["services"]:
         return {"": _digest(shared)}
     shared = _without(shared, FLOATING_ENI_SETTINGS)
     return {
-        service["public_ip"]: _digest({**shared, "service": _without(service, NODE_SERVICE_KEYS)})
+        service["public_ip"]: _digest({**shared, "service": _without(service, (*NODE_SERVICE_KEYS, *unused))})
         for service in settings["services"]
     }
 

@@ -4,15 +4,17 @@
 """Derive a node's routing configuration from the settings of the `router` role. No I/O. PRIVATE to the collection.
 
 This implements the filter router_plan. A "service" is the unit of failover: an egress IP with the clients that use it.
-A multi-AZ cluster can have several. A single-AZ cluster has one "floating" ENI that moves between its two nodes.
+With Elastic IP failover, a cluster can have several. Otherwise it has one floating ENI that moves between two nodes.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import transit
+from ansible_collections.evernat.aws.plugins.plugin_utils import _router_nat64 as nat64
 from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import resolve_node_ids
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_clients import assign
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_digests import digests
@@ -22,6 +24,7 @@ Settings = Mapping[str, Any]
 # Client packets that reach a standby node go to the active node through a VXLAN tunnel between the nodes' primary
 # addresses, because Availability Zones share no subnet. A node's ID is the last byte of its tunnel IP and MAC address.
 TUNNEL_IP_PREFIX = "169.254.69."
+TUNNEL_IPV6_PREFIX = "fd64:0:0:1::"  # next hops only: no node has such an address
 TUNNEL_MAC_FORMAT = "02:45:00:00:00:%02x"
 # Two nodes may lose contact while both still reach the others. Corosync's second link therefore takes a detour through
 # a third node, which forwards the packets directly.
@@ -32,6 +35,7 @@ def plan(settings: Settings) -> dict[str, Any]:
     """Return the data for the role's templates. A floating ENI counts as a single service for all clients.
 
     firewall, services   the firewall backend, and the services that need rules
+    listed               the services as configured, without the transit addresses of NAT64
     assigned             the services without their shared clients (see _router_clients.py); empty with a floating ENI
     shared               the shared clients as `client_cidrs`, and the NAT `address` that they normally use
     translations         each client CIDR with the addresses that conntrack may record for it. The first match applies
@@ -46,6 +50,7 @@ def plan(settings: Settings) -> dict[str, Any]:
     detours              the routes to other nodes through a third one: table, destination and gateway
     routing_rules        the policy routing rules: priority, selector and table
     digests              a hash of each service's settings, which the nodes compare
+    nat64                the IPv6 side (see `_nat64`); empty if NAT64 is off
     """
     has_tunnel = bool(settings["services"])
     hosts = settings["hosts"] or sorted([settings["sync_address"], settings["sync_peer"]])
@@ -58,14 +63,20 @@ def plan(settings: Settings) -> dict[str, Any]:
         "detour_net": DETOUR_IP_PREFIX,
     }
     services = settings["services"] or [{"client_cidrs": settings["client_cidrs"], "address": settings["eni_ip"]}]
-    assigned, shared = assign(services, settings["client_cidrs"]) if has_tunnel else ([], [])
+    listed, clients = services, settings["client_cidrs"]
+    if settings.get("nat64"):
+        services, clients = [*map(nat64.with_transit, listed)], nat64.without_transit(clients)
+    assigned, shared = assign(services, clients) if has_tunnel else ([], [])
     routing = {
         # Only nftables can rewrite addresses statelessly, outside connection tracking.
         "firewall": "nftables" if has_tunnel else settings["firewall"],
         "services": services,
+        "listed": listed,
         "assigned": assigned,
         "shared": {"client_cidrs": shared, "address": settings["eni_ip"]},
-        "translations": _translations(assigned, shared) if has_tunnel else _eni_translations(settings),
+        "translations": _translations(assigned, shared)
+        if has_tunnel
+        else _eni_translations({**settings, **services[0]}),
         "addresses": [service["address"] for service in services],
         "mark": _fwmark(settings),
         "macs": [settings["eni_mac"], *([tunnel["mac"]] if has_tunnel else [])],
@@ -77,12 +88,50 @@ def plan(settings: Settings) -> dict[str, Any]:
         "tunnel": tunnel if has_tunnel else {},
         "detours": _detours(_detour_table(settings), node_id, [*node_ids.values()]),
     }
-    return {**routing, "routing_rules": _routing_rules(settings, routing), "digests": digests(settings)}
+    return {
+        **routing,
+        "routing_rules": _routing_rules(settings, routing),
+        "digests": digests(settings),
+        "nat64": _nat64(settings, services, node_ids) if settings.get("nat64") else {},
+    }
 
 
-def _translations(services: Sequence[Settings], shared: Sequence[str]) -> list[tuple[str, list[str]]]:
-    own = [(cidr, [service["public_ip"]]) for service in reversed(services) for cidr in service["client_cidrs"]]
-    return own + [(cidr, [service["public_ip"] for service in services]) for cidr in shared]
+def _nat64(settings: Settings, services: Sequence[Settings], node_ids: Mapping[str, int]) -> dict[str, Any]:
+    """Return `listed`, `assigned`, `shared`, `neighbours` and `translations` as in `plan`, but for the IPv6 clients.
+
+    A floating ENI is an assigned service here. A service's `pool` has the transit addresses of clients without a group.
+    """
+    clients = settings.get("client_ipv6_cidrs") or []
+    listed = [
+        {
+            "mark": settings["mark"],
+            **service,
+            "client_cidrs": (service.get("client_ipv6_cidrs") or []) if settings["services"] else clients,
+            "pool": nat64.ipv6_range(nat64.pool(service["transit"], 0)),
+            "block": nat64.ipv6_range(IPv4Network(service["transit"])),
+        }
+        for service in services
+    ]
+    assigned, shared = assign(listed, clients)
+    neighbours = _neighbours({**settings, "services": assigned}, node_ids) if settings["services"] else []
+    return {
+        "listed": listed,
+        "assigned": assigned,
+        "shared": {"client_cidrs": shared, "address": settings["eni_ip"]},
+        "neighbours": [{**each, "gateway": f"{TUNNEL_IPV6_PREFIX}{node_ids[each['address']]}"} for each in neighbours],
+        "translations": _translations(assigned, shared, "block"),
+        "link_local": nat64.link_local(settings["eni_mac"]),
+        "device": transit.DEVICE,
+        "transit_ipv4": transit.IPV4,
+        "transit_ipv6": transit.IPV6,
+    }
+
+
+def _translations(
+    services: Sequence[Settings], shared: Sequence[str], key: str = "public_ip"
+) -> list[tuple[str, list[str]]]:
+    own = [(cidr, [service[key]]) for service in reversed(services) for cidr in service["client_cidrs"]]
+    return own + [(cidr, [service[key] for service in services]) for cidr in shared]
 
 
 def _eni_translations(settings: Settings) -> list[tuple[str, list[str]]]:

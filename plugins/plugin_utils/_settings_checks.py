@@ -19,7 +19,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import gateway_ids, webhook
-from ansible_collections.evernat.aws.plugins.plugin_utils import _router_conntrack
+from ansible_collections.evernat.aws.plugins.plugin_utils import _router_conntrack, _router_nat64
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings as egress_settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import NODE_IDS
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
@@ -73,7 +73,7 @@ def check_router(settings: Settings, host: str, facts: Mapping[str, Any]) -> lis
     problems = [*_router_values(settings)]
     if not MAC.match(settings["eni_mac"]):
         problems.append(f"router_eni_mac: {settings['eni_mac']} is not a MAC address.")
-    if not settings["client_cidrs"] and not settings.get("services"):
+    if not settings["client_cidrs"] and not settings.get("services") and not settings.get("nat64"):
         problems.append("router_client_cidrs is empty: no client could use the NAT.")
     if settings["replication"]:
         own = settings["sync_address"]
@@ -113,6 +113,7 @@ def _router_values(settings: Settings) -> Iterable[str]:
     if table in RESERVED_TABLES or not 0 < table < 2**32:
         yield f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."
     yield from _router_conntrack.problems(settings.get("conntrack") or {}, settings.get("replication", True))
+    yield from _router_nat64.problems(settings)
     yield from egress_settings.problems(settings.get("egress"))
 
 

@@ -32,6 +32,14 @@
         mode: "0644"
       when: __router_has_egress | default(false)  # earlier releases lack the variable
 
+    - name: Write the files of NAT64
+      ansible.builtin.template:
+        src: "{{ templates }}/{{ item.key }}.j2"
+        dest: "{{ __router_command | dirname }}/{{ item.value }}"
+        mode: "0755"
+      loop: "{{ {'nat64.rules': 'nat64.rules', 'evernat-nat64.sh': 'evernat-nat64', 'tayga.conf': 'tayga.conf'} | dict2items }}"
+      when: __router_has_nat64 | default(false)
+
     - name: Write the fast path's rules
       ansible.builtin.template:
         src: "{{ templates }}/fast-path.rules.j2"

@@ -101,7 +101,8 @@ class Vpc(DataPath):
         self.associate()
 
     def open(self, part: str, kind: int, address: str, port: int = 0, protocol: int = 0) -> socket.socket:
-        made = netns.enter(self.namespace(part), lambda: socket.socket(socket.AF_INET, kind, protocol))
+        family = socket.AF_INET6 if ":" in address else socket.AF_INET
+        made = netns.enter(self.namespace(part), lambda: socket.socket(family, kind, protocol))
         self._sockets.append(made)
         made.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         made.bind((address, port))
@@ -242,9 +243,9 @@ class Vpc(DataPath):
 
 
 @contextlib.contextmanager
-def small_vpc(name: str, folder: Path) -> Iterator[Vpc]:
+def small_vpc(name: str, folder: Path, kind: type[Vpc] = Vpc) -> Iterator[Any]:
     """Yield a cluster in which each egress IP is active on its preferred node."""
     with contextlib.ExitStack() as cleanup:
-        vpc = Vpc(name, folder, cleanup)
+        vpc = kind(name, folder, cleanup)
         vpc.build()
         yield vpc

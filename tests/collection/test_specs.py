@@ -149,6 +149,8 @@ UNCHANGED = {
     "cluster_switchover_from",
     "cluster_switchover_service",
     "router_sync_port",
+    "router_nat64",  # tests/e2e/test_nat64.py
+    "router_client_ipv6_cidrs",
     "cluster_data_path",
     "cluster_replication",
     "cluster_fencing",  # tests/e2e/test_settings.py

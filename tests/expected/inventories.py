@@ -114,6 +114,7 @@ WITHOUT_CLIENTS = {
         for node in OF_ZONES["vars"]["cluster_nodes"]
     ],
 }
+NAT64 = {"router_nat64": "yes", "router_client_ipv6_cidrs": ["2001:DB8:0:2::/64", "2001:db8:8::/48"]}
 EGRESS = {
     "mode": "enforce",
     "verify": "dns",

@@ -17,6 +17,7 @@ from inventories import (
     FROM_HERE,
     IN_ZONES,
     NAMELESS,
+    NAT64,
     NO_PAIR,
     ONE_PAIR,
     PAIR,
@@ -54,6 +55,7 @@ WRITTEN = {
     "alternative": "configure-alternative",
     "zones": "configure-zones",
     "egress": "configure-egress",
+    "nat64": "configure-nat64",
 }
 SCENES = {
     "site": Scene("site", inventory=NO_PAIR, is_new=True, cluster=NO_CLUSTER),
@@ -77,6 +79,8 @@ SCENES = {
     "configure-egress-off": Scene(
         "configure", ONE_ROUTER, {"router_egress": {**EGRESS, "mode": False}}, ZONES, paths=["/etc/evernat/egress.json"]
     ),
+    "configure-nat64": Scene("configure", ONE_ROUTER, NAT64, ZONES),
+    "configure-nat64-off": Scene("configure", ONE_ROUTER, {}, EXISTING, paths=["/usr/local/sbin/evernat-nat64"]),
     "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
     "upgrade": Scene(

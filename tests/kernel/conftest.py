@@ -13,7 +13,7 @@ from lab import ROOT
 from lab.hosts import image
 from lab.pc import nat_host
 
-sys.path.extend([str(ROOT / "tests/agent"), str(ROOT / "agent")])
+sys.path.extend([str(ROOT / "tests/agent"), str(ROOT / "agent"), str(ROOT / "plugins/module_utils")])
 from egress_cases import ALLOW
 
 EGRESS_VARIANTS = [

@@ -70,6 +70,7 @@ def test_valid_values_are_accepted(validate: Validate) -> None:
         *CASES["OFF"],
         "",
         enforce(*entries, verify=None, groups={"ci": {"clients": [" 10.0.2.1", "10.0.3.0/24"], "allow": entries}}),
+        enforce(groups={"ci": {"clients": [" 2001:DB8:0:0::/64", "2001:0db8::5", "::/0", "fd00:1::/48"]}}),
         enforce(groups={"unset": None, "ci": {"clients": Expression('toset(["10.0.2.1"])'), "allow": None}}),
         Expression(f"jsonencode({hcl(enforce('a.example'))})"),
         Expression(f"{{\n{pasted}}}.router_egress"),

@@ -13,7 +13,7 @@ import contextlib
 import os
 import time
 
-from evernat.kernel import netlink
+from evernat.kernel import netlink, translator
 from evernat.kernel.netlink import Netlink
 from evernat.util import parsers, process
 from evernat.util.deadline import Deadline
@@ -154,8 +154,9 @@ def fingerprint() -> str:
                 f"rule {each.priority} {each.table} {each.source} {each.link} {each.mark}" for each in kernel.rules()
             ]
             links = [f"link {link.index}" for link in kernel.links()]
+            nat64 = translator.fingerprint(kernel)
         place = [f"net {os.stat('/proc/self/ns/net').st_ino}", f"nft {netlink.ruleset_generation()}"]
-        return "\n".join([*place, *links, *rules, *_sysctls()])
+        return "\n".join([*place, *links, *rules, *_sysctls(), *nat64])
     except OSError as error:
         raise PathError(f"the kernel's state could not be read: {error}") from error
 

@@ -21,6 +21,7 @@ from evernat.kernel.netlink import (
     attribute_list,
     attributes,
 )
+from evernat.kernel.translator import GUARD_TABLE
 from evernat.util.process import run
 
 TYPE_CHECKING = False
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
 PREROUTING, INPUT, FORWARD, OUTPUT, POSTROUTING = range(5)  # netfilter hook numbers
 FAMILIES = {1: "inet", 2: "ip"}  # the nftables families that handle IPv4
 EVERNAT_NAME = "evernat"  # evernat's nftables table, and the prefix of its iptables chains
-OWN_TABLES = (EVERNAT_NAME, EGRESS_TABLE)
+OWN_TABLES = (EVERNAT_NAME, EGRESS_TABLE, GUARD_TABLE)
 # These chains accept evernat's traffic before later rules can drop it.
 ACCEPT_CHAINS = {
     "evernat-input",

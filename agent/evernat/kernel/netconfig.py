@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import socket
 
-from evernat.kernel import netlink, procfs
+from evernat.kernel import netlink, procfs, translator
 from evernat.kernel.netlink import Address, Netlink, Route, Rule
 from evernat.util.deadline import Deadline
 
@@ -133,6 +133,7 @@ class PermanentLinkConfig(LinkConfig):
         found = [address for address in kernel.addresses() if address.ip == self.ip]
         for address in found:
             _unless_gone(kernel.delete_address, address)
+        translator.follow()
         return bool(found)
 
 
@@ -295,6 +296,7 @@ def configure(config: LinkConfig) -> None:
                 _drop_rules_without_link(kernel, config, links)
                 links = kernel.links()
                 if _is_same(link, find_link(config.mac, links)):
+                    translator.follow()
                     return
     except OSError as error:
         raise HostError(f"the link with the MAC {config.mac} could not be configured: {error}") from error
@@ -336,6 +338,7 @@ def open_standby_link(mac: str) -> None:
             kernel.set_sysctls(link.index, REQUIRED_SYSCTLS)
             kernel.add_address(Address(link.index, PLACEHOLDER_ADDRESS, 32))
             kernel.set_link(link.index, up=True)
+            translator.follow()
 
 
 def tear_down(config: LinkConfig) -> bool:

@@ -15,7 +15,7 @@ import os
 import threading
 import time
 
-from evernat.kernel import netconfig
+from evernat.kernel import netconfig, translator
 from evernat.replication import conntrackd, markers, pickup
 from evernat.replication.conntrackd import CommandTimeout, ReplicaError, Sample
 
@@ -283,11 +283,15 @@ class MultiServiceFollower(Follower):
     def _clear(self) -> None:
         began, before = self._now(), self._sample().local
         address = netconfig.tracked_address(self._mark) or self._public_ip
-        try:
-            self._run(["conntrack", "-D", "-f", "ipv4", "--reply-dst", address], conntrackd.REQUEST_SECONDS)
-        except CommandTimeout:
-            if before - self._sample().local >= MIN_DELETED:
-                return  # a large table takes several steps, between which a start can take the lock
-        except ReplicaError:
-            pass  # conntrack -D fails if nothing matches
+        selectors = [("ipv4", "--reply-dst", address)]
+        if translator.is_enabled() and self._mark:
+            selectors.append(("ipv6", "--mark", str(self._mark)))
+        for selector in selectors:
+            try:
+                self._run(["conntrack", "-D", "-f", *selector], conntrackd.REQUEST_SECONDS)
+            except CommandTimeout:
+                if before - self._sample().local >= MIN_DELETED:
+                    return  # a large table takes several steps, between which a start can take the lock
+            except ReplicaError:
+                pass  # conntrack -D fails if nothing matches
         self._cleared_at = began

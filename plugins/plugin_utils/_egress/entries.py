@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from ipaddress import IPv4Network
+from ipaddress import IPv4Network, IPv6Address, IPv6Network
 from typing import NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.egress import (
@@ -40,6 +40,7 @@ _IGNORED_PART = re.compile(r"(?:[a-z]+://)?[^/?#]*[^/?#:](?:/[^ ]|[?#])")
 _ODD_NAME = re.compile(r"[^.]*|-.*|[0-9]+(?:\.[0-9x]+){3}")
 _URL = re.compile(r"(?:(?P<scheme>[a-z][a-z0-9+.-]*)://)?(?P<authority>[^/?#]*)(?:[/?#].*)?")
 _NETWORK = re.compile(r"(?P<cidr>[0-9.]+(?:/[0-9]*)?)(?::(?P<ports>[^ :]*)| (?P<service>.*))?")
+_IPV6 = re.compile(r"[0-9a-fA-F:]+(?:/[0-9]+)?")
 _NUMBER = re.compile(r"[0-9]{1,5}")
 
 
@@ -138,6 +139,22 @@ def network(text: object) -> IPv4Network:
     return found
 
 
+def client(text: object) -> IPv4Network | IPv6Network:
+    """Parse a group's client: an address or CIDR of either IP version."""
+    plain = str(text).strip()
+    if plain.count(":") < 2 or not isinstance(text, str):
+        return network(text)
+    try:
+        found = IPv6Network(plain, strict=False) if _IPV6.fullmatch(plain) else None
+    except ValueError:
+        found = None
+    if found is None:
+        raise ValueError("is not an IPv6 address or CIDR. Use a form such as 2001:db8:0:1::/64")
+    if found.network_address != IPv6Address(plain.partition("/")[0]):
+        raise ValueError(f"has host bits set. Use {found}")
+    return found
+
+
 def _split_url(text: str) -> tuple[str, str, tuple[int, ...]]:
     """Return the scheme (or ""), the host and the port range (or none)."""
     found = _URL.fullmatch(text)
@@ -149,7 +166,7 @@ def _split_url(text: str) -> tuple[str, str, tuple[int, ...]]:
     if scheme and scheme not in SCHEME_PORTS:
         raise ValueError("is not an HTTP(S) URL. Use NAME:PORT for TLS, or NAME tcp/PORT for other protocols")
     if authority.count(":") > 1:
-        raise ValueError("has more than one colon. Use a name or an IPv4 network: IPv6 does not pass through the NAT")
+        raise ValueError("has more than one colon. Use a name or an IPv4 network: the NAT reaches no IPv6 servers")
     host, colon, port = authority.partition(":")
     return scheme, host, _ports(port) if colon else ()
 

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
-from ipaddress import IPv4Network, collapse_addresses
+from ipaddress import IPv4Network, IPv6Network, collapse_addresses
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import egress
+from ansible_collections.evernat.aws.plugins.plugin_utils import _router_nat64 as nat64
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.entries import Name
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import AllowList, Egress
 
@@ -40,6 +41,8 @@ def plan(value: object, services: Sequence[Mapping[str, Any]]) -> dict[str, Any]
     clients    all client CIDRs of this node
     lists      per allow list: its clients, the ports on which names are read, those names' tags, the services that
                are allowed by the addresses of names (`resolved`), and the network rules
+    pools      for each NAT64 transit block, the groups' IPv6 networks with their transit addresses. The first match
+               applies
     services   the routing marks of the egress IPs
     questions  the packet marks that ask the daemon for a verdict under this policy
     marks      the constants of _evernat_core/egress.py and the revision, in hexadecimal
@@ -56,6 +59,13 @@ def plan(value: object, services: Sequence[Mapping[str, Any]]) -> dict[str, Any]
     entries = [_policy(each) for each in settings.lists]
     # The revision depends on nothing that differs between nodes.
     revision = egress.revision_of(json.dumps([lists, entries]), settings.mode == "enforce")
+    blocks = [service["transit"] for service in services if "transit" in service]
+    pools = nat64.pool_numbers(cidr for each in settings.lists for cidr in _ipv6(each))
+    for allowed, rules, entry in zip(settings.lists[1:], lists[1:], entries[1:]):
+        clients = _ipv4_clients(allowed, blocks, pools)
+        if clients != entry["clients"]:
+            entry.update(clients=clients, configured_clients=entry["clients"])
+            rules["clients"] = _cidrs(map(IPv4Network, clients))
     # As in the NAT rules, the last service wins if client CIDRs overlap.
     sources = [[cidr, service["address"]] for service in reversed(services) for cidr in service["client_cidrs"]]
     marked = [[int(service["mark"]), service["address"]] for service in services if "mark" in service]
@@ -73,7 +83,11 @@ def plan(value: object, services: Sequence[Mapping[str, Any]]) -> dict[str, Any]
         "services": [mark for mark, _address in marked],
         "questions": {name: f"{egress.INSPECT | bits | policy['id']:#x}" for name, bits in QUESTIONS.items()},
         "clients": _cidrs(IPv4Network(cidr) for cidr, _address in sources),
-        "lists": lists,
+        "lists": [each for each in lists if each["clients"]],
+        "pools": {
+            block: [[str(cidr), nat64.ipv6_range(nat64.pool(block, number))] for cidr, number in pools.items()]
+            for block in blocks
+        },
         "marks": {name: f"{mark:#x}" for name, mark in {**MARKS, "revision": revision}.items()},
         "accepted": f"ct mark & {egress.REVISION_MASK:#x} == {revision:#x}",
         "channel": egress.CHANNEL,
@@ -82,11 +96,35 @@ def plan(value: object, services: Sequence[Mapping[str, Any]]) -> dict[str, Any]
     }
 
 
+def _ipv4(allowed: AllowList) -> list[str]:
+    return _cidrs(each for each in allowed.clients if isinstance(each, IPv4Network))
+
+
+def _ipv6(allowed: AllowList) -> list[IPv6Network]:
+    """Return a list's IPv6 clients. They are not merged, because adding a network would change its neighbor's pool."""
+    return sorted({each for each in allowed.clients if isinstance(each, IPv6Network)})
+
+
+def _ipv4_clients(group: AllowList, blocks: Sequence[str], pools: Mapping[IPv6Network, int]) -> list[str]:
+    """Return a group's clients as the filter sees them, with transit addresses in place of the IPv6 networks.
+
+    The daemon logs the group with the longest prefix, so the pool of a network that this group lists is split in two.
+    """
+    own = _ipv6(group)
+    return (nat64.without_transit(_ipv4(group)) if blocks else _ipv4(group)) + [
+        str(part)
+        for network, number in pools.items()
+        if network in own or any(each.prefixlen < network.prefixlen and network.subnet_of(each) for each in own)
+        for block in blocks
+        for part in nat64.pool(block, number).subnets(1 if network in own else 0)
+    ]
+
+
 def _policy(allowed: AllowList) -> dict[str, Any]:
     """Return a list for the daemon, with its entries in canonical form."""
     return {
         "group": allowed.group,
-        "clients": _cidrs(allowed.clients),
+        "clients": [*_ipv4(allowed), *map(str, _ipv6(allowed))],
         "names": [str(each) for each in allowed.names],
         "networks": [str(each) for each in allowed.networks],
     }
@@ -103,7 +141,7 @@ def _rules(allowed: AllowList) -> dict[str, Any]:
         if service.protocol:
             resolved.setdefault(service, set()).add(f"{egress.tag_of(pattern):#x}")
     return {
-        "clients": _cidrs(allowed.clients),
+        "clients": [*_ipv4(allowed), *map(str, _ipv6(allowed))],
         "ports": [egress.port_text(each) for each in _merged(ranges, 1)],
         "tags": _tags(named),
         "resolved": [

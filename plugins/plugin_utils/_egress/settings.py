@@ -6,7 +6,7 @@
     mode: off, monitor or enforce
     verify: certificate (default) or dns
     allow: entries for all clients (see entries.py)
-    groups: a map from a name to `clients` (CIDRs) and `allow` (additional entries for those clients)
+    groups: a map from a name to `clients` (IPv4 or IPv6 CIDRs) and `allow` (additional entries for those clients)
 
 A null value counts as absent, because Terraform passes unset attributes that way.
 """
@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from ipaddress import IPv4Network
+from ipaddress import IPv4Network, IPv6Network
 from typing import Any, NamedTuple, TypeVar
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import entries
@@ -36,7 +36,7 @@ class AllowList(NamedTuple):
     """The destinations that some clients may reach. The list for all clients has an empty `group`."""
 
     group: str
-    clients: list[IPv4Network]
+    clients: list[IPv4Network | IPv6Network]
     names: list[entries.Name]
     networks: list[entries.Network]
 
@@ -97,12 +97,14 @@ class Egress:
         if not GROUP_NAME.fullmatch(name):
             self.problems.append(f"{VARIABLE}.groups has the name {_shown(name)}. Use 1 to 32 letters, digits, - or _.")
         given = self._mapping(path, value, ("clients", "allow"))
-        clients = self._items(f"{path}.clients", given.get("clients", []), entries.network)
+        clients = self._items(f"{path}.clients", given.get("clients", []), entries.client)
         if not clients and len(self.problems) == before:
             self.problems.append(f"{path}.clients is empty. List the group's networks, such as 10.0.2.0/24.")
         return self._allow_list(path, name, clients, given)
 
-    def _allow_list(self, path: str, group: str, clients: list[IPv4Network], given: Mapping[str, Any]) -> AllowList:
+    def _allow_list(
+        self, path: str, group: str, clients: list[IPv4Network | IPv6Network], given: Mapping[str, Any]
+    ) -> AllowList:
         parsed = self._items(f"{path}.allow", given.get("allow", []), entries.parse)
         if not self.problems:
             for index, (entry, allowed) in enumerate(zip(given.get("allow", []), parsed)):

@@ -33,13 +33,24 @@ argument_specs:
         required: true
         description:
           - CIDRs of the clients, whose packets are forwarded.
-          - With O(router_services), it may be empty. Clients that no service lists use an egress IP that is active on this instance.
+          - With O(router_services) or O(router_nat64), it may be empty. Clients that no service lists use an egress IP that is active on this instance.
+      router_nat64:
+        type: bool
+        default: false
+        description:
+          - Whether IPv6 clients reach IPv4 servers through the prefix C(64:ff9b::/96). The C(provision) role sets this.
+          - V(true) installs the package C(tayga), and runs it as C(evernat-nat64.service). Changing it back to V(false) removes both.
+      router_client_ipv6_cidrs:
+        type: list
+        elements: str
+        default: []
+        description: IPv6 CIDRs of the clients that may use O(router_nat64). Clients that no service lists use an egress IP that is active on this instance.
       router_services:
         type: list
         elements: dict
         default: []
         description:
-          - In multi-AZ, one entry for each egress IP (a "service") that this instance can hold. The C(provision) role sets this.
+          - With Elastic IP failover, one entry for each egress IP (a "service") that this instance can hold. The C(provision) role sets this.
           - If set, the role uses nftables regardless of O(router_firewall).
         options:
           public_ip:
@@ -59,6 +70,10 @@ argument_specs:
             elements: str
             required: true
             description: CIDRs of its clients. Empty if it has none yet. A CIDR that several services list uses one that is active on this instance.
+          client_ipv6_cidrs:
+            type: list
+            elements: str
+            description: IPv6 CIDRs of its clients, for O(router_nat64).
           peer:
             type: str
             description: Private IPv4 address of the other instance that may serve them. By default, O(router_sync_peer).
@@ -95,7 +110,7 @@ argument_specs:
         default: true
         description:
           - Whether the packets of established TCP and UDP connections skip the instance's rules (nftables' flowtable).
-          - A packet then costs the kernel a tenth of the work, in multi-AZ a fifth.
+          - A packet then costs the kernel a tenth of the work, or a fifth with Elastic IP failover.
           - If packets arrive and none leave, the instance turns the fast path off, and C(evernat status) reports it.
           - If the variable is unset, the fast path is automatic. It is on, except while your own chains have rules for forwarded packets.
           - An explicit V(true) differs from leaving it unset, because established connections then bypass your rules. A new rule does not block a
@@ -108,7 +123,7 @@ argument_specs:
           - Restricts clients to listed domain names and networks. Set the same value for all instances.
           - C(mode) is V(off), V(monitor) (only log) or V(enforce).
           - C(allow) lists the destinations of all clients, such as V(example.com), V(*.example.com:8443), V(github.com tcp/22) or V(192.0.2.0/24 tcp/22).
-          - C(groups) maps a name to C(clients), a list of CIDRs, and C(allow), their additional destinations.
+          - C(groups) maps a name to C(clients), a list of IPv4 or IPv6 CIDRs, and C(allow), their additional destinations.
           - C(verify) is V(certificate) (default) to accept a name's address by DNS or by the server's certificate, or V(dns) for DNS only.
       router_table:
         type: int

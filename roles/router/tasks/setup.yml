@@ -8,6 +8,10 @@
   ansible.builtin.include_tasks: start_egress.yml
   when: __router_has_egress
 
+- name: Start the NAT64 translator
+  ansible.builtin.include_tasks: start_nat64.yml
+  when: __router_has_nat64
+
 - name: Set up the data path
   evernat.aws.host_state:
     packages: >-
@@ -15,7 +19,7 @@
     files: "{{ __router_other_tools + __router_data_path + __router_other_rules + __router_replication + __router_digests }}"
     services:
       - name: evernat-router.service
-        restart_for: "{{ __router_data_path | map(attribute='path') | list }}"
+        restart_for: "{{ __router_data_path | map(attribute='path') | list + [__router_nat64_command] }}"
         check: "{{ __router_command }} check"
       # Without replication, stop conntrackd only if this role set it up. `if_exists` skips an item unless the given path exists.
       - name: conntrackd.service
@@ -31,7 +35,7 @@
       - name: evernat-ports.service
         started: "{{ __router_replicates and 'nf_conntrack_tcp_timeout_time_wait' not in __router_conntrack }}"
         restart_for: ["{{ __router_ports_unit }}", "{{ __router_ports_program }}"]
-    find: ["{{ __router_egress_policy }}"]
+    find: ["{{ __router_egress_policy }}", "{{ __router_nat64_command }}"]
   register: __router_installed
   vars:
     __router_replicates: "{{ __router_wanted.replication | bool }}"
@@ -77,6 +81,10 @@
         content: "{{ lookup('ansible.builtin.template', 'egress.rules.j2') if __router_has_egress else '' }}"
         validate: "{{ __router_validate_rules.nftables }}"
         when: "{{ __router_has_egress }}"
+      - path: "{{ __router_nat64_rules }}"
+        content: "{{ lookup('ansible.builtin.template', 'nat64.rules.j2') if __router_has_nat64 else '' }}"
+        validate: "{{ __router_validate_rules.nftables }}"
+        when: "{{ __router_has_nat64 }}"
       - path: "{{ __router_fast_path }}"
         content: "{{ lookup('ansible.builtin.template', 'fast-path.rules.j2') }}"
         state: "{{ 'file' if __router_has_fast_path else 'absent' }}"
@@ -129,3 +137,8 @@
 - name: Remove the egress filter
   ansible.builtin.include_tasks: remove_egress.yml
   when: not __router_has_egress and __router_egress_policy in __router_installed.found
+
+# The same applies to the command evernat-nat64.
+- name: Remove NAT64
+  ansible.builtin.include_tasks: remove_nat64.yml
+  when: not __router_has_nat64 and __router_nat64_command in __router_installed.found

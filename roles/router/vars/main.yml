@@ -23,6 +23,19 @@ __router_egress_policy: /etc/evernat/egress.json
 __router_egress_exemption: /var/lib/evernat-egress-exemption
 __router_egress_revoke: /usr/local/bin/evernat egress-revoke
 __router_egress_unit: /etc/systemd/system/evernat-egress.service
+# NAT64. See templates/nat64.rules.j2 for the path of a packet.
+__router_has_nat64: "{{ __router_wanted.nat64 | bool }}"
+__router_nat64_command: /usr/local/sbin/evernat-nat64
+__router_nat64_rules: /etc/evernat/nat64.rules
+__router_nat64_conf: /etc/evernat/tayga.conf
+__router_nat64_program: /usr/local/lib/evernat-nat64-connections.py
+__router_nat64_unit: /etc/systemd/system/evernat-nat64.service
+__router_nat64_state: /run/evernat-nat64  # the common part of several file names
+__router_nat64_user: evernat-nat64
+__router_nat64_prefix: 64:ff9b::/96
+# TAYGA refuses private IPv4 addresses in the well-known prefix, so it gets this one. Both have the same Internet checksum.
+__router_nat64_inner_prefix: fd64:029b::/96
+__router_nat64_icmp_source: 192.0.0.8  # reserved for ICMP errors from nodes without an address (RFC 7600)
 __router_sysctl: /etc/sysctl.d/60-evernat.conf
 __router_network: /etc/systemd/network/05-evernat.network
 # Wait for cloud-init's hotplug hook to finish. The hook itself waits at most 30 s for EC2.

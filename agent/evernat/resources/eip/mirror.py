@@ -15,6 +15,7 @@ from __future__ import annotations
 import contextlib
 import os
 
+from evernat.kernel import translator
 from evernat.kernel.data_path import EGRESS_RULES_FILE, EGRESS_TABLE, FAST_PATH_RULES_FILE
 from evernat.pacemaker.ocf import Failure
 from evernat.util.process import run
@@ -32,6 +33,8 @@ def enable(mark: int) -> None:
     problem = _nft(f"add element ip evernat moving_{mark} {{ 0.0.0.0/0 timeout {EXPIRY_SECONDS}s }}")
     if problem:
         raise Failure(f"could not mirror client traffic to the peer: {problem}")
+    if translator.is_enabled():  # broken NAT64 rules must not prevent a switchover
+        _nft(f"add element ip6 evernat moving_{mark} {{ ::/0 timeout {EXPIRY_SECONDS}s }}")
     if os.path.exists(FAST_PATH_RULES_FILE):
         _nft(f"add element ip evernat_fast moving {{ {mark} timeout {EXPIRY_SECONDS}s }}")
         with contextlib.suppress(OSError), open(ROUTE_CACHE_FLUSH, "w") as file:
@@ -41,6 +44,8 @@ def enable(mark: int) -> None:
 def disable(mark: int) -> None:
     """Stop mirroring and resume the fast path. Both nodes call this at the end of a switchover."""
     _nft(f"flush set ip evernat moving_{mark}")
+    if translator.is_enabled():
+        _nft(f"flush set ip6 evernat moving_{mark}")
     if os.path.exists(FAST_PATH_RULES_FILE):
         _nft(f"delete element ip evernat_fast moving {{ {mark} }}")
     if os.path.exists(EGRESS_RULES_FILE):

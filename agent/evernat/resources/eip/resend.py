@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import itertools
 import socket
+import struct
 from typing import TYPE_CHECKING
 
 from evernat.kernel import conntrack, netconfig
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 
 INTERVAL = 1.0  # seconds; the last commit follows the flush by at least migrate.MIN_PROPAGATION_SECONDS
 MAX_SECONDS = 90.0  # the flush has happened by then, even if EC2 is slow
+MARK_HEADER = struct.pack("=HH", 8, 8)  # size and type of the attribute CTA_MARK
 MAX_CONNECTIONS = 10_000  # bounds the load. The earliest are kept, because the flush comes early.
 
 
@@ -41,13 +43,15 @@ def start(call: Call) -> None:
 def resend(public_ip: str, mark: int) -> None:
     """Repeat the conntrack events of this Elastic IP's connections while its clients' packets are mirrored."""
     address, deadline = socket.inet_aton(netconfig.tracked_address(mark) or public_ip), Deadline(MAX_SECONDS)
+    # The IPv6 entry of a NAT64 connection has the mark instead of the Elastic IP.
+    marked = MARK_HEADER + mark.to_bytes(4, "big")
     recent: set[bytes] = set()
     with conntrack.Events(conntrack.UPDATE_EVENT_GROUP) as events:
         while deadline.left() > 0 and mirror.is_enabled(mark):
             conntrack.announce(recent)
             events.receive(INTERVAL)
-            # Each datagram is one event. A chance match of the address is harmless.
-            ours = (piece for piece in events.pieces if address in piece and piece[16] == socket.AF_INET)
-            keys = (key for piece in ours for key, *_rest in conntrack.read(piece) if key not in recent)
+            # Each datagram is one event. A chance match is harmless.
+            ours = (piece for piece in events.pieces if (address if piece[16] == socket.AF_INET else marked) in piece)
+            keys = (key for piece in ours for key, *_ in conntrack.read(piece, socket.AF_UNSPEC) if key not in recent)
             recent.update(itertools.islice(keys, MAX_CONNECTIONS - len(recent)))
             events.pieces.clear()

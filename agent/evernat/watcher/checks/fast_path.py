@@ -16,7 +16,7 @@ import fcntl
 import os
 import time
 
-from evernat.kernel import netlink
+from evernat.kernel import netlink, translator
 from evernat.kernel.data_path import FAST_PATH_RULES_FILE
 from evernat.util.background import Background
 
@@ -238,5 +238,6 @@ def read_counters(link: str) -> Sample | None:
         with open(COUNTERS_FILE) as file:
             (line,) = [line for line in file if line.partition(":")[0].strip() == link]
         numbers = [int(word) for word in line.partition(":")[2].split()]
+        slow += translator.packets_received(link)  # the link's counters include IPv6, which has no fast path
         return Sample(numbers[1], numbers[0], numbers[8], slow, [numbers[1], slow])
     return None

@@ -451,10 +451,11 @@ def test_the_other_host_must_serve_without_a_break_before_they_are_cleared(daemo
     assert "-F" not in daemon.asked
 
 
-@pytest.mark.parametrize("in_rules", [None, "198.51.100.9"])
+@pytest.mark.parametrize(("in_rules", "has_nat64"), [(None, False), ("198.51.100.9", True)])
 def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleared(
-    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, in_rules: str | None
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch, in_rules: str | None, has_nat64: bool
 ) -> None:
+    monkeypatch.setattr("evernat.kernel.translator.is_enabled", lambda: has_nat64)
     monkeypatch.setattr("evernat.kernel.netconfig.tracked_address", {70: in_rules}.get)
     run = Mock(side_effect=lambda *_unused: STATISTICS.format(flows=1, received=daemon.received))
     monkeypatch.setattr(conntrackd, "run_command", run)
@@ -469,7 +470,8 @@ def test_of_several_services_those_whose_answers_go_to_its_elastic_ip_are_cleare
     daemon.starting = False
     daemon.steps(10)
     others = [each.args[0] for each in run.call_args_list if each.args[0][:-1] != conntrackd.command(2)]
-    assert others == [["conntrack", "-D", "-f", "ipv4", "--reply-dst", in_rules or "198.51.100.1"]]
+    assert others[0] == ["conntrack", "-D", "-f", "ipv4", "--reply-dst", in_rules or "198.51.100.1"]
+    assert others[1:] == [["conntrack", "-D", "-f", "ipv6", "--mark", "70"]] * has_nat64
 
 
 @pytest.mark.parametrize(

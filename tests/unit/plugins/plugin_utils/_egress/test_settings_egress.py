@@ -92,6 +92,9 @@ INVALID_STRUCTURES = [
     (enforce(groups={"ci": {"clients": ["10.0.0.1"] * 1001}}), "1001 client networks"),
     (enforce(groups={"ci": {"client": ["10.0.0.1"]}}), "ci has the unknown key 'client'"),
     (enforce(groups={"ci": {"clients": ["10.0.0.1:22"]}}), "not an IPv4 address"),
+    (enforce(groups={"ci": {"clients": ["2001:db8::1/64"]}}), "Use 2001:db8::/64"),
+    (enforce(groups={"ci": {"clients": ["2001:db8::/129"]}}), "not an IPv6 address"),
+    (enforce(groups={"ci": {"clients": ["fe80::1%eth0"]}}), "not an IPv6 address"),
     (enforce(groups={"ci": {"clients": "10.0.0.1"}}), "Use a list"),
     (enforce(groups={"ci": ["a.example"]}), "Use a map"),
 ]
