@@ -180,7 +180,7 @@ def test_the_prefix_reaches_neither_the_nodes_nor_their_metadata(cluster: Cluste
 
 
 def test_a_primary_eni_keeps_its_ipv6_configuration(cluster: Cluster) -> None:
-    """By default, systemd-networkd ignores router advertisements when IPv6 forwarding is on."""
+    """With forwarding, the kernel ignores router advertisements. The image relies on systemd-networkd instead."""
     lab, node = cluster.lab, cluster.standby
     primary = lab.aws.snapshot().instances[node].interfaces[0].id
     (address,) = lab.ec2.assign_ipv6_addresses(NetworkInterfaceId=primary, Ipv6AddressCount=1)["AssignedIpv6Addresses"]

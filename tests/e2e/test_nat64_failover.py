@@ -43,3 +43,9 @@ def test_100_connections_survive(cluster: Cluster, fault: str) -> None:
     for client in others:
         assert seen[client].is_unharmed()
         assert seen[client].addresses != seen[ipv6].addresses
+
+
+def test_teardown_removes_the_nat64_routes(cluster: Cluster) -> None:
+    cluster.pair.playbook("teardown", "-e", "teardown_wait=0")
+    tables = cluster.lab.aws.snapshot().route_tables.values()
+    assert dns64.PREFIX not in {route.cidr for table in tables for route in table.routes}
