@@ -140,7 +140,7 @@ def test_enabling_adds_one_route(cluster: Cluster) -> None:
 
 
 def test_curl_ping_and_udp(cluster: Cluster) -> None:
-    (elastic_ip,) = (each["public_ip"] for each in cluster.said(cluster.active)["services"])
+    (elastic_ip,) = cluster.lab.aws.snapshot().interfaces[cluster.routes()[EVERYWHERE]].public_ips.values()
     assert curl(cluster, f"https://{CHECK_IP_NAME}").stdout.strip() == elastic_ip
     assert len(curl(cluster, f"https://{LISTED}/download").stdout) == egress_servers.DOWNLOAD_BYTES
     assert " 3 received" in run(cluster, f"ping -6 -n -c 3 -i 0.2 -W 10 {LISTED}").stdout
@@ -245,7 +245,7 @@ def test_a_translator_that_cannot_start_causes_a_switchover(cluster: Cluster) ->
 
 
 def test_a_replacement_takes_over_the_connections(cluster: Cluster) -> None:
-    cluster.wait_settled()
+    cluster.restore()
     original = cluster.lab.pair()
 
     def replace_active_node() -> None:
@@ -258,7 +258,7 @@ def test_a_replacement_takes_over_the_connections(cluster: Cluster) -> None:
 
 
 def test_disabling_removes_everything(cluster: Cluster) -> None:
-    cluster.restore()
+    cluster.wait_settled()
     apply(cluster, (IPV4_CLIENT,), provision_nat64=False)
     assert_no_trace_of_nat64(cluster)
 
