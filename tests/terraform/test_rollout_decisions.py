@@ -244,6 +244,12 @@ def test_nat64_serves_the_routed_subnets_that_no_client_list_excludes():
     assert floating["router_client_ipv6_cidrs"] == [third]
 
 
+def test_the_test_connection_includes_nat64(monkeypatch):
+    results = [{"passes": True}, {"passes": True, "nat64": {"passes": False, "text": "Dropped", "remedy": "apply"}}]
+    monkeypatch.setattr(node, "output_of", lambda *_command: json.dumps(results))
+    assert node.Node.__new__(node.Node).blocked_traffic() == ["Dropped. To fix it: apply"]
+
+
 def test_only_a_route_to_a_peer_counts_as_misrouted():
     found = clients.misrouted(zone("a", ["one", "two", "main"]), "eni-a", config("ab").variables, VPC)
     assert found == [clients.Route("one")]

@@ -218,6 +218,7 @@ class Node:
     def blocked_traffic(self) -> list[str]:
         """Open a connection as a client would, and return what blocks it."""
         results = json.loads(output_of(EVERNAT_COMMAND, "trace", "--json") or "[]")
+        results += [each["nat64"] for each in results if each["passes"] and "nat64" in each]
         return [f"{each['text']}. To fix it: {each['remedy']}" for each in results if not each["passes"]]
 
     def hand_over(self) -> None:

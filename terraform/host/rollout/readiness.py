@@ -25,7 +25,7 @@ BLOCKING_PROBLEM_KINDS = {
     "unprepared",
     "watcher",
 }
-# This problem delays the routes, but costs no instance, because IPv4 NAT works without the translator.
+# The active node's translator is down, which delays the routes. A standby without a translator is not ready.
 NAT64_DOWN_KIND = "nat64-down"
 
 
