@@ -31,11 +31,13 @@ def places(
     associated = {each.get("subnet_id") for table in route_tables for each in table["associations"]}
     # Subnets without an association use the VPC's main route table.
     unassociated = sorted(each["subnet_id"] for each in subnets if each["subnet_id"] not in associated)
+    ipv6_only = {each["subnet_id"] for each in subnets if each.get("ipv6_native")}  # the test clients need IPv4
     placements = []
     for home, tables in clients.items():
         associations = [each for table in route_tables if table["id"] in tables for each in table["associations"]]
         candidates = sorted(each["subnet_id"] for each in associations if each.get("subnet_id"))
         candidates += unassociated if any(each.get("main") for each in associations) else []
+        candidates = [each for each in candidates if each not in ipv6_only]
         user_choice = subnet_id if not home or subnet_id in candidates else ""
         placements.append({"home": home, "subnet_id": user_choice or next(iter(candidates), "")})
     return placements

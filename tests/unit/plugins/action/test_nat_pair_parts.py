@@ -42,6 +42,22 @@ def test_the_examples_have_no_problem(example: str) -> None:
     assert judged(example, {}).problems == []
 
 
+def test_cluster_nat64_also_configures_the_router() -> None:
+    def with_clients(*cidrs: str) -> Validated:
+        first, *others = variables(ZONES, {})["cluster_nodes"]
+        nodes = [{**first, "client_cidrs": [], "client_ipv6_cidrs": [*cidrs]}, *others]
+        return judged(ZONES, {"cluster_nat64": "yes", "cluster_nodes": nodes})
+
+    cidrs = ["2001:db8:0:1::/64", "2001:db8:0:2::/64"]
+    derived, problems, warnings = with_clients(*cidrs)
+    assert (derived["router_nat64"], derived["router_client_ipv6_cidrs"], problems, warnings) == (True, cidrs, [], [])
+    assert [each["client_ipv6_cidrs"] for each in derived["router_services"]] == [cidrs, []]
+    assert "10.0.9.0/24" in " ".join(with_clients("10.0.9.0/24").problems)
+    floating = judged(SHARED, {"cluster_nat64": True, "router_client_ipv6_cidrs": cidrs})
+    assert (floating.settings["router_nat64"], floating.problems) == (True, [])
+    assert "router_client_ipv6_cidrs" not in floating.settings
+
+
 def test_mistakes_of_all_kinds_are_named_at_once() -> None:
     changes = {
         "cluster_name": "O'Brien NAT",

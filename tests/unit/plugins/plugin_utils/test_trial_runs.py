@@ -39,6 +39,11 @@ def test_the_main_table_serves_the_subnets_without_one_whatever_else_it_serves()
     assert places(SUBNETS, tables, {"nat-a": ["rtb-main"]}, "subnet-b") == [{"home": "nat-a", "subnet_id": "subnet-b"}]
 
 
+def test_an_ipv6_only_subnet_is_not_chosen() -> None:
+    subnets = [{"subnet_id": "subnet-a", "ipv6_native": True}, {"subnet_id": "subnet-b", "ipv6_native": False}]
+    assert places(subnets, TABLES, {"": ["rtb-1"]}, "") == [{"home": "", "subnet_id": "subnet-b"}]
+
+
 FAULT = {"fault": "crash", "from": "nat-a", "to": "nat-b", "home": "", "phases": {"attach": 2.0}}
 
 
