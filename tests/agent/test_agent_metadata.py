@@ -33,7 +33,7 @@ def agents(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return install_agent(tmp_path_factory.mktemp("ocf"))
 
 
-@pytest.fixture(params=["eni", "watch"])
+@pytest.fixture(params=["eip", "eni", "watch"])
 def metadata(agents: Path, request: pytest.FixtureRequest) -> Any:
     """As it is printed by the process, with no environment at all."""
     done = subprocess.run([agents / request.param, "meta-data"], env={}, capture_output=True, timeout=20, check=True)

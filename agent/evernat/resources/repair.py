@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import time
 
-from evernat.kernel import conntrack_stats, netconfig
+from evernat.kernel import conntrack_stats, netconfig, translator
 from evernat.kernel.data_path import DataPath, PathError
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
@@ -141,11 +141,15 @@ def _apply(path: DataPath, deadline: Deadline) -> str:
 
 
 def _run_check(path: DataPath, deadline: Deadline) -> tuple[list[str], str]:
-    """Return what is missing from the data path, and the error if the check failed."""
+    """Return what is missing from the data path, and the error if the check failed.
+
+    The watcher repairs NAT64, whose faults must not stop IPv4 NAT (watcher/checks/translator.py).
+    """
     try:
-        return ([] if path.is_unchanged() else path.missing(deadline)), ""
+        missing = [] if path.is_unchanged() else path.missing(deadline)
     except PathError as error:
         return [], str(error)
+    return [line for line in missing if not line.startswith(translator.MISSING)], ""
 
 
 def _repair(config: netconfig.LinkConfig, path: DataPath, found: Findings, deadline: Deadline) -> tuple[Findings, str]:

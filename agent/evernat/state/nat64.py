@@ -22,7 +22,7 @@ class Health:
 
     problem: why this node cannot translate, or "".
     since: when the translator last failed or recovered, in monotonic seconds.
-    repairs: how often the watcher has restarted the translator since the boot.
+    repairs: how often the watcher has repaired NAT64 since the boot.
     is_unstable: it has done so repeatedly within the last minutes.
     """
 
@@ -65,3 +65,8 @@ def write_health(health: Health) -> None:
             file.write(f"{health.problem}\n")
             os.fchmod(file.fileno(), 0o644)
         os.replace(file.name, HEALTH_FILE)
+
+
+def forget_health() -> None:
+    with contextlib.suppress(OSError):
+        os.unlink(HEALTH_FILE)

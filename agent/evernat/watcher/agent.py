@@ -17,9 +17,9 @@ from evernat.egress import condition
 from evernat.egress.condition import STALLED
 from evernat.pacemaker import ocf
 from evernat.pacemaker.commands import attrd, attributes_in_cib
-from evernat.pacemaker.names import PATH, REPLICA, WANTED
+from evernat.pacemaker.names import NAT64_DOWN, PATH, REPLICA, WANTED
 from evernat.pacemaker.ocf import Action, Agent, Call, Failure
-from evernat.state import findings
+from evernat.state import findings, nat64
 from evernat.util.deadline import Deadline
 from evernat.util.lock import is_locked
 from evernat.watcher import heartbeat
@@ -97,6 +97,8 @@ def stop(call: Call) -> int:
         _delete(call, call.settings.attribute_like(name))
     if call.settings.home_after:
         _delete(call, call.settings.attribute_like(WANTED))
+    if nat64.is_on():
+        _delete(call, call.settings.attribute_like(NAT64_DOWN))
     return ocf.OCF_SUCCESS
 
 
@@ -223,7 +225,7 @@ def _signal(pid: int, number: signal.Signals) -> None:
 
 
 def _restore_attributes(call: Call) -> None:
-    """Write the daemon's attributes again if they are missing from the CIB, and update `stalled`.
+    """Write the daemon's attributes again if they are missing from the CIB, and update `stalled` and `nat64-down`.
 
     pacemaker-attrd loses them when it is restarted on its own. After a brief Corosync outage it may still have them
     while the CIB lacks them permanently, because only a refresh rewrites unchanged values.
@@ -238,20 +240,26 @@ def _restore_attributes(call: Call) -> None:
     reasons = {
         call.settings.attribute_like(WANTED): "the switchover has finished",
         call.settings.attribute_like(STALLED): "the egress filter's daemon has failed or recovered",
+        call.settings.attribute_like(NAT64_DOWN): "the state of NAT64 has changed",
     }
     for name, value in missing.items():
-        if attrd(["--name", name, "--update", str(value)], call.deadline)[0]:
+        change = ["--delete"] if value is None else ["--update", str(value)]
+        if attrd(["--name", name, *change], call.deadline)[0]:
             why = reasons.get(name, "Pacemaker had lost it")
             call.log("notice", action="monitor", attribute=name, value=value, why=why)
     attrd(["--refresh"], call.deadline)
 
 
-def _missing_attributes(call: Call) -> dict[str, int]:
-    """Return the daemon's attributes that are absent from the CIB or differ there, except those being written."""
+def _missing_attributes(call: Call) -> dict[str, int | None]:
+    """Return the daemon's attributes that are absent from the CIB or differ there, except those being written.
+
+    An attribute to delete has the value None.
+    """
     settings, beat = call.settings, read_beat(_heartbeat_file(call))
     if beat is None:
         return {}
     names = settings.attribute, settings.attribute_like(REPLICA), settings.attribute_like(PATH)
+    settled: dict[str, int | None]
     settled = {name: value for name, value in zip(names, (beat.value, beat.replica, beat.path)) if value is not None}
     host = call.environ.get("OCF_RESKEY_CRM_meta_on_node")
     known = attributes_in_cib(host, call.deadline) if host and settled else None
@@ -263,6 +271,9 @@ def _missing_attributes(call: Call) -> dict[str, int]:
     stalled, is_stalled = settings.attribute_like(STALLED), condition.is_stalled()
     if is_stalled or stalled in known:  # a node whose egress filter has never failed has no such attribute
         settled[stalled] = int(is_stalled)
+    nat64_down, health = settings.attribute_like(NAT64_DOWN), nat64.read_health()
+    if health is not None or nat64_down in known:  # the peer takes a 0 as proof that this node translates
+        settled[nat64_down] = None if health is None else int(bool(health.problem))
     return {name: value for name, value in settled.items() if known.get(name) != str(value)}
 
 

@@ -9,6 +9,7 @@ may become active. The start action of the OCF agent `watch` (agent.py) calls `s
 from __future__ import annotations
 
 import fcntl
+import functools
 import os
 import signal
 
@@ -84,6 +85,7 @@ def _run_daemon(call: Call, path: str) -> None:
         forwarding=_build_forwarding_check(call, check) if settings.data_path and settings.service_id else None,
         dual_active=dual_active,
         outdated=_build_outdated_check(call),
+        translator=_build_translator_check(call),
         throttling=_build_throttling_check(),
         hold_off=_build_hold_off(call, last) if claims is None and settings.interface_id else None,
         fast_path=_build_fast_path_check(call, shares_link=claims is not None)
@@ -194,14 +196,30 @@ def _build_failback(call: Call) -> Any:
     return Failback(call.settings.home_after, Attribute(call.settings.attribute_like(WANTED), call.log))
 
 
-def _build_outdated_check(call: Call) -> Any:
+def _build_node(call: Call) -> Any:
     from evernat.watcher.checks import outdated
 
     settings, host = call.settings, call.environ.get("OCF_RESKEY_CRM_meta_on_node")
     if not host or not settings.service_id:
         return None
-    node = outdated.Node(host, Service(_service_name(call)), settings.public_ip or "", settings.replication)
-    return outdated.OutdatedCheck(settings.service_id, node, call.log)
+    return outdated.Node(host, Service(_service_name(call)), settings.public_ip or "", settings.replication)
+
+
+def _build_outdated_check(call: Call) -> Any:
+    from evernat.watcher.checks import outdated
+
+    node = _build_node(call)
+    return node and outdated.OutdatedCheck(call.settings.service_id, node, call.log)
+
+
+def _build_translator_check(call: Call) -> Any:
+    """Build the NAT64 check even while NAT64 is off, because turning it on does not restart this daemon."""
+    from evernat.watcher.checks import fast_path, translator
+
+    node, election = _build_node(call), functools.cache(lambda: fast_path.Election(translator.ELECTION_LOCK_FILE))
+    return node and translator.TranslatorCheck(
+        translator.LocalTranslator(), node, lambda: election().is_mine(), call.settings.repair, call.log
+    )
 
 
 def _service_name(call: Call) -> str:

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from evernat.watcher.checks.forwarding import Forwarding
     from evernat.watcher.checks.outdated import OutdatedCheck
     from evernat.watcher.checks.throttling import Throttling
+    from evernat.watcher.checks.translator import TranslatorCheck
     from evernat.watcher.checks.uplink import UplinkCheck
     from evernat.watcher.failback import Failback
     from evernat.watcher.last_holder import HolderRecorder
@@ -81,6 +82,7 @@ class Watcher:
         throttling: Throttling | None = None,
         hold_off: HoldOff | None = None,
         outdated: OutdatedCheck | None = None,
+        translator: TranslatorCheck | None = None,
     ) -> None:
         self.probes = probes
         self.interval = interval
@@ -102,6 +104,7 @@ class Watcher:
         self.throttling = throttling
         self.hold_off = hold_off
         self.outdated = outdated
+        self.translator = translator
         self.stopping = False
         self._silent = 0
         self._seemed_free = False
@@ -179,8 +182,10 @@ class Watcher:
             whole = self.replica is None or self.replica.attribute.written == 1
             is_current = self.outdated is None or self.outdated.is_current
             is_refused = self.check is not None and self.check.has_trouble()
-            self.failback.tick(here, served, whole and is_current and not is_refused and not condition.is_stalled())
-        for component in (self.check, self.forwarding, self.throttling, self.fast_path, self.outdated):
+            translates = self.translator is None or self.translator.may_fail_back
+            is_ready = whole and is_current and translates and not is_refused and not condition.is_stalled()
+            self.failback.tick(here, served, is_ready)
+        for component in (self.check, self.forwarding, self.throttling, self.fast_path, self.outdated, self.translator):
             if component is not None:
                 component.tick(here)
 

@@ -108,8 +108,8 @@ class StallDetector:
 class Election:
     """Election of one of a node's watchers by file lock. Another one takes over when the winner exits."""
 
-    def __init__(self) -> None:
-        self._file = os.open(ELECTION_LOCK_FILE, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    def __init__(self, path: str = "") -> None:
+        self._file = os.open(path or ELECTION_LOCK_FILE, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
 
     def is_mine(self) -> bool:
         try:

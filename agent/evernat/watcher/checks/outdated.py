@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import time
 
 from evernat.kernel import uptime
@@ -66,6 +67,12 @@ class Node:
         if published.pop(self.name, None) != own:
             commands.attrd([*name, "--update", own.as_attribute(), "--private"], deadline)
         return published
+
+    def peers_with(self, attribute: str, value: str) -> list[str]:
+        """Return the other nodes on which this service's attribute has the value."""
+        query = ["--name", attribute + self._service.suffix, "--query", "--all"]
+        output = commands.attrd(query, Deadline(commands.ATTRD_SECONDS))[1]
+        return [name for name in re.findall(f'host="([^"]+)" value="{value}"', output) if name != self.name]
 
     def may_switch_over(self, peer: str) -> bool:
         """Return whether the peer has all connections and internet access, will stay, and could take over."""

@@ -14,7 +14,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import PARAMETERS, Recorder, but
 
-from evernat.kernel import conntrack_stats, data_path, netconfig, netlink
+from evernat.kernel import conntrack_stats, data_path, netconfig, netlink, translator
 from evernat.kernel.data_path import CheckState, DataPath, PathError
 from evernat.kernel.netlink import Rule
 from evernat.pacemaker import ocf
@@ -582,3 +582,10 @@ def test_eni_reloads_without_touching_anything(machine: Machine, settings: Any, 
     call = ocf.Call("reload-agent", {}, settings, Deadline(18.0), log)  # type: ignore[arg-type]
     assert agent.reload_agent(call) == ocf.OCF_SUCCESS
     assert machine.steps == []
+
+
+def test_a_nat64_fault_neither_fails_the_monitor_nor_reloads_the_rules(
+    machine: Machine, monitor: Callable[..., int]
+) -> None:
+    machine.missing, machine.mends_path = [f"{translator.MISSING}rules"], False
+    assert (monitor(), machine.steps) == (ocf.OCF_SUCCESS, ["check"])
