@@ -96,9 +96,9 @@ class DataPath:
         done = process.run([self.command, verb], CHECK_SECONDS)
         return done.stdout.splitlines() if done.returncode == 0 else None
 
-    def clients(self) -> list[str] | None:
+    def clients(self, verb: str = "clients") -> list[str] | None:
         """Return the client CIDRs of all services that can run on this node, or None if they are unknown."""
-        lines = self.answer("clients")
+        lines = self.answer(verb)
         return None if lines is None else sorted({line.split()[0] for line in lines if line.strip()})
 
     def record_repair(self) -> None:

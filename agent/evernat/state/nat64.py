@@ -15,6 +15,7 @@ import time
 INTERFACES_FILE = "/etc/evernat/nat64-interfaces"  # exists only while NAT64 is on
 HEALTH_FILE = "/run/evernat-nat64.health"
 HEALTH_VALID_SECONDS = 30.0
+NEW_SECONDS = 600.0  # time for a deployment to configure the other nodes and to create the routes
 
 
 class Health:
@@ -35,6 +36,14 @@ class Health:
 
 def is_on() -> bool:
     return os.path.exists(INTERFACES_FILE)
+
+
+def is_new() -> bool:
+    """Return whether NAT64 was turned on so recently that its routes may not exist yet."""
+    try:
+        return abs(time.time() - os.stat(INTERFACES_FILE).st_mtime) < NEW_SECONDS
+    except OSError:
+        return False
 
 
 def interfaces() -> list[str]:

@@ -14,7 +14,7 @@ import random
 import time
 
 from _evernat_core import drift
-from evernat.state import findings, subnets
+from evernat.state import findings, nat64, subnets
 from evernat.util.background import Background
 from evernat.watcher.checks.drift_scan import Outcome
 
@@ -92,7 +92,7 @@ class DriftCheck:
         self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
         self._warnings = ("", "", "")
         self._unfit = ""
-        self._accepted_at = subnets.accepted_at()
+        self._deployed = _deployment()
 
     def tick(self, here: bool) -> None:
         """Start a scan if one is due, or collect its outcome. `here` is whether this node is active."""
@@ -106,9 +106,9 @@ class DriftCheck:
                 self._due = now + MIN_DELAY_SECONDS
             self._publish_unfit("")
             self._publish_unserved(())
-        if self._background.thread is None and (accepted_at := subnets.accepted_at()) != self._accepted_at:
+        if self._background.thread is None and (deployed := _deployment()) != self._deployed:
             # A playbook has run. The delay lets Pacemaker replace this daemon first if its parameters have changed.
-            self._accepted_at, self._due = accepted_at, min(self._due, now + MIN_DELAY_SECONDS) if here else self._due
+            self._deployed, self._due = deployed, min(self._due, now + MIN_DELAY_SECONDS) if here else self._due
         outcome = self._background.take(here)
         if outcome is not None:
             self._handle_outcome(outcome, now)
@@ -200,3 +200,8 @@ class DriftCheck:
         for kind, reason in zip((findings.EC2_ERROR, findings.CLOCK_SKEW, PERMISSIONS_KIND), warnings):
             with contextlib.suppress(OSError):  # the problem is already logged
                 findings.write(self._interface_id, [reason] if reason else [], kind)
+
+
+def _deployment() -> tuple[int, bool]:
+    """Return a value that changes when a playbook has run, or NAT64 is turned on or off."""
+    return subnets.accepted_at(), nat64.is_on()

@@ -317,7 +317,8 @@ def build_scanner(settings: Settings) -> DriftScanner:
     own_check = why_unfit if settings.peer_ip else None
     dry_run = partial(mode_of(settings).dry_run_takeover, settings)
     allowed = settings.repair_drift or ()
-    path_check = VpcPath(path.clients, host, silent_clients.ActiveClients(count, sample_clients))
+    active_clients = silent_clients.ActiveClients(count, sample_clients)
+    path_check = VpcPath(path.clients, host, active_clients, partial(path.clients, "ipv6-clients"))
     return DriftScanner(
         expected,
         allowed,

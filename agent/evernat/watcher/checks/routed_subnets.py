@@ -17,6 +17,7 @@ from evernat.watcher.checks.subnet_baseline import EXPIRY_SECONDS
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+    from typing import Any
 
     from _evernat_core.drift import Expected
     from _evernat_core.routes import AwsObject
@@ -27,17 +28,18 @@ SELF_UPDATE_SECONDS = 300.0  # time for the nodes of a Terraform cluster to add 
 class RoutedSubnets:
     """The VPC's subnets, each with its CIDR, its route table and the time at which it got that table."""
 
+    network: Any = IPv4Network
+
     def __init__(self) -> None:
         self._tables: Mapping[str, AwsObject] = {}
-        self._cidrs: dict[str, IPv4Network | None] = {}  # None for an IPv6-only subnet
+        self._cidrs: dict[str, IPv4Network | None] = {}  # None for a subnet without this address family
         self._since: dict[tuple[str, str], float] = {}
 
     def update(self, tables: Mapping[str, AwsObject], describe: Callable[[], Sequence[AwsObject]], now: float) -> None:
         """Record each subnet's route table. A subnet's CIDR never changes, so `describe` runs only for new subnets."""
         if tables.keys() - self._cidrs.keys():
             self._cidrs = {
-                each["SubnetId"]: IPv4Network(each["CidrBlock"]) if each.get("CidrBlock") else None
-                for each in describe()
+                each["SubnetId"]: self.network(cidr) if (cidr := self._cidr_of(each)) else None for each in describe()
             }
         first_seen = now if self._since else float("-inf")
         associations = [(subnet, table.get("RouteTableId", "")) for subnet, table in tables.items()]
@@ -51,7 +53,7 @@ class RoutedSubnets:
         auto_tables: the route tables whose subnets should all be clients.
         grace: the seconds for which a newly routed subnet raises no alert.
         """
-        networks = [*collapse_addresses(IPv4Network(cidr) for cidr in clients)]
+        networks = [*collapse_addresses(self.network(cidr) for cidr in clients)]
         for subnet, cidr, table, target in self._subnets():
             is_auto = table in auto_tables
             if target != expected.interface_id or any(map(cidr.subnet_of if is_auto else cidr.overlaps, networks)):
@@ -75,7 +77,7 @@ class RoutedSubnets:
         }
         found = []
         for client in clients:
-            block = IPv4Network(client)
+            block = self.network(client)
             inside = [cidr for cidr in sorted(routed) if cidr.overlaps(block)]
             is_default = any(map(block.subnet_of, vpc)) if auto_tables else block in vpc
             if not is_default or not routed:
@@ -84,9 +86,19 @@ class RoutedSubnets:
                 found += [str(cidr) for cidr in inside if routed[cidr] in auto_tables] or [client]
         return [*dict.fromkeys(found)]
 
+    def without_addresses(self) -> list[str]:
+        """Return the subnets that are known to lack this address family."""
+        return [subnet for subnet, cidr in self._cidrs.items() if cidr is None]
+
+    def _cidr_of(self, subnet: AwsObject) -> str | None:
+        return subnet.get("CidrBlock")
+
+    def _target_of(self, table: AwsObject) -> str:
+        return routes.default_route_target(table.get("Routes") or ())
+
     def _subnets(self) -> Iterator[tuple[str, IPv4Network, str, str]]:
-        """Yield the ID, CIDR, route table and default route target of each IPv4 subnet."""
+        """Yield the ID, CIDR, route table and route target of each subnet with this address family."""
         for subnet, table in self._tables.items():
             cidr = self._cidrs.get(subnet)
             if cidr and table:
-                yield subnet, cidr, table["RouteTableId"], routes.default_route_target(table.get("Routes") or ())
+                yield subnet, cidr, table["RouteTableId"], self._target_of(table)

@@ -27,14 +27,22 @@ class SubnetBaseline:
         self._last_open: dict[str, float] = {}
 
     def evaluate(
-        self, tables: Sequence[AwsObject], acls: Sequence[AwsObject], clients: Sequence[str], now: float
+        self,
+        tables: Sequence[AwsObject],
+        acls: Sequence[AwsObject],
+        clients: Sequence[str],
+        now: float,
+        ipv6_only: Sequence[str] = (),
     ) -> list[Finding]:
         """Update the baseline and return findings for the subnets that are cut off.
 
         tables, acls: all route tables and network ACLs of the VPC.
         clients: the IDs of the route tables that point to the cluster.
+        ipv6_only: subnets to skip, because they need no IPv4 access.
         """
-        table_by_subnet = tables_by_subnet(tables, acls)
+        table_by_subnet = {
+            name: table for name, table in tables_by_subnet(tables, acls).items() if name not in ipv6_only
+        }
         client_subnets = [subnet for subnet, table in table_by_subnet.items() if table.get("RouteTableId") in clients]
         blocked = {subnet: gaps for subnet in client_subnets if (gaps := firewalls.acl_of_clients(subnet, acls))}
         self._last_open.update({subnet: now for subnet in client_subnets if subnet not in blocked})

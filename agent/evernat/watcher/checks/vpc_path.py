@@ -9,11 +9,13 @@ permission is reported and the remaining checks still run.
 
 from __future__ import annotations
 
+import functools
+
 from _evernat_core import drift, firewalls
 from _evernat_core.drift import Finding
 from evernat.aws.vpc import Reader, public_access_findings, return_route_findings, vpc_cidrs
-from evernat.state import managed, subnets
-from evernat.watcher.checks import silent_clients
+from evernat.state import change_marker, cutover, managed, nat64, subnets
+from evernat.watcher.checks import nat64_drift, silent_clients
 from evernat.watcher.checks.routed_subnets import SELF_UPDATE_SECONDS, RoutedSubnets
 from evernat.watcher.checks.silent_clients import ActiveClients
 from evernat.watcher.checks.subnet_baseline import SubnetBaseline, tables_by_subnet
@@ -46,14 +48,17 @@ class VpcPath:
         clients: Callable[[], Sequence[str] | None] = lambda: None,
         host: Callable[[], PrimaryInterface] = PrimaryInterface,
         active_clients: ActiveClients | None = None,
+        ipv6_clients: Callable[[], Sequence[str] | None] = lambda: None,
     ) -> None:
         """Set up the check. `clients` returns the client CIDRs, or None if unknown. `host` reads instance metadata."""
         self.clients = clients
+        self.ipv6_clients = ipv6_clients
         self.host = host
         self.active_clients = active_clients or ActiveClients(lambda: None, tuple)
         self.lacking = ""  # warning about the IAM permissions that the last scan lacked
         self.unserved: list[subnets.Unserved] = []  # the routed subnets without NAT that the last scan found
         self._baseline, self._routed, self._accepted_at = SubnetBaseline(), RoutedSubnets(), 0
+        self._routed_ipv6 = nat64_drift.RoutedIpv6Subnets()
         self._idle_scans = 0  # consecutive scans without client traffic and without a cause for that
 
     def evaluate(self, reader: Reader, expected: Expected, seen: Observed, now: float) -> list[Finding]:
@@ -61,6 +66,7 @@ class VpcPath:
         accepted_at = subnets.accepted_at()
         if accepted_at != self._accepted_at:
             self._baseline, self._routed, self._accepted_at = SubnetBaseline(), RoutedSubnets(), accepted_at
+            self._routed_ipv6 = nat64_drift.RoutedIpv6Subnets()
         host = self.host()
         self.active_clients.poll()
         acls = reader.read("DescribeNetworkAcls", {"vpc-id": [seen.vpc_id]})
@@ -71,8 +77,8 @@ class VpcPath:
             *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
             *drift.egress_route_findings(seen.subnet_id, seen.tables, is_of_site=False),
             *return_route_findings(seen, clients),
-            *drift.extra_route_findings(seen.tables, expected.tables, _pair_interfaces(reader, expected, seen)),
-            *self._baseline.evaluate(seen.tables, acls, expected.tables, now),
+            *_route_findings(reader, expected, seen),
+            *self._baseline.evaluate(seen.tables, acls, expected.tables, now, self._routed.without_addresses()),
         ]
         host_groups = [group for group in groups if group["GroupId"] in host.groups]
         if host_groups and host.others:
@@ -102,10 +108,26 @@ class VpcPath:
         if clients is None:
             return []
         tables = tables_by_subnet(seen.tables, acls)
-        self._routed.update(tables, lambda: reader.read("DescribeSubnets", {"vpc-id": [seen.vpc_id]}), now)
+        describe = functools.cache(lambda: reader.read("DescribeSubnets", {"vpc-id": [seen.vpc_id]}))
+        self._routed.update(tables, describe, now)
         grace = SELF_UPDATE_SECONDS if managed.read_tool() == managed.TERRAFORM else 0.0
         self.unserved = [*self._routed.unserved(expected, clients, auto_tables, now, grace)]
+        if nat64.is_on() and (ipv6_clients := self.ipv6_clients()) is not None:
+            self._routed_ipv6.update(tables, describe, now)
+            reported = {each.subnet_id for each in self.unserved}
+            unserved = self._routed_ipv6.unserved(expected, ipv6_clients, auto_tables, now, grace)
+            self.unserved += [each for each in unserved if each.subnet_id not in reported]
         return self._routed.clients_in_use(expected, clients, auto_tables, vpc_cidrs(seen))
+
+
+def _route_findings(reader: Reader, expected: Expected, seen: Observed) -> list[Finding]:
+    """Return the findings for the clients' routes other than the default route."""
+    tables, found = seen.tables, []
+    if interfaces := nat64.interfaces():
+        is_changing = change_marker.is_set() or nat64.is_new()
+        found = [*nat64_drift.route_findings(expected.without(cutover.pending()), tables, interfaces, is_changing)]
+        tables = nat64_drift.without_prefix(tables)
+    return [*found, *drift.extra_route_findings(tables, expected.tables, _pair_interfaces(reader, expected, seen))]
 
 
 def _pair_interfaces(reader: Reader, expected: Expected, seen: Observed) -> list[str]:

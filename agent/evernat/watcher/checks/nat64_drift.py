@@ -1,0 +1,68 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the clients' routes for 64:ff9b::/96, and the IPv6 subnets that use them. Used by vpc_path.py; no I/O."""
+
+from __future__ import annotations
+
+import math
+from ipaddress import IPv6Network
+
+from _evernat_core import nat64_vpc, routes
+from _evernat_core.drift import ROUTE, Finding
+from _evernat_core.routes import NAT64_PREFIX
+from evernat.resources.eip.association import nat64_route
+from evernat.watcher.checks.routed_subnets import RoutedSubnets
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+
+    from _evernat_core.drift import Expected
+    from _evernat_core.routes import AwsObject
+
+SUBNETS_VALID_SECONDS = 900.0  # an existing subnet can gain or lose its IPv6 CIDR
+
+
+def route_findings(
+    expected: Expected, tables: Sequence[AwsObject], interfaces: Collection[str], is_changing: bool
+) -> Iterator[Finding]:
+    """Yield the NAT64 routes that do not point to this ENI. Only one that points to the cluster has a repair.
+
+    interfaces: the cluster's ENIs.
+    is_changing: a deployment may have yet to create the routes, or may have deleted them.
+    """
+    for table in tables:
+        name, target = table["RouteTableId"], _target(table)
+        is_ours = target in interfaces
+        if name in expected.tables and target != expected.interface_id and (is_ours or not is_changing):
+            state = f"points to {target}" if target else "is missing"
+            text = f"the NAT64 route {NAT64_PREFIX} of {name} {state}, and should point to {expected.interface_id}"
+            yield Finding(ROUTE, text, nat64_route(name, expected.interface_id) if is_ours else None)
+
+
+def without_prefix(tables: Sequence[AwsObject]) -> list[AwsObject]:
+    """Return the route tables without their NAT64 routes."""
+    found = nat64_vpc.prefix_routes(tables).values()
+    return [{**table, "Routes": [each for each in table.get("Routes") or () if each not in found]} for table in tables]
+
+
+def _target(table: AwsObject) -> str:
+    return routes.target(nat64_vpc.prefix_routes([table]).get(table["RouteTableId"], {}))
+
+
+class RoutedIpv6Subnets(RoutedSubnets):
+    """The VPC's subnets by their IPv6 CIDRs and NAT64 routes."""
+
+    network = IPv6Network
+    _valid_until = -math.inf
+
+    def update(self, tables: Mapping[str, AwsObject], describe: Callable[[], Sequence[AwsObject]], now: float) -> None:
+        if now >= self._valid_until:
+            self._cidrs, self._valid_until = {}, now + SUBNETS_VALID_SECONDS
+        super().update(tables, describe, now)
+
+    def _cidr_of(self, subnet: AwsObject) -> str | None:
+        return next(iter(nat64_vpc.ipv6_cidrs([subnet])), None)
+
+    def _target_of(self, table: AwsObject) -> str:
+        return _target(table)
