@@ -11,6 +11,7 @@ import os
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -107,8 +108,10 @@ def test_check_mode_writes_nothing_and_tells_what_the_move_then_does(aws: Accoun
     assert made_calls(aws, mark) == []
     assert holder(aws, eni) == first
 
-    mark = aws.aws.calls.mark()
-    moved, again, checked = play(task, task, {**task, "check_mode": True})
+    mark, began = aws.aws.calls.mark(), time.monotonic()
+    (moved,) = play(task)
+    elapsed = time.monotonic() - began
+    again, checked = play(task, {**task, "check_mode": True})
     assert made_calls(aws, mark) == ["DetachNetworkInterface", "AttachNetworkInterface"]
     assert holder(aws, eni) == second
 
@@ -124,7 +127,7 @@ def test_check_mode_writes_nothing_and_tells_what_the_move_then_does(aws: Accoun
     assert moved["interface"]["association"]["public_ip"] == allocation["PublicIp"]
     assert moved["interface"]["attachment"]["delete_on_termination"] is False
     assert moved["forced"] is False
-    assert 0 < moved["duration"] < WAIT_TIMEOUT
+    assert aws.aws.settings.detach_delay + aws.aws.settings.attach_delay <= moved["duration"] <= elapsed
     for result in (again, checked):
         assert result["changed"] is False
         assert result["actions"] == []
