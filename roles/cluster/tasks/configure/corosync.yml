@@ -46,7 +46,7 @@
       - path: /etc/evernat/hosts.json
         content: "{{ cluster_nodes | map('combine', {'instance_id': ''} if __cluster_wanted.hosts_replaced | bool else {}) | to_json }}"
       - path: /usr/share/bash-completion/completions/evernat
-        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/share/evernat.bash-completion') }}\n"
+        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/share/evernat.bash-completion') | regex_replace('\\r') }}\n"
         if_exists: /usr/share/bash-completion/completions
       # For `evernat status`.
       - path: /etc/evernat/elastic_ip

@@ -8,7 +8,7 @@
     cmd: >-
       cat >/run/evernat-hang.sh &&
       systemd-run --on-active=1 --timer-property=AccuracySec=1s --slice=trial sh /run/evernat-hang.sh {{ __trial_wanted.hang_seconds }}
-    stdin: "{{ lookup('ansible.builtin.file', 'hang.sh') }}"
+    stdin: "{{ lookup('ansible.builtin.file', 'hang.sh') | regex_replace('\\r') }}"  # a copy from Windows may have CRLF
   # vars/main.yml checks this result for a connection error.
   register: __trial_fault_result
   changed_when: true
