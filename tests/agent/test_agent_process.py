@@ -48,7 +48,7 @@ def test_a_live_holder_keeps_it(world: World) -> None:
     mark = world.mark()
     refused = world.agent("b", "start")
     assert refused.returncode == 1
-    assert "it answers on the interface's address" in refused.stderr
+    assert "that node answers probes on the ENI's address" in refused.stderr
     assert set(world.actions(mark)) == {"DescribeNetworkInterfaces"}
     assert world.holder() == "a"
 

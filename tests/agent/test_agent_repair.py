@@ -168,7 +168,7 @@ def test_a_start_or_stop_that_is_under_way_is_given_way_to(world: World, path: D
     finally:
         os.close(lock)
     assert code == 1
-    assert "not repaired: a start, a stop or another repair is under way" in reason
+    assert "not repaired: a start, a stop or another repair is in progress" in reason
     assert PRIVATE_IP not in world.in_host("a", "ip", "addr").stdout
     assert monitor(world, path) == (0, "")
 

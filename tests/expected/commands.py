@@ -34,7 +34,7 @@ NOW = 1797730000.0
 PHASES = {"describe": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5, "configure": 0.04}
 MOVES = [
     {"number": number, "at": NOW - ago, "seconds": 5.14, "why": why, "phases": PHASES}
-    for number, ago, why in ((1, 90000, "the peer was lost"), (2, 3600, "a planned move"))
+    for number, ago, why in ((1, 90000, "the peer was lost"), (2, 3600, "a switchover"))
 ]
 
 

@@ -575,7 +575,7 @@ N8-back-while-throttled:
     - isolate: {at: holder, for: 7}
     - api: {at: both, what: throttle, for: 3}
   expect: {moves: 0, outage: fault, calls: 300}
-  eni: {vary: {action: [DetachNetworkInterface]}, expect: {log: ["it answers on the interface's address"]}}
+  eni: {vary: {action: [DetachNetworkInterface]}, expect: {log: ["that node answers probes on the ENI's address"]}}
 
 # Both nodes have requested fencing, and the isolated one reaches EC2 again when the standby's delay ends.
 N8-heals-at-fencing:

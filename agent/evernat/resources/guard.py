@@ -72,7 +72,7 @@ class HolderGuard:
         if not is_ending and attachment.instance_id != self._own_id and not self._is_dead:
             while True:
                 if self._answers():
-                    return "it answers on the interface's address"  # tests/faults matches this text in the journal
+                    return "that node answers probes on the ENI's address"  # tests/faults matches this text
                 age = self._attached_for(attachment.attachment_id)
                 left = 0.0 if age is None else self._holddown - age
                 if left <= 0:

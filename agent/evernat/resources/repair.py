@@ -83,7 +83,7 @@ def monitor(call: Call, path: DataPath) -> int:
             left, error = _repair(config, path, found, deadline)
             return _after_repair(call, path, found, left, error)
     if step == BUSY:
-        raise Failure("; ".join([*found.faults, "not repaired: a start, a stop or another repair is under way"]))
+        raise Failure("; ".join([*found.faults, "not repaired: a start, a stop or another repair is in progress"]))
     return _conclude(call, path, found, step)
 
 

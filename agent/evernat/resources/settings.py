@@ -34,7 +34,7 @@ class Settings(ocf.Settings):
         "URL of the EC2 API. Empty: the regional endpoint, https://ec2.REGION.amazonaws.com", parsers.http_url
     )
     instance_id: str | None = parameter(
-        "EC2 instance id of this node. Empty: read from DMI or from the instance metadata service (version 2).",
+        "EC2 instance ID of this node. Empty: read from DMI or from the instance metadata service (version 2).",
         parsers.aws_id("i"),
     )
     route_table: int = parameter(

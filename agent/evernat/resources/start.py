@@ -47,7 +47,7 @@ def start(call: Call, deps: Dependencies, mover: Callable[[Call, Any], Mover]) -
     until = call.deadline.part(call.deadline.left() / 2)
     with Lock(call.settings.service_id, until, "start") as locked:
         if not locked:
-            call.log("warning", action="start", reason="no lock: another start or stop may be under way")
+            call.log("warning", action="start", reason="no lock: another start or stop may be in progress")
         try:
             return _Start(call, deps, mover(call, deps)).run()
         except netconfig.HostError as error:

@@ -25,7 +25,7 @@ def stop(call: Call, after: Callable[[bool], None], before: Callable[[bool], Non
     """
     with Lock(call.settings.service_id, call.deadline.part(LOCK_SECONDS), "stop") as locked:
         if not locked:
-            call.log("warning", action="stop", reason="no lock: another start or stop may be under way")
+            call.log("warning", action="stop", reason="no lock: another start or stop may be in progress")
         was_active = not failed_starts.record_stop(call.settings.service_id)
         if before is not None:
             before(was_active)

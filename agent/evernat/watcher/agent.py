@@ -329,11 +329,12 @@ def _delete(call: Call, name: str) -> None:
 
 AGENT = Agent(
     name="watch",
-    shortdesc="Keeps a node from taking an Elastic Network Interface that is active on another node",
-    longdesc="""Probes the address of an Elastic Network Interface (ENI) over the primary link several times a second
-and writes a transient node attribute. The attribute is 1 if the ENI responds from another node, or if it does not
-respond and this node cannot reach the EC2 endpoint. Otherwise it is 0. A location rule on this attribute keeps a node
-that has lost contact with its peer from taking the ENI. Run the agent as a clone.""",
+    shortdesc="Keeps a node from taking an Elastic IP or a floating ENI that is active on another node",
+    longdesc="""Probes the active node's NAT address over the primary link several times a second and writes a
+transient node attribute. The attribute is 1 if the peer responds there or holds a lease on the Elastic IP, or if a
+failover needs the EC2 endpoint and this node cannot reach it. A location rule on this attribute keeps a node that has
+lost contact with its peer from taking over. The agent also runs the drift check, and monitors the NAT64 translator.
+Run it as a clone.""",
     settings=Settings,
     actions=[
         Action("start", 20, start),

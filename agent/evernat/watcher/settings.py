@@ -65,7 +65,7 @@ class Settings(ocf.Settings):
     )
     check_interval: int = parameter(
         "Seconds between drift checks of the ENI in EC2 by the active node: source/dest check,"
-        " DeleteOnTermination, Elastic IP, security groups, routes. The monitor of the resource eni reports"
+        " DeleteOnTermination, Elastic IP, security groups, routes. The monitor of the agent eip or eni reports"
         " differences. 0: never.",
         parsers.integer(0, 86400),
         default="0",
@@ -87,11 +87,11 @@ class Settings(ocf.Settings):
         parsers.list_of(_repairable),
     )
     data_path: str | None = parameter(
-        "The data path command, as for the agent eni. This agent runs it on the standby.", parsers.command
+        "The data path command, as for eip and eni. This agent runs it on the standby.", parsers.command
     )
     repair: bool = parameter(
         "Whether this agent's monitor restores what the data path command finds missing on the standby."
-        " False: the monitor only reports it.",
+        " The same applies to NAT64 on any node. False: faults are only reported.",
         parsers.boolean,
         default="true",
     )
@@ -112,7 +112,7 @@ class Settings(ocf.Settings):
         parsers.ipv4,
     )
     peer_interface_id: str | None = parameter(
-        "With the agent eip: the peer's interface_id. The active node repoints the routes that lead there.",
+        "With the agent eip: the peer's interface_id. The active node repoints the routes that target it.",
         parsers.aws_id("eni"),
     )
     public_ip: str | None = parameter("With the agent eip: the Elastic IP address.", parsers.ipv4)

@@ -103,7 +103,7 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
             "previous": outcome.previous_instance_id,
             "forced": False,
             "seconds": round(seconds, 3),
-            "why": "a planned move",
+            "why": "a switchover",
             "phases": {name: round(took, 3) for name, took in {**phases, "effect": settled}.items()},
             "connections": commit and commit.flows,
         }

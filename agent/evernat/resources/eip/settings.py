@@ -18,7 +18,7 @@ class Settings(common_settings.Settings):
     """The parsed parameters of one Elastic IP resource."""
 
     allocation_id: str = parameter(
-        "Allocation id of the Elastic IP, such as eipalloc-0123456789abcdef0.",
+        "Allocation ID of the Elastic IP, such as eipalloc-0123456789abcdef0.",
         parsers.aws_id("eipalloc"),
         required=True,
         unique=True,
@@ -31,7 +31,7 @@ class Settings(common_settings.Settings):
         reloadable=True,
     )
     route_tables: list[str] | None = parameter(
-        "Ids of the clients' route tables, separated by commas. Their default routes point to the active node."
+        "IDs of the clients' route tables, separated by commas. Their default routes point to the active node."
         " Empty: the Elastic IP has no clients yet.",
         parsers.list_of(parsers.aws_id("rtb")),
         reloadable=True,
@@ -42,7 +42,7 @@ class Settings(common_settings.Settings):
         required=True,
     )
     interface_id: str = parameter(
-        "Id of this node's client-facing network interface. Set per node.", parsers.aws_id("eni"), required=True
+        "ID of this node's client-facing network interface. Set per node.", parsers.aws_id("eni"), required=True
     )
     mac_address: str = parameter("MAC address of that interface. Set per node.", parsers.mac, required=True)
     private_ip: str = parameter(

@@ -17,7 +17,7 @@ class Settings(common_settings.Settings):
     """The parsed parameters of a floating ENI resource."""
 
     interface_id: str = parameter(
-        "Id of the ENI, such as eni-0123456789abcdef0.", parsers.aws_id("eni"), required=True, unique=True
+        "ID of the ENI, such as eni-0123456789abcdef0.", parsers.aws_id("eni"), required=True, unique=True
     )
     mac_address: str = parameter(
         "MAC address of the ENI. It moves with the ENI, so it shows which node has the ENI.", parsers.mac, required=True

@@ -30,7 +30,9 @@ def test_an_answer_protects_the_other_host_unless_it_was_fenced(
 def test_the_holder_is_asked_each_second_of_the_holddown() -> None:
     clock = VirtualClock()
     guard = HolderGuard("i-own", 10.0, lambda: clock.now() > 1001.5, lambda attachment: 0.0, False, clock, 2000.0)
-    assert guard(Attachment("eni-attach-1", "i-other", 1, "attached")) == "it answers on the interface's address"
+    assert (
+        guard(Attachment("eni-attach-1", "i-other", 1, "attached")) == "that node answers probes on the ENI's address"
+    )
     assert clock.now() == 1002.0
 
 

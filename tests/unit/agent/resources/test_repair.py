@@ -272,7 +272,7 @@ def test_an_interface_that_leaves_during_the_repair_is_not_running(
 
 def test_a_stop_that_is_under_way_is_given_way_to(machine: Machine, monitor: Callable[..., int], settings: Any) -> None:
     machine.faults = list(FAULT)
-    given_way = f"{FAULT[0]}; not repaired: a start, a stop or another repair is under way"
+    given_way = f"{FAULT[0]}; not repaired: a start, a stop or another repair is in progress"
     with (
         Lock(settings.interface_id, Deadline(0.0)),
         pytest.raises(ocf.Failure, match=given_way),

@@ -102,7 +102,7 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     assert bench.arguments[MOVE[2]][0].left() <= 180 / 2
     assert bench.arguments[MOVE[5]] == (bench.call.settings, bench.call.deadline, bench.mover.confirm_planned)
     (move,) = moves.read()
-    assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a planned move")
+    assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a switchover")
     assert (move["forced"], move["seconds"], move["connections"]) == (False, 0.0, 20)
     assert move["at"] > 1e9  # by the wall clock
     assert move["phases"] == {"describe": 0.0, "associate": 0.1, "routes": 0.0, "effect": 3.0}

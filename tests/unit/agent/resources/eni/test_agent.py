@@ -465,7 +465,7 @@ def test_start_is_done_if_it_runs_already(bench: Callable[..., Bench]) -> None:
 def test_start_never_takes_it_from_a_holder_that_answers(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.probes = [True]
-    with pytest.raises(ocf.Failure, match=f"stays with {PEER}: it answers") as caught:
+    with pytest.raises(ocf.Failure, match=f"stays with {PEER}: that node answers") as caught:
         made.start()
     assert "answered" not in caught.value.reason  # no call has failed
     assert caught.value.code == ocf.OCF_ERR_GENERIC
@@ -561,7 +561,7 @@ def test_a_holder_that_comes_to_life_during_the_holddown_keeps_it(bench: Callabl
     made = bench(PEER, holddown=10)
     made.ec2.age = 1.0
     made.probes = [False, False, True]
-    with pytest.raises(ocf.Failure, match="it answers"):
+    with pytest.raises(ocf.Failure, match="that node answers"):
         made.start()
     assert made.writes() == []
 
@@ -571,7 +571,7 @@ def test_a_holder_that_comes_back_while_ec2_throttles_keeps_it(bench: Callable[.
     made = bench(PEER)
     made.ec2.errors["detach"] = ["RequestLimitExceeded"]
     made.probes = [False, True]
-    with pytest.raises(ocf.Failure, match=r"DetachNetworkInterface answered RequestLimitExceeded; .*it answers"):
+    with pytest.raises(ocf.Failure, match=r"DetachNetworkInterface answered RequestLimitExceeded; .*node answers"):
         made.start()
     assert made.writes() == ["detach"]
 

@@ -18,6 +18,7 @@ from evernat.pacemaker.names import Service
 from evernat.state import change_marker, nat64
 from evernat.util import process
 from evernat.util.background import Background
+from evernat.watcher import agent
 from evernat.watcher.checks import outdated, translator
 
 HUNG = "the translator reads no packets"
@@ -182,3 +183,22 @@ def test_turning_nat64_off_ends_the_checks(broken: Instance) -> None:
     broken.wait(60)
     assert (broken.kills, broken.moves, broken.check.may_fail_back) == ([3], [], True)
     assert not Path(nat64.HEALTH_FILE).exists()
+
+
+@pytest.mark.parametrize(
+    ("problem", "known", "change"),
+    [("", "", "--update 0"), (HUNG, "0", "--update 1"), (HUNG, "1", ""), (None, "0", "--delete"), (None, "", "")],
+)
+def test_the_monitor_publishes_the_health(
+    node: Instance, monkeypatch: pytest.MonkeyPatch, problem: str | None, known: str, change: str
+) -> None:
+    cib, attrd = {"barred-a": "1", **({"nat64-down-a": known} if known else {})}, Mock(return_value=(True, ""))
+    monkeypatch.setattr(agent, "read_beat", lambda _path: Mock(value=1, replica=None, path=None))
+    monkeypatch.setattr(agent, "attributes_in_cib", lambda _host, _deadline: cib)
+    monkeypatch.setattr(agent, "attrd", attrd)
+    if problem is not None:
+        nat64.write_health(nat64.Health(problem))
+    settings = Mock(attribute="barred-a", attribute_like="{}-a".format)
+    agent._restore_attributes(Mock(settings=settings, deadline=Mock(left=lambda: 0.0)))
+    expected = [f"--name nat64-down-a {change}", "--refresh"] if change else []
+    assert [" ".join(call.args[0]) for call in attrd.call_args_list] == expected
