@@ -226,6 +226,18 @@
   new: "if False:"
   test: tests/unit/agent/resources/eip/test_mover.py::test_a_node_that_was_paused_after_the_association_writes_no_route
 
+- mutant: a failover takes a NAT64 route that belongs to another NAT
+  file: agent/evernat/resources/eip/client.py
+  old: 'if each.findtext("{*}networkInterfaceId") in interface_ids'
+  new: "if True"
+  test: tests/unit/agent/resources/eip/test_dry_run.py::test_only_the_clusters_routes_are_tried
+
+- mutant: a NAT64 fault stops IPv4 NAT
+  file: agent/evernat/resources/repair.py
+  old: "if not line.startswith(translator.MISSING)"
+  new: "if line"
+  test: tests/unit/agent/resources/test_repair.py::test_a_nat64_fault_neither_fails_the_monitor_nor_reloads_the_rules
+
 - mutant: a node that is no longer active still responds on the service address
   file: agent/evernat/kernel/netconfig.py
   old: found = [address for address in kernel.addresses() if address.ip == self.ip]

@@ -70,6 +70,7 @@ def begin(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> Beg
         ({"interface_id": ENI, "check_interval": "300"}, "check hold_off"),
         ({"interface_id": ENI, "data_path": "/bin/true"}, "forwarding fast_path hold_off"),
         (OF_ZONES, "claims"),
+        ({**OF_ZONES, "CRM_meta_on_node": "nat-a"}, "claims holder outdated translator"),
         ({**OF_ZONES, "mark": "2", "home_after": "300"}, "claims failback dual_active"),
     ],
 )

@@ -183,6 +183,15 @@ def test_only_a_node_with_current_settings_requests_a_failback(is_current: bool)
     assert loop.outdated.tick.call_args.args == (False,)
 
 
+@pytest.mark.parametrize("translates", [False, True])
+def test_only_a_node_with_working_nat64_requests_a_failback(translates: bool) -> None:
+    loop = watcher(failback=Mock(), translator=Mock(may_fail_back=translates))
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
+    loop.round(0.0)
+    assert loop.failback.tick.call_args.args == (False, True, translates)
+    assert loop.translator.tick.call_args.args == (False,)
+
+
 def test_a_node_with_a_stalled_egress_filter_requests_no_failback(egress_filter: Any) -> None:
     loop = watcher(failback=Mock())
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
