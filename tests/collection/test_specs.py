@@ -150,6 +150,7 @@ UNCHANGED = {
     "cluster_switchover_service",
     "router_sync_port",
     "router_nat64",  # tests/e2e/test_nat64.py
+    "cluster_nat64",
     "router_client_ipv6_cidrs",
     "cluster_data_path",
     "cluster_replication",
