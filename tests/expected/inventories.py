@@ -83,7 +83,6 @@ SETTINGS = {
     "router_conntrack": {"nf_conntrack_tcp_timeout_time_wait": 30},
     "cluster_path_targets": ["192.0.2.1:443", "192.0.2.2:443"],
     "cluster_repair_drift": ["route", "elastic_ip"],
-    "cluster_nat64": "true",
     "cluster_hosts_replaced": "yes",
     "cluster_managed_by": "terraform",
     "cluster_data_path": "/usr/local/sbin/own-data-path",

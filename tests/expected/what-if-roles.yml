@@ -87,6 +87,11 @@ two zones that run, and whose hosts nobody replaces:
   zones: true
   with: {__cluster_initial_state: {stdout: "cluster_name: nat\nkey 1234\nstarted"}}
   shows: [configure/corosync.yml: Configure and start Corosync and Pacemaker]
+NAT64 with Elastic IP failover:
+  role: cluster
+  zones: true
+  with: {cluster_nat64: true, __cluster_initial_state: {stdout: "cluster_name: nat\nkey 1234\nstarted"}}
+  shows: [configure/corosync.yml: Configure and start Corosync and Pacemaker]
 two zones with fencing, on Debian 12:
   role: cluster
   zones: true
