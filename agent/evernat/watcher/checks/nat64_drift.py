@@ -7,8 +7,8 @@ from __future__ import annotations
 import math
 from ipaddress import IPv6Network
 
-from _evernat_core import nat64_vpc, routes
-from _evernat_core.drift import ROUTE, Finding
+from _evernat_core import firewalls, nat64_vpc, routes
+from _evernat_core.drift import NETWORK_ACL, ROUTE, SECURITY_GROUPS, Finding
 from _evernat_core.routes import NAT64_PREFIX
 from evernat.resources.eip.association import nat64_route
 from evernat.watcher.checks.routed_subnets import RoutedSubnets
@@ -16,6 +16,7 @@ from evernat.watcher.checks.routed_subnets import RoutedSubnets
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+    from typing import Any
 
     from _evernat_core.drift import Expected
     from _evernat_core.routes import AwsObject
@@ -40,6 +41,19 @@ def route_findings(
             yield Finding(ROUTE, text, nat64_route(name, expected.interface_id) if is_ours else None)
 
 
+def firewall_findings(
+    subnet_id: str, acls: Sequence[AwsObject], groups: Sequence[AwsObject], clients: Sequence[str]
+) -> list[Finding]:
+    """Return warnings if the ENI's network ACL or security groups block these IPv6 clients."""
+
+    def gaps(cidrs: Sequence[str]) -> list[tuple[str, str]]:
+        found = [(NETWORK_ACL, gap.text) for gap in firewalls.acl_of_pair(subnet_id, acls, cidrs)]
+        return found + [(SECURITY_GROUPS, gap.text) for gap in firewalls.groups_of_interface(groups, cidrs) if groups]
+
+    of_internet = gaps(())  # the IPv4 check reports those
+    return [Finding(*gap) for gap in gaps(clients) if gap not in of_internet]
+
+
 def without_prefix(tables: Sequence[AwsObject]) -> list[AwsObject]:
     """Return the route tables without their NAT64 routes."""
     found = nat64_vpc.prefix_routes(tables).values()
@@ -53,13 +67,19 @@ def _target(table: AwsObject) -> str:
 class RoutedIpv6Subnets(RoutedSubnets):
     """The VPC's subnets by their IPv6 CIDRs and NAT64 routes."""
 
-    network = IPv6Network
+    network: Any = IPv6Network
     _valid_until = -math.inf
 
     def update(self, tables: Mapping[str, AwsObject], describe: Callable[[], Sequence[AwsObject]], now: float) -> None:
         if now >= self._valid_until:
             self._cidrs, self._valid_until = {}, now + SUBNETS_VALID_SECONDS
         super().update(tables, describe, now)
+
+    def served(self, interface_id: str, clients: Sequence[str]) -> list[str]:
+        """Return the CIDRs of the client subnets whose NAT64 route points to this ENI."""
+        networks = [self.network(client) for client in clients]
+        routed = (cidr for _subnet, cidr, _table, target in self._subnets() if target == interface_id)
+        return [str(cidr) for cidr in routed if any(map(cidr.subnet_of, networks))]
 
     def _cidr_of(self, subnet: AwsObject) -> str | None:
         return next(iter(nat64_vpc.ipv6_cidrs([subnet])), None)

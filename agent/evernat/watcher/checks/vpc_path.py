@@ -71,15 +71,18 @@ class VpcPath:
         self.active_clients.poll()
         acls = reader.read("DescribeNetworkAcls", {"vpc-id": [seen.vpc_id]})
         groups = reader.read("DescribeSecurityGroups", {"group-id": sorted(seen.groups | host.groups)})
-        clients = self._check_clients(reader, expected, seen, acls, now)
+        clients, ipv6_clients = self._check_clients(reader, expected, seen, acls, now)
+        own_groups = [group for group in groups if group["GroupId"] in seen.groups]
         found = [
-            *_group_findings([group for group in groups if group["GroupId"] in seen.groups], clients),
+            *_group_findings(own_groups, clients),
             *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
             *drift.egress_route_findings(seen.subnet_id, seen.tables, is_of_site=False),
             *return_route_findings(seen, clients),
             *_route_findings(reader, expected, seen),
             *self._baseline.evaluate(seen.tables, acls, expected.tables, now, self._routed.without_addresses()),
         ]
+        if ipv6_clients and not change_marker.is_set():
+            found += nat64_drift.firewall_findings(seen.subnet_id, acls, own_groups, ipv6_clients)
         host_groups = [group for group in groups if group["GroupId"] in host.groups]
         if host_groups and host.others:
             found += _gap_findings(drift.SECURITY_GROUPS, firewalls.groups_of_hosts(host_groups, host.others))
@@ -102,22 +105,24 @@ class VpcPath:
 
     def _check_clients(
         self, reader: Reader, expected: Expected, seen: Observed, acls: Sequence[AwsObject], now: float
-    ) -> list[str]:
-        """Update `unserved`, and return the client networks that are in use."""
+    ) -> tuple[list[str], list[str]]:
+        """Update `unserved`, and return the IPv4 and the IPv6 client networks that are in use."""
         clients, auto_tables = self.clients(), subnets.auto_tables()
         if clients is None:
-            return []
+            return [], []
         tables = tables_by_subnet(seen.tables, acls)
         describe = functools.cache(lambda: reader.read("DescribeSubnets", {"vpc-id": [seen.vpc_id]}))
         self._routed.update(tables, describe, now)
         grace = SELF_UPDATE_SECONDS if managed.read_tool() == managed.TERRAFORM else 0.0
         self.unserved = [*self._routed.unserved(expected, clients, auto_tables, now, grace)]
+        ipv6_in_use = []
         if nat64.is_on() and (ipv6_clients := self.ipv6_clients()) is not None:
             self._routed_ipv6.update(tables, describe, now)
             reported = {each.subnet_id for each in self.unserved}
             unserved = self._routed_ipv6.unserved(expected, ipv6_clients, auto_tables, now, grace)
             self.unserved += [each for each in unserved if each.subnet_id not in reported]
-        return self._routed.clients_in_use(expected, clients, auto_tables, vpc_cidrs(seen))
+            ipv6_in_use = self._routed_ipv6.served(expected.interface_id, ipv6_clients)
+        return self._routed.clients_in_use(expected, clients, auto_tables, vpc_cidrs(seen)), ipv6_in_use
 
 
 def _route_findings(reader: Reader, expected: Expected, seen: Observed) -> list[Finding]:

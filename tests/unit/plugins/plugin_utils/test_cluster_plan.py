@@ -117,3 +117,12 @@ def test_hosts_that_stand_in_for_each_other_are_not_upgraded_together() -> None:
 
 def test_the_next_host_in_the_list_takes_over() -> None:
     assert order("abc")["b"]["next"] == ["c", "a"]
+
+
+def test_each_nat_eni_is_listed_once() -> None:
+    floating, ring = settings(), settings(in_a_ring)
+    assert plan(floating, "nat-a")["interface_ids"] == [floating["eni_id"]]
+    for service in ring["services"]:
+        for name, eni in service["hosts"].items():
+            eni["interface_id"] = f"eni-{name}"
+    assert plan(ring, "nat-a")["interface_ids"] == ["eni-nat-a", "eni-nat-b", "eni-nat-c"]

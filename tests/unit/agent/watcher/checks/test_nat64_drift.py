@@ -15,7 +15,20 @@ from evernat.state import change_marker, cutover, nat64, subnets
 from evernat.watcher.checks import nat64_drift
 
 from .test_drift import ENI, TABLE
-from .test_vpc_path import SPACE, account_of, acl, acls, route, tables
+from .test_vpc_path import (
+    LET_IN,
+    MTU,
+    OPEN_ACLS,
+    SPACE,
+    UNTRACKED,
+    account_of,
+    acl,
+    acls,
+    groups,
+    permission,
+    route,
+    tables,
+)
 
 PEER, CIDR = "eni-peer", "2001:db8:0:2::/64"
 IPV6_ONLY = (
@@ -91,3 +104,15 @@ def test_an_ipv6_only_subnet_may_block_ipv4() -> None:
     closed = acls(acl("acl-1", "subnet-1"), acl("acl-2", "subnet-2").replace("allow", "deny"))
     assert scanner(ENI, DescribeNetworkAcls=closed).find() != []
     assert scanner(ENI, DescribeNetworkAcls=closed, DescribeSubnets=IPV6_ONLY).find() == []
+
+
+def test_a_firewall_without_ipv6_rules_is_a_warning() -> None:
+    def find(**responses: str) -> list[tuple[str, bool, bool]]:
+        check = scanner(ENI, DescribeSubnets=IPV6_ONLY, **responses)
+        check._path_check.ipv6_clients = lambda: ["2001:db8::/56"]
+        return [(each.kind, each.cuts_off, CIDR in each.text) for each in check.find()]
+
+    assert find() == [(kind, False, True) for kind in (drift.NETWORK_ACL, drift.NETWORK_ACL, drift.SECURITY_GROUPS)]
+    rule = permission("-1", f"<ipv6Ranges><item><cidrIpv6>{CIDR}</cidrIpv6></item></ipv6Ranges>")
+    both = OPEN_ACLS.replace("</cidrBlock>", "</cidrBlock><ipv6CidrBlock>::/0</ipv6CidrBlock>")
+    assert find(DescribeNetworkAcls=both, DescribeSecurityGroups=groups(LET_IN, UNTRACKED, MTU, rule)) == []
