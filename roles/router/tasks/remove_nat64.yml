@@ -17,12 +17,10 @@
       - {path: "{{ __router_nat64_conf }}", state: absent}
       - {path: "{{ __router_nat64_program }}", state: absent}
 
-# Until the tables are deleted, evernat-router treats them as third-party rules, and keeps the fast path off.
 - name: Unload NAT64, and remove its package and user
   ansible.builtin.shell: |
     set -eu
     {{ __router_nat64_command }} remove
-    {{ __router_command ~ ' fast-path again' if __router_has_fast_path else '' }}
     ! dpkg --status tayga >/dev/null 2>&1 || DEBIAN_FRONTEND=noninteractive apt-get --yes -o DPkg::Lock::Timeout=300 purge tayga
     ! getent passwd {{ __router_nat64_user }} || userdel {{ __router_nat64_user }}
     rm {{ __router_nat64_command }}
