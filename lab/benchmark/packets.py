@@ -38,6 +38,8 @@ VARIANTS: Sequence[Mapping[str, Any]] = (
     {"name": "fast-egress", "fast_path": True, **EGRESS},
     {"name": "services-egress", **WITH_SERVICES, **EGRESS},
     {"name": "services-fast-egress", "fast_path": True, **WITH_SERVICES, **EGRESS},
+    {"name": "fast-nat64", "fast_path": True, "nat64": True},
+    {"name": "services-fast-nat64", "fast_path": True, **WITH_SERVICES, "nat64": True},
 )
 
 FORWARDING = [
@@ -75,7 +77,11 @@ def _zones(kind: str) -> DataPath:
 
 def _load(kind: str) -> str:
     mounts = f"mount --bind {disk.OTHER}/{kind} /etc/evernat; mount -t tmpfs none /run"
-    return f"{mounts}; sh /etc/evernat/evernat-router apply"
+    apply = "sh /etc/evernat/evernat-router apply"
+    if kind.endswith("nat64"):  # the role has since removed its command, and the user that would own the device
+        restore = "mount --bind /etc/evernat /usr/local/sbin; ip tuntap add evernat64 mode tun"
+        return f"{mounts}; {restore}; {apply}; nft list table ip evernat_nat64"
+    return f"{mounts}; {apply}"
 
 
 def _other(rules: str, leaves_as: str = FLOATING_ADDRESS, replicated: bool = False) -> DataPath:
@@ -96,6 +102,8 @@ PATHS: Mapping[str, DataPath] = {
     "fast-path-egress": _pair("fast-egress"),
     "zones-egress": _zones("services-egress"),
     "zones-fast-path-egress": _zones("services-fast-egress"),
+    "fast-path-nat64": _pair("fast-nat64"),
+    "zones-fast-path-nat64": _zones("services-fast-nat64"),
 }
 
 
@@ -124,6 +132,7 @@ GOALS = (
         for path in ("iptables", "fast-path", "zones", "zones-fast-path")
         for load in ("out", "in")
     ),
+    *(Goal(f"{path}-nat64", path, load, 1.02) for path in ("fast-path", "zones-fast-path") for load in ("out", "in")),
 )
 
 

@@ -9,12 +9,13 @@
     router_services: "{{ kind.services | default([]) }}"
     router_fast_path: "{{ kind.fast_path | default(false) }}"
     router_egress: "{{ kind.egress | default({}) }}"
+    router_nat64: "{{ kind.nat64 | default(false) }}"
 
 - name: "Keep what was written: {{ kind.name }}"
   ansible.builtin.command:
     cmd: >-
       sh -c 'mkdir -p {{ other }} && cp -r /etc/evernat {{ other }}/{{ kind.name }} &&
-      cp /usr/local/sbin/evernat-router /etc/systemd/system/evernat-*.service {{ other }}/{{ kind.name }}'
+      cp /usr/local/sbin/evernat-* /etc/systemd/system/evernat-*.service {{ other }}/{{ kind.name }}'
     creates: "{{ other }}/{{ kind.name }}"
 
 # A quick machine gets through all kinds within 10 s, and systemd allows five starts in that time.

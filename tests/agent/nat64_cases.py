@@ -7,11 +7,14 @@ test_nat64_path.py runs them on this machine's kernel. tests/kernel runs `nat64_
 
 from __future__ import annotations
 
+import contextlib
+import http.server
 import itertools
 import os
 import select
 import signal
 import socket
+import socketserver
 import sys
 import threading
 from collections.abc import Callable
@@ -24,6 +27,7 @@ from small_vpc import GATEWAY, PUBLIC_IPS, small_vpc, wait_for
 from traffic_cases import CLIENT, SERVER, TCP, UDP, Flow, established, exchange, has_fast_path
 
 from evernat.kernel import data_path, netconfig, translator
+from lab.vpc import dns64
 
 ICMPV6, IPV6_MTU = socket.IPPROTO_ICMPV6, 24
 UNREACHABLE, TIME_EXCEEDED, ECHO, ECHO_REPLY = 1, 3, 128, 129
@@ -35,17 +39,19 @@ def case(function: Callable[[Nat64Vpc], None]) -> Callable[[Nat64Vpc], None]:
     return function
 
 
-def synthesized(address: str) -> str:
-    return socket.inet_ntop(socket.AF_INET6, socket.inet_pton(socket.AF_INET6, f"64:ff9b::{address}"))
-
-
 class Flow64(Flow):
     """A flow from an IPv6 client to an IPv4 server."""
 
     def __init__(self, vpc: Nat64Vpc, protocol: int, zone: str = "a", network: int = OWN, to: int = 0) -> None:
         super().__init__(vpc, protocol, zone=zone, to=to)
         self.client = vpc.open(f"client-{zone}", self.client.type, ipv6_client(zone, network))
-        self.target = synthesized(SERVER), self.target[1]
+        self.target = dns64.synthesize(SERVER), self.target[1]
+
+
+class Echo(http.server.BaseHTTPRequestHandler):
+    def do_PUT(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + body)
 
 
 def wait_for_replica(vpc: Nat64Vpc, node: str, flows: list[Flow]) -> None:
@@ -81,14 +87,14 @@ def tcp_udp_and_icmp(vpc: Nat64Vpc) -> None:
     raw = vpc.open("client-a", socket.SOCK_RAW, ipv6_client(), protocol=ICMPV6)
     raw.sendto(bytes([ECHO]) + bytes(7) + b"ping", (tcp.target[0], 0))
     assert icmp_from(raw, ECHO_REPLY)[1].endswith(b"ping")
-    udp.client.sendto(b"?", (synthesized(GATEWAY), 9))  # a private server
+    udp.client.sendto(b"?", (dns64.synthesize(GATEWAY), 9))  # a private server
     sender, error = icmp_from(raw, UNREACHABLE)
     quoted = [socket.inet_ntop(socket.AF_INET6, error[at : at + 16]) for at in (16, 32)]
-    assert [sender, *quoted] == [synthesized(GATEWAY), ipv6_client(), synthesized(GATEWAY)]
+    assert [sender, *quoted] == [dns64.synthesize(GATEWAY), ipv6_client(), dns64.synthesize(GATEWAY)]
     for hops in (2, 3):  # the kernel and TAYGA
         udp.client.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS, hops)
         udp.attempt()
-        assert icmp_from(raw, TIME_EXCEEDED)[0] == synthesized("192.0.0.8")
+        assert icmp_from(raw, TIME_EXCEEDED)[0] == dns64.synthesize("192.0.0.8")
 
     at_server = vpc.open("internet", socket.SOCK_RAW, SERVER, protocol=socket.IPPROTO_ICMP)
     udp.client.close()
@@ -103,10 +109,32 @@ def large_packets(vpc: Nat64Vpc) -> None:
     udp.client.sendto(bytes(4000), udp.target)
     wait_for(lambda: " mtu 1520 " in vpc.shell("client-a", f"ip route get {udp.target[0]}").stdout, "the MTU")
     udp.exchange(size=20000)
+    assert vpc.on("a", translator.packets_received, "eni") > 20000 / 1500
     vpc.limit_mtu(SERVER, 1300)
     transfer(tcp.client, tcp.server, 1 << 20)
     assert tcp.client.getsockopt(socket.IPPROTO_IPV6, IPV6_MTU) == 1320
     transfer(tcp.server, tcp.client, 1 << 20)
+
+
+@case
+def curl_and_ping_by_name(vpc: Nat64Vpc) -> None:
+    """An IPv6-only client uploads and downloads over a smaller MTU, while an IPv4 flow takes the fast path."""
+    vpc.limit_mtu(SERVER, 1300)
+    established(vpc, [Flow(vpc, TCP), Flow64(vpc, UDP)])
+    vpc.ip("vpc", f"address add {dns64.ADDRESS} dev lo nodad")
+    script = f"""
+        ip -4 address flush dev eth0; cd /run; mkdir etc
+        echo nameserver {dns64.ADDRESS} >etc/resolv.conf; echo hosts: dns >etc/nsswitch.conf; mount --bind etc /etc
+        ping -c 1 -w 20 www.example
+        head -c 4M /dev/urandom >sent
+        curl -q -sS --noproxy '*' --max-time 50 -H Expect: -T sent -o received http://www.example/
+        cmp sent received; ip route get {dns64.synthesize(SERVER)}
+    """
+    resolver = dns64.Server(vpc.namespace("vpc"), {"www.example": SERVER}, lambda _client: True)
+    with contextlib.closing(resolver), vpc.on("internet", socketserver.TCPServer, (SERVER, 80), Echo) as server:
+        server.timeout = SECONDS
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        assert " mtu 1320 " in vpc.shell("client-a", script).stdout
 
 
 @case
@@ -135,7 +163,7 @@ def clients_with_the_same_port_survive_a_failover(vpc: Nat64Vpc) -> None:
     ends = []
     for address in addresses:
         client = vpc.open("client-a", socket.SOCK_STREAM, address, 40000)
-        client.connect((synthesized(SERVER), 7))
+        client.connect((dns64.synthesize(SERVER), 7))
         ends.append((client, vpc.accept(listener)[0]))
     wait_for(lambda: vpc.replica("a", "b").count("dport=7 ") == 120, "the replica")
     assert 30 < len({word for word in vpc.replica("a", "b").split() if word.startswith("src=0.")}) < 60
@@ -182,7 +210,7 @@ def only_clients_reach_only_servers(vpc: Nat64Vpc) -> None:
     send(ipv6_client(network=STRANGER), flow.target[0])
     own = [settings[name] for name in ("router_eni_ip", "router_sync_address", "router_sync_peer")]
     for target in (LINK_LOCAL, "127.0.0.1", "0.0.0.0", "255.255.255.255", "172.17.0.1", transit, *own):
-        send(ipv6_client(), synthesized(target))
+        send(ipv6_client(), dns64.synthesize(target))
     for target in ("2001:db8:1::a", "2001:db8:1::b", f"fd64:29b::{SERVER}"):
         send(ipv6_client(), target)
     flow.exchange()

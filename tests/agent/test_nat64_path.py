@@ -33,7 +33,7 @@ def daemons(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setenv("LD_LIBRARY_PATH", str(next(unpacked(package).glob("usr/lib/*-linux-*"))), prepend=":")
 
 
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize("case", [name for name in CASES if name != "curl_and_ping_by_name"])  # runs in tests/kernel
 def test_nat64(folder_of: Callable[[str], Path], case: str) -> None:
     with small_vpc(f"nat64-{os.getpid()}", folder_of("elastic_ip"), Nat64Vpc) as vpc:
         CASES[case](vpc)

@@ -21,6 +21,7 @@ EGRESS_VARIANTS = [
     for kind, topology in (("fast", {}), ("services-fast", nat_host.WITH_SERVICES))
     for mode in ("monitor", "enforce")
 ]
+NAT64_VARIANT = {"name": "nat64", "nat64": True}  # the role starts the translator on each release, and removes it
 # One process for each PC: the emulated EC2 is one for a process, and each PC has a core.
 PCS = [
     pytest.param((release, architecture), id=name, marks=pytest.mark.xdist_group(name))
@@ -33,5 +34,5 @@ PCS = [
 @pytest.fixture(scope="session", params=PCS)
 def host(request: pytest.FixtureRequest) -> Iterator[nat_host.NatHost]:
     release, architecture = request.param
-    with nat_host.nat_host(release, architecture=architecture, variants=EGRESS_VARIANTS) as made:
+    with nat_host.nat_host(release, architecture=architecture, variants=[*EGRESS_VARIANTS, NAT64_VARIANT]) as made:
         yield made

@@ -31,6 +31,7 @@ def test_a_goal_that_is_missed_is_named() -> None:
     needs = {"wire": 0.0, "forwarding": 300.0, "iptables": 1000.0, "fast-path": 250.0}
     needs |= {"zones": 1000.0, "zones-fast-path": 250.0}
     needs |= {f"{path}-egress": value * 1.05 for path, value in needs.items()}
+    needs |= {f"{path}-nat64": value for path, value in needs.items()}
     met = [sample(0, path, value, load) for path, value in needs.items() for load in loads]
     assert packets.missed(packets.spent(met)) == []
     worse = [{**each, "instructions": 260.0} if each["path"] == "fast-path" else each for each in met]
