@@ -218,12 +218,14 @@ def test_the_commands_report_nat64(cluster: Cluster) -> None:
 @pytest.mark.parametrize("signal", ["KILL", "STOP"])
 def test_the_translator_is_unprivileged_and_restarted(cluster: Cluster, signal: str) -> None:
     node = cluster.active
-    pid = translator_pid(cluster, node)
+    pid, before = translator_pid(cluster, node), cluster.said(node)["nat64"]
     status = dict(line.split(":", 1) for line in cluster.pair.run(node, "cat", f"/proc/{pid}/status").splitlines())
     assert "0" not in status["Uid"].split()
     assert int(status["CapEff"], 16) == 0
     assert_connections_survive(cluster, lambda: cluster.pair.run(node, "kill", f"-{signal}", pid), (IPV4_CLIENT,))
     assert translator_pid(cluster, node) != pid
+    after = cluster.said(node)["nat64"]
+    assert after["restarts"] + after["repairs"] > before["restarts"] + before["repairs"]
     assert cluster.active == node
 
 
@@ -233,7 +235,7 @@ def test_a_translator_that_cannot_start_causes_a_switchover(cluster: Cluster) ->
 
     def damage() -> None:
         cluster.pair.run(node, "sh", "-ec", f"chmod -x /usr/sbin/tayga; systemctl kill --signal KILL {UNIT}")
-        wait_for_output(cluster, node, "evernat metrics", "evernat_nat64_up 0")
+        wait_for_output(cluster, node, "evernat metrics", 'evernat_nat64_up{pair="nat"} 0')
         assert any(each["kind"].startswith("nat64") for each in cluster.said(node)["troubles"])
 
     try:
@@ -241,7 +243,7 @@ def test_a_translator_that_cannot_start_causes_a_switchover(cluster: Cluster) ->
         assert cluster.active == standby
     finally:
         cluster.pair.run(node, "chmod", "+x", "/usr/sbin/tayga")
-    wait_for_output(cluster, node, "evernat metrics", "evernat_nat64_up 1")
+    wait_for_output(cluster, node, "evernat metrics", 'evernat_nat64_up{pair="nat"} 1')
 
 
 def test_a_replacement_takes_over_the_connections(cluster: Cluster) -> None:
