@@ -215,8 +215,9 @@ def test_the_commands_report_nat64(cluster: Cluster) -> None:
     cluster.pair.playbook("verify")
 
 
-@pytest.mark.parametrize("signal", ["KILL", "STOP"])
-def test_the_translator_is_unprivileged_and_restarted(cluster: Cluster, signal: str) -> None:
+@pytest.mark.parametrize(("signal", "counter"), [("KILL", "restarts"), ("STOP", "repairs")])
+def test_the_translator_is_unprivileged_and_restarted(cluster: Cluster, signal: str, counter: str) -> None:
+    """systemd restarts a dead translator. The watcher replaces a hung one, which resets systemd's counter."""
     node = cluster.active
     pid, before = translator_pid(cluster, node), cluster.said(node)["nat64"]
     status = dict(line.split(":", 1) for line in cluster.pair.run(node, "cat", f"/proc/{pid}/status").splitlines())
@@ -224,8 +225,7 @@ def test_the_translator_is_unprivileged_and_restarted(cluster: Cluster, signal: 
     assert int(status["CapEff"], 16) == 0
     assert_connections_survive(cluster, lambda: cluster.pair.run(node, "kill", f"-{signal}", pid), (IPV4_CLIENT,))
     assert translator_pid(cluster, node) != pid
-    after = cluster.said(node)["nat64"]
-    assert after["restarts"] + after["repairs"] > before["restarts"] + before["repairs"]
+    assert cluster.said(node)["nat64"][counter] > before[counter]
     assert cluster.active == node
 
 
