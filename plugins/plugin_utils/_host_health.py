@@ -121,7 +121,7 @@ def _others(
     traced = _traced(answers)
     # Avoid a duplicate if `evernat status` already reports the forwarding failure.
     if traced and "not-forwarding" not in [each["kind"] for each in fatal_troubles(pair)]:
-        blocked = [each for each in traced if not each["passes"]]
+        blocked = [probe for each in traced for probe in (each, each.get("nat64")) if probe and not probe["passes"]]
         texts, remedies = ("; ".join(dict.fromkeys(each[key] for each in blocked)) for key in ("text", "remedy"))
         yield not blocked, "forwards client traffic in both directions.", f"{texts}. Fix: {remedies}."
     if "egress" in answers:

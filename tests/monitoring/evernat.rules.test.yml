@@ -282,3 +282,20 @@ tests:
               summary: "NAT cluster nat: the egress filter is overloaded on a"
               description: "New connections are delayed. `sudo evernat top --by connections` shows the clients."
       - {alertname: EvernatEgressOverloaded, eval_time: 26m, exp_alerts: []}
+
+  - name: a restart of the NAT64 translator is reported for five minutes, but a reset of the counter is not
+    interval: 1m
+    input_series:
+      - {series: 'evernat_nat64_restarts_total{pair="nat", instance="a"}', values: 0x4 1x20}
+      - {series: 'evernat_nat64_restarts_total{pair="nat", instance="b"}', values: 2x4 0x20}
+      - {series: 'evernat_nat64_repairs_total{pair="nat", instance="a"}', values: 0x14 1x10}
+    alert_rule_test:
+      - alertname: EvernatNat64Repaired
+        eval_time: 6m
+        exp_alerts: &repaired
+          - exp_labels: {pair: nat, instance: a, severity: info}
+            exp_annotations:
+              summary: "NAT cluster nat: the NAT64 translator on a was restarted or repaired"
+              description: "Connections survive a restart. `sudo journalctl -u evernat-nat64` shows the cause."
+      - {alertname: EvernatNat64Repaired, eval_time: 12m, exp_alerts: []}
+      - {alertname: EvernatNat64Repaired, eval_time: 16m, exp_alerts: *repaired}

@@ -11,6 +11,7 @@ from __future__ import annotations
 import copy
 import json
 import os
+import socket
 import sys
 import time
 from typing import NamedTuple
@@ -321,14 +322,13 @@ class Sampler:
 
     def _receive_events(self, seconds: float = 0.0) -> None:
         self._closings.receive(seconds)
-        for piece in self._closings.pieces:
-            self._meter.add_closed(conntrack.read(piece))
+        self._meter.add_closed(top.connections_in(self._closings.pieces))
         self._closings.pieces.clear()
 
     def _total(self) -> dict[str, dict[str, int]]:
-        table = conntrack.dump()
+        table = conntrack.dump(socket.AF_UNSPEC)
         self._receive_events()
-        return self._meter.total(each for piece in table for each in conntrack.read(piece))
+        return self._meter.total(top.connections_in(table))
 
 
 def main(arguments: Sequence[str]) -> int:

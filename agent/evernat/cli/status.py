@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from evernat.egress.condition import Condition
     from evernat.health.catalog import Trouble
     from evernat.health.snapshot import Snapshot
+    from evernat.health.translator_state import TranslatorState
     from evernat.pacemaker.cluster import Cluster
 
 
@@ -84,6 +85,7 @@ def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str
         "connections_max": first.connections_max,
         "replicated": sum(each.replication.replicated for each in links if each.replication) if links else None,
         "egress": first.egress and egress_as_data(first.egress),
+        "nat64": first.nat64 and nat64_as_data(first.nat64),
         "troubles": [
             {**{name: getattr(each, name) for name in names}, "service": each.service or None} for each in found
         ],
@@ -99,6 +101,10 @@ def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str
 def egress_as_data(egress: Condition) -> dict[str, Any]:
     counts = {name: getattr(egress.status, name, None) for name in ("allowed", "refused")}
     return {"mode": egress.mode, "running": egress.status is not None, "exempts": egress.exempts, **counts}
+
+
+def nat64_as_data(state: TranslatorState) -> dict[str, Any]:
+    return {"running": not state.problem, "restarts": state.restarts, "repairs": state.repairs}
 
 
 def service_as_data(seen: Snapshot) -> dict[str, Any]:
@@ -163,6 +169,7 @@ def format_lines(
         yield ""
     yield from connections(first)
     yield from egress_filter(first.egress)
+    yield from nat64(first.nat64)
     for seen in snapshots:
         yield from moves(seen)
     if not found and first.cluster:
@@ -250,6 +257,14 @@ def egress_filter(egress: Condition | None) -> Iterator[str]:
         refused = "refused" if egress.mode == ENFORCE else "would be refused"
         counts = f"{status.allowed} connections allowed and {status.refused} {refused}"
         yield f"Egress filter (mode {egress.mode}): {counts} here in {_duration(status.updated - status.started)}."
+        yield ""
+
+
+def nat64(state: TranslatorState | None) -> Iterator[str]:
+    if state:
+        restarts = f" Automatic restarts: {state.restarts}." if state.restarts else ""
+        repairs = f" Repairs: {state.repairs}." if state.repairs else ""
+        yield f"NAT64 is {'down' if state.problem else 'running'} on this node.{restarts}{repairs}"
         yield ""
 
 

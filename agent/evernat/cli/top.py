@@ -3,37 +3,41 @@
 """`evernat top`: list the clients and destinations with the most traffic on this node.
 
 The kernel counts packets and bytes per connection. Two dumps of the conntrack table, plus the destroy events of the
-connections that close in between, therefore cover all client traffic.
+connections that close in between, therefore cover all client traffic. A NAT64 connection has an entry for each IP
+version. Only the IPv6 one is counted, because it has the client's address.
 """
 
 from __future__ import annotations
 
 import contextlib
+import ipaddress
 import json
 import os
 import socket
 import sys
 import time
 
+from _evernat_core import transit
 from evernat.cli import option_parser, usage
 from evernat.egress import condition
 from evernat.health import snapshot
-from evernat.kernel import conntrack, data_path
+from evernat.kernel import conntrack, data_path, translator
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from typing import Any
 
     from evernat.kernel.conntrack import Connection
     from evernat.pacemaker.names import Service
     from evernat.resources.settings import Settings
 
-    Network = tuple[int, int, str]  # the first and last address, and the name of the service
+    Network = tuple[int, int, str]  # the first and last address (see `_number`), and the name of the service
 
 
 DONE, FAILED = 0, 3  # exit codes, as in `evernat status`
 DEFAULT_SECONDS, SECONDS_MAX = 5, 86400  # sampling time
+MIN_ADDRESS_WIDTH = 28
 DEFAULT_COUNT = 10  # rows per table
 USAGE = f"""usage: evernat top [--seconds N] [--by bytes|packets|connections] [--count N] [--json]
   Show the clients and the destinations with the most traffic on this node.
@@ -207,42 +211,60 @@ def sample_traffic(seconds: float, service_of: Callable[[bytes], str | None]) ->
     """
     with conntrack.Events() as ends:
         began = time.monotonic()
-        before = conntrack.dump()
+        before = conntrack.dump(socket.AF_UNSPEC)
         early = ends.receive()
-        traffic = Traffic(_read(before), service_of)
+        traffic = Traffic(connections_in(before), service_of)
         with contextlib.suppress(KeyboardInterrupt):
             ends.receive(max(0.0, began + seconds - time.monotonic()))
         ended = time.monotonic()
-        after = conntrack.dump()
+        after = conntrack.dump(socket.AF_UNSPEC)
         ends.receive()
-        traffic.end(_read(ends.pieces[:early]), is_early=True)
-        traffic.end(_read(ends.pieces[early:]))
-        traffic.close(_read(after))
+        traffic.end(connections_in(ends.pieces[:early]), is_early=True)
+        traffic.end(connections_in(ends.pieces[early:]))
+        traffic.close(connections_in(after))
         return traffic, ended - began, not (ends.lost or traffic.missed)
 
 
-def _read(pieces: Iterable[bytes]) -> Iterable[Connection]:
-    return (each for piece in pieces for each in conntrack.read(piece))
+def connections_in(pieces: Iterable[bytes]) -> Iterator[Connection]:
+    """Yield the connections in conntrack datagrams. One through NAT64 has its IPv6 client and its IPv4 server."""
+    for piece in pieces:
+        for connection in conntrack.read(piece, socket.AF_UNSPEC):
+            key, entry_id, client, server, counts = connection
+            if len(server) == 4:
+                yield connection
+            elif server.startswith(transit.PACKED_PREFIX):
+                yield key, entry_id, client, server[12:], counts
 
 
 def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[Network]:
     """Return the client networks of these services. Raises OSError."""
     found = []
     for service, settings in served:
-        lines = data_path.DataPath(settings.data_path, settings.service_id).query("clients")
+        path = data_path.DataPath(settings.data_path, settings.service_id)
+        lines = path.query("clients") + (path.query("ipv6-clients") if translator.is_enabled() else [])
         if not lines:
             raise OSError(f"{settings.data_path} does not list the client networks")
         for network, served_by in (line.split() for line in lines if len(line.split()) == 2):
             if not service.name or served_by == settings.private_ip:
-                address, _unused, prefix = network.partition("/")
-                first = int.from_bytes(socket.inet_aton(address), "big")
-                found.append((first, first | (1 << 32 - int(prefix or 32)) - 1, service.name))
+                cidr = ipaddress.ip_network(network, strict=False)
+                found.append((_number(cidr[0].packed), _number(cidr[-1].packed), service.name))
     return found
+
+
+def _number(address: bytes) -> int:
+    """Return a packed address as a number. The ranges of the two IP versions do not overlap."""
+    return int.from_bytes(address, "big") + (0 if len(address) == 4 else 1 << 32)
+
+
+def _text(address: bytes) -> str:
+    return str(ipaddress.ip_address(address))
 
 
 def service_of(address: bytes, networks: Sequence[Network]) -> str | None:
     """Return a client's service. If two services list the client, the last one wins, as in the firewall rules."""
-    value = int.from_bytes(address, "big")
+    if transit.is_transit(address):
+        return None
+    value = _number(address)
     return next((name for first, last, name in reversed(networks) if first <= value <= last), None)
 
 
@@ -254,11 +276,11 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
     """Return the JSON output: totals over the sampling time rather than rates, with sizes in bytes."""
 
     def rows(shares: Mapping[bytes, AddressTraffic]) -> list[dict[str, Any]]:
-        return [{"address": socket.inet_ntoa(address), **vars(share)} for address, share in largest(shares, options)]
+        return [{"address": _text(address), **vars(share)} for address, share in largest(shares, options)]
 
     clients = rows(traffic.clients)
     for each in clients:
-        each["service"] = traffic.services[socket.inet_aton(each["address"])] or None
+        each["service"] = traffic.services[ipaddress.ip_address(each["address"]).packed] or None
     return {
         "seconds": round(seconds, 3),
         "all": vars(traffic.all),
@@ -271,16 +293,22 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
 
 def format_lines(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> Iterable[str]:
     several = len({name for name in traffic.services.values() if name is not None}) > 1
-    for title, shares in (("client", traffic.clients), ("destination", traffic.destinations)):
-        servers = traffic.names if shares is traffic.destinations else {}
-        yield f"{title:28}" + "".join(f"{name:>12}" for name in COLUMNS) + ("  latest name" if servers else "")
-        yield f"{'':28}" + "".join(f"{name:>12}" for name in UNITS)
-        for address, share in largest(shares, options):
-            name = socket.inet_ntoa(address)
-            if several and shares is traffic.clients:
-                name = f"{name} ({traffic.services[address]})"
-            yield f"{_row(name, share, seconds)}  {servers.get(name, '')}".rstrip()
-        yield _row(f"all {len(shares)}", traffic.all, seconds)
+    clients = {
+        f"{_text(address)} ({traffic.services[address]})" if several else _text(address): share
+        for address, share in largest(traffic.clients, options)
+    }
+    destinations = {_text(address): share for address, share in largest(traffic.destinations, options)}
+    width = max([MIN_ADDRESS_WIDTH, *map(len, clients)])
+    for title, rows, total in (
+        ("client", clients, len(traffic.clients)),
+        ("destination", destinations, len(traffic.destinations)),
+    ):
+        servers = traffic.names if rows is destinations else {}
+        yield f"{title:{width}}" + "".join(f"{name:>12}" for name in COLUMNS) + ("  latest name" if servers else "")
+        yield " " * width + "".join(f"{name:>12}" for name in UNITS)
+        for name, share in rows.items():
+            yield f"{_row(name.ljust(width), share, seconds)}  {servers.get(name, '')}".rstrip()
+        yield _row(f"all {total}".ljust(width), traffic.all, seconds)
         yield ""
     yield f"Sampled for {seconds:.1f} s. 'so far': total traffic of the open connections since they were opened."
     if traffic.uncounted:
@@ -292,4 +320,4 @@ def format_lines(traffic: Traffic, seconds: float, is_complete: bool, options: O
 def _row(name: str, share: AddressTraffic, seconds: float) -> str:
     download, upload = share.received * 8e-6 / seconds, share.sent * 8e-6 / seconds
     rates = f"{download:12.2f}{upload:12.2f}{share.packets / seconds:12.0f}"
-    return f"{name:28}{rates}{share.connections:12}{share.new / seconds:12.1f}{share.so_far / 1e6:12.1f}"
+    return f"{name}{rates}{share.connections:12}{share.new / seconds:12.1f}{share.so_far / 1e6:12.1f}"

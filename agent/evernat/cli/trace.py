@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`evernat trace [URL]`: test whether this node forwards client connections, and find what blocks them.
 
-The test sends a TCP SYN from an unused client address through the NAT, and checks how far it gets.
+The test sends a TCP SYN from an unused client address through the NAT, and checks how far it gets. With NAT64, it
+does the same from an IPv6 client address.
 """
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import os
 import socket
@@ -17,14 +19,15 @@ from evernat.aws import resolver
 from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
 from evernat.egress import condition
 from evernat.health import egress, fixes, reports, snapshot, troubles
-from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe
+from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe, translator
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
 from evernat.util import parsers
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterator, Mapping, Sequence
+    from typing import Any
 
     from evernat.kernel.netconfig import LinkConfig
     from evernat.resources.settings import Settings
@@ -36,6 +39,7 @@ NETFILTER_HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rule
 MAX_ADDRESSES = 2  # how many of the target's IP addresses to try until one responds
 EXTRA_PROBES = 7  # after one SYN has passed, this many more are sent from other source ports to detect partial loss
 LOSS_THRESHOLD = 2  # the test fails if at least this many of the extra SYNs get no reply
+TRANSLATOR_SECONDS = 1.0  # time for the NAT64 translator to read a packet
 
 NAMES_UNTESTED = (
     "Only the handshake was tested. The egress filter may refuse the name: see journalctl -t evernat-egress"
@@ -71,32 +75,60 @@ def main(arguments: Sequence[str]) -> int:
     for service, settings in snapshot.settings_here():
         try:
             # JSON output covers only the probe: its consumers get the other findings from `status`.
-            blocker = find(settings, url) or (None if as_json else _drift_blocker(settings) or _egress_blocker())
+            results.append({"service": service.name or None, **_trace(settings, url, is_probe_only=as_json)})
         except NoClients:
             unused.append(f"The egress IP of {service.name} has no clients yet.")
-            continue
         except (ProbeUnavailable, OSError, ValueError) as error:
             reasons.append(f"could not test whether this node forwards client connections: {error}")
-            continue
-        text, remedy = (blocker.text, blocker.remedy) if blocker else ("", "")
-        results.append({"service": service.name or None, "passes": blocker is None, "text": text, "remedy": remedy})
     if as_json:
         print(json.dumps(results))
     elif not (results or reasons or unused):
         print("This node is not active.")
     else:
-        for each in results:
-            whose = f"of {each['service']} " if each["service"] else ""
-            print(
-                f"A client {whose}reaches the internet." if each["passes"] else f"{each['text']}\n    {each['remedy']}"
-            )
-        for line in (*unused, *_untested(results)):
+        for line in (*_format(results), *unused, *_untested(results)):
             print(line)
     for reason in reasons:
         print(reason, file=sys.stderr)
-    if not all(each["passes"] for each in results):
+    if not all(each["passes"] and each.get("nat64", each)["passes"] for each in results):
         return BLOCKED
     return UNKNOWN if reasons else PASSES
+
+
+def _trace(settings: Settings, url: str, is_probe_only: bool) -> dict[str, Any]:
+    """Return one service's result, with that of an IPv6 client under `nat64`. Raises the same as `find`.
+
+    NAT64 is tested only if IPv4 works, on which it depends. Without IPv4 clients, both results are the same.
+    """
+    ipv6_client = _ipv6_client(settings)
+
+    def known() -> Blocker | None:
+        return None if is_probe_only else _drift_blocker(settings) or _egress_blocker()
+
+    try:
+        blocker = find(settings, url) or known()
+    except NoClients:
+        if not ipv6_client:
+            raise
+        blocker = ipv6_blocker = find(settings, url, ipv6_client) or known()
+    else:
+        if blocker or not ipv6_client:
+            return _as_data(blocker)
+        ipv6_blocker = find(settings, url, ipv6_client)
+    return {**_as_data(blocker), "nat64": {"client": ipv6_client, **_as_data(ipv6_blocker)}}
+
+
+def _as_data(blocker: Blocker | None) -> dict[str, Any]:
+    text, remedy = (blocker.text, blocker.remedy) if blocker else ("", "")
+    return {"passes": blocker is None, "text": text, "remedy": remedy}
+
+
+def _format(results: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+    for each in results:
+        whose = f"of {each['service']} " if each["service"] else ""
+        yield f"A client {whose}reaches the internet." if each["passes"] else f"{each['text']}\n    {each['remedy']}"
+        if each["passes"] and (nat64 := each.get("nat64")):
+            blocked = f"is blocked: {nat64['text']}\n    {nat64['remedy']}"
+            yield f"The IPv6 client {nat64['client']} {'reaches it through NAT64.' if nat64['passes'] else blocked}"
 
 
 def _untested(results: Sequence[Mapping[str, object]]) -> list[str]:
@@ -108,12 +140,12 @@ def _server(url: str) -> str:
     return "/".join(url.split("/")[:3]).partition("?")[0]
 
 
-def find(settings: Settings, url: str = "") -> Blocker | None:
+def find(settings: Settings, url: str = "", ipv6_client: str = "") -> Blocker | None:
     """Simulate a client connection to `url` (default: the EC2 endpoint). Return what blocks it, or None.
 
     Raises NoClients, ProbeUnavailable, OSError, or ValueError if the server has no address.
     """
-    client = _client(settings)
+    client = ipv6_client or _client(settings)
     name, port = address_of(url or ec2_endpoint(settings.endpoint, settings.region))
     found = _resolve(name, port)
     if not url and is_vpc_address(found[0]):
@@ -128,7 +160,7 @@ def find(settings: Settings, url: str = "") -> Blocker | None:
         # The refusal is intended, so the default test, which the watcher runs, must not report it as a problem.
         text = f"the egress filter refuses connections from {client} to {address}, port {port}"
         fix = f"to allow them, add '{address} tcp/{port}' to router_egress, or NAME:{port} for TLS and HTTP"
-        return Blocker(text, fix) if url else find(settings, FALLBACK_URL)
+        return Blocker(text, fix) if url else find(settings, FALLBACK_URL, ipv6_client)
     if stage == syn_probe.PASSED:
         return _check_partial_loss(settings, client, (address, port), name)
     if stage == syn_probe.UNANSWERED:
@@ -138,7 +170,7 @@ def find(settings: Settings, url: str = "") -> Blocker | None:
     if stage == syn_probe.UNTRANSLATED:
         return Blocker("client packets leave this node without source NAT, so replies cannot return", FIX_ON_NODE)
     stage = syn_probe.NOT_FORWARDED if stage == syn_probe.REJECTED else stage
-    return _explain(stage, settings.link_config(), client, address)
+    return _explain_nat64(stage) if ipv6_client else _explain(stage, settings.link_config(), client, address)
 
 
 def _check_partial_loss(settings: Settings, client: str, server: tuple[str, int], name: str) -> Blocker | None:
@@ -191,6 +223,25 @@ def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocke
     named = " or ".join(f"'{chain}'" for chain in chains)
     remedy = "accept forwarded packets in it, or remove it: it comes from firewalld, ufw, a hardened image or an agent"
     return Blocker(f"{what}: the chain {named} drops them", remedy)
+
+
+def _explain_nat64(stage: str) -> Blocker:
+    what = "NAT64 connections do not leave this node" if stage == syn_probe.NOT_FORWARDED else "NAT64 replies are lost"
+    if problem := translator.probe(TRANSLATOR_SECONDS):
+        return Blocker(f"{what}: {problem}", fixes.RESTORE_NAT64)
+    remedy = f"run evernat-router apply, and let your own firewall forward IPv6 and IPv4 through {translator.DEVICE}"
+    return Blocker(f"{what}: a route or a firewall rule on this node drops them", remedy)
+
+
+def _ipv6_client(settings: Settings) -> str:
+    """Return an address that AWS reserves in the service's IPv6 client networks, or "" if it has none."""
+    if translator.is_enabled():
+        for line in data_path.DataPath(settings.data_path, settings.service_id).query("ipv6-clients"):
+            network, _space, served_by = line.partition(" ")
+            if served_by == settings.private_ip:
+                cidr = ipaddress.IPv6Network("2001:db8::/32" if network == "::/0" else network)  # ::1 is loopback
+                return str(cidr[1 if cidr.num_addresses > 1 else 0])
+    return ""
 
 
 def _client(settings: Settings) -> str:

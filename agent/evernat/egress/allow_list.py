@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import json
-from ipaddress import IPv4Address
+from ipaddress import ip_address
 from typing import TYPE_CHECKING, NamedTuple
 
 from _evernat_core.egress import WEB_PORTS
@@ -101,7 +101,7 @@ def _configured(allowed: AllowList) -> dict[str, Line]:
 
 def _covering(row: Row, policy: Policy) -> Iterator[tuple[str, str]]:
     """Yield the group and text of the configured entries that allow a row's destination."""
-    lists = policy.for_client(IPv4Address(row.client).packed).lists
+    lists = policy.for_client(ip_address(row.client).packed).lists
     if row.is_network:
         cidr, protocol, ports = parse_network(row.entry)
         for each in lists:

@@ -68,6 +68,7 @@ class Daemon:
                 f"cannot bind NFQUEUE and NFLOG {CHANNEL}: {error}. "
                 "Run the daemon only as evernat-egress.service, and stop any other program that uses this number."
             ) from error
+        self._reporter.ipv6_clients.poll(policy.has_nat64)
         self._inspector = Inspector(policy, self._verifier, self._kernel, self._reporter)
         self._inspector.lost_at = time.monotonic()
         log("notice", event="started", mode=policy.mode, names=policy.size)
@@ -129,7 +130,7 @@ class Daemon:
             if topic in QUESTIONS:
                 self._inspector.receive(raw, QUESTIONS[topic] | wanted | routing, None, now)
             elif topic in REASONS and (ends := packet.endpoints(raw)):
-                self._reporter.add(Decision(*ends, "", topic))
+                self._reporter.add(Decision(*ends, "", topic), packet.source_port(raw))
 
     def _read_results(self, now: float) -> None:
         for claim, reason in self._workers.results():
@@ -148,6 +149,7 @@ class Daemon:
         # A missing segment may also be in the backlog.
         if losses != self._losses or select.select([self._kernel.queue], [], [], 0)[0]:
             self._losses, self._inspector.lost_at = losses, now
+        self._reporter.ipv6_clients.poll(self._inspector.policy.has_nat64)
         self._resolver.expire(now)
         self._verifier.tick(self._inspector.policy.resolved, now)
         self._inspector.expire(now)
@@ -183,6 +185,7 @@ class Daemon:
         self._reporter.flush(self._inspector.policy, now)
         self._unknown.clear()
         self._inspector.policy = policy
+        self._reporter.ipv6_clients.poll(policy.has_nat64)
         self._inspector.lost_at = now  # loading rules empties the kernel's queue
         gc.collect()  # the previous policy and its cache refer to each other
         self._log("notice", event="reloaded", mode=policy.mode, names=policy.size)

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import socket
 from typing import NamedTuple
 
 from evernat.egress.packet import ICMP, TCP, UDP
@@ -28,7 +29,10 @@ PROTOCOL_NAMES = {ICMP: "icmp", TCP: "tcp", UDP: "udp"}
 
 
 class Decision(NamedTuple):
-    """A connection and the reason for its verdict. The addresses are packed, and `name` may be empty."""
+    """A connection and the reason for its verdict. The addresses are packed, and `name` may be empty.
+
+    ipv6_client: the real address of a NAT64 client, if known. `client` is then its transit address.
+    """
 
     client: bytes
     server: bytes
@@ -36,6 +40,13 @@ class Decision(NamedTuple):
     port: int
     name: str
     reason: str
+    ipv6_client: bytes = b""
+
+    @property
+    def client_text(self) -> str:
+        return (
+            socket.inet_ntop(socket.AF_INET6, self.ipv6_client) if self.ipv6_client else socket.inet_ntoa(self.client)
+        )
 
 
 def verdict(reason: str) -> str:

@@ -70,8 +70,8 @@ class Kernel(Protocol):
 class Reports(Protocol):
     """The methods of reporter.Reporter."""
 
-    def add(self, decision: Decision) -> None: ...
-    def identify(self, decision: Decision) -> None: ...
+    def add(self, decision: Decision, source_port: int) -> None: ...
+    def identify(self, decision: Decision, source_port: int) -> None: ...
 
 
 class Flow:
@@ -100,6 +100,10 @@ class Flow:
         self.claims: tuple[Claim, ...] = ()
         self.results: Mapping[Claim, Result] = {}
         self.is_held = self.is_late = False
+
+    @property
+    def source_port(self) -> int:
+        return self.key[8] << 8 | self.key[9]
 
     def decision(self, reason: str) -> Decision:
         key = self.key
@@ -177,7 +181,7 @@ class Inspector:
 
         After a timeout, TCP resends the segment with the name only once the server has acknowledged the earlier ones.
         """
-        client, server, _protocol, port, _name, _reason = flow.decision("")
+        client, server, _protocol, port, *_rest = flow.decision("")
         if self.policy.for_client(client).allows(self._servers.get(server, ""), port):
             while flow.tickets:
                 self._kernel.release(flow.tickets.pop(0), NO_VERDICT)
@@ -279,7 +283,7 @@ class Inspector:
     def _address_claim(self, flow: Flow) -> Claim | None:
         if not self.policy.resolved:
             return None
-        client, server, protocol, port, _name, _reason = flow.decision("")
+        client, server, protocol, port, *_rest = flow.decision("")
         names = self.policy.resolved_for(client, protocol, port)
         return Claim(names, server, 0, "") if names else None
 
@@ -325,7 +329,7 @@ class Inspector:
             return True
         if (is_stale or flow.stream is None) and len(flow.key) == KEY_BYTES:
             # The rules compare only a client's packets with the networks.
-            client, server, protocol, port, _name, _reason = flow.decision("")
+            client, server, protocol, port, *_rest = flow.decision("")
             lists = self.policy.for_client(client).lists
             if any(each.network_entry(IPv4Address(server), protocol, port) for each in lists):
                 self._identify(flow, now)
@@ -367,7 +371,7 @@ class Inspector:
         self._kernel.set_mark(flow.key, packet.TCP, tag | revision, labels)
         self._remember(flow.key, flow.origin, NO_VERDICT, now)
         if flow.name:
-            self._reports.identify(flow.decision(PORT))
+            self._reports.identify(flow.decision(PORT), flow.source_port)
 
     def _decide(self, flow: Flow, reason: str, now: float) -> None:
         self._forget(flow, now)
@@ -381,7 +385,7 @@ class Inspector:
             self._remember(flow.key, flow.origin, mark if flow.stream else NO_VERDICT, now)
         elif reason == ADDRESS and not flow.tickets:
             self._remember(flow.key[:KEY_BYTES], 0, NO_VERDICT, now)  # copies of its data must not replace the tag
-        self._reports.add(decision)
+        self._reports.add(decision, flow.source_port)
 
     def _allow(self, flow: Flow, protocol: int) -> int:
         tag, labels = _identity(flow.name, False)

@@ -75,7 +75,7 @@ class Journal:
             mode=self.mode,
             verdict=verdict(decision.reason),
             reason=decision.reason,
-            client=socket.inet_ntoa(decision.client),
+            client=decision.client_text,
             name=decision.name or None,
             address=socket.inet_ntoa(decision.server),
             protocol=PROTOCOL_NAMES.get(decision.protocol, decision.protocol),

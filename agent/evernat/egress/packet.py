@@ -45,6 +45,12 @@ def flow_key(packet: bytes) -> bytes | None:
     return packet[12:20] + packet[at : at + 4] if MIN_HEADER_BYTES <= at <= len(packet) - 4 else None
 
 
+def source_port(packet: bytes) -> int:
+    """Return the client's port, the ID of an echo request, or 0. The packet must have `endpoints`."""
+    at = (packet[0] & 15) * 4 + (4 if packet[9] == ICMP else 0)
+    return int.from_bytes(packet[at : at + 2], "big") if packet[9] in (ICMP, TCP, UDP) else 0
+
+
 def reverse(key: bytes) -> bytes:
     return key[4:8] + key[:4] + key[10:] + key[8:10]
 

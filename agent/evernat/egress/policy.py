@@ -6,9 +6,10 @@ from __future__ import annotations
 
 import json
 from functools import cached_property, lru_cache
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Address, IPv4Network, ip_address, ip_network
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from _evernat_core import transit
 from _evernat_core.egress import Service, fixed_suffix
 from evernat.egress.decision import PROTOCOL_NAMES
 
@@ -51,11 +52,17 @@ def _matches(pattern: str, name: str) -> bool:
 
 
 class AllowList:
-    """The entries for one group, or for all clients. `names` and `networks` have them as text."""
+    """The entries for one group, or for all clients. `names` and `networks` have them as text.
+
+    configured_clients: the client networks as in router_egress.
+    clients: the networks that match a packet, with the transit addresses of NAT64, or a recorded IPv6 client.
+    """
 
     def __init__(self, document: Mapping[str, Any]) -> None:
         self.group = str(document["group"])
-        self.clients = [IPv4Network(cidr) for cidr in document["clients"]]
+        self.configured_clients: list[str] = document.get("configured_clients", document["clients"])
+        ipv6 = [cidr for cidr in self.configured_clients if ":" in cidr] if self.group else ["::/0"]
+        self.clients = [ip_network(cidr) for cidr in (*document["clients"], *ipv6)]
         self.names: list[str] = document["names"]
         self.networks: list[str] = document.get("networks", [])
         self.resolved: list[tuple[str, Service]] = []  # the names that are allowed by address
@@ -137,7 +144,8 @@ class Policy:
         if self.mode not in ("monitor", "enforce"):
             raise ValueError(f"the mode {self.mode!r} is neither monitor nor enforce")
         self.enforces = self.mode == "enforce"
-        self.groups = {each.group: [str(cidr) for cidr in each.clients] for each in self.lists if each.group}
+        self.groups = {each.group: each.configured_clients for each in self.lists if each.group}
+        self.has_nat64 = any(transit.is_transit(cidr.network_address.packed) for cidr, _source in self._sources)
         self.size = sum(len(each.names) for each in self.lists)
         self.resolved = {name for each in self.lists for name, _service in each.resolved}
         self.for_client = lru_cache(CACHED_CLIENTS)(self._for_client)
@@ -150,7 +158,7 @@ class Policy:
         return tuple({name: 0 for name, service in entries if service.protocol == word and service.has(port)})
 
     def _for_client(self, client: bytes) -> ClientPolicy:
-        address = IPv4Address(client)
+        address = ip_address(client)
         matches = {
             (cidr.prefixlen, each.group): each for each in self.lists for cidr in each.clients if address in cidr
         }

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from evernat.egress import files
 from evernat.egress.decision import ALLOWING, NOT_LISTED, REASONS, Decision
+from evernat.egress.ipv6_clients import Ipv6Clients
 from evernat.egress.journal import WINDOW_SECONDS, Journal
 from evernat.egress.seen import Seen
 
@@ -33,6 +34,7 @@ class Reporter:
         except OSError as error:
             log("warning", event="record_unreadable", error=error)
             self.seen = Seen()
+        self.ipv6_clients = Ipv6Clients()
         self._log = log
         self._batch: dict[Decision, int] = {}
         self._identified: dict[Decision, int] = {}
@@ -40,11 +42,13 @@ class Reporter:
         self._is_dirty = self._save_failed = False
         self._writer: threading.Thread | None = None
 
-    def add(self, decision: Decision) -> None:
+    def add(self, decision: Decision, source_port: int = 0) -> None:
+        decision = self.ipv6_clients.attribute(decision, source_port)
         self._batch[decision] = self._batch.get(decision, 0) + 1
 
-    def identify(self, decision: Decision) -> None:
+    def identify(self, decision: Decision, source_port: int = 0) -> None:
         """Record the name of a connection that was decided, and counted, by its address."""
+        decision = self.ipv6_clients.attribute(decision, source_port)
         self._identified[decision] = self._identified.get(decision, 0) + 1
 
     def flush(self, policy: Policy, now: float) -> None:

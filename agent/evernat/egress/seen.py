@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 MAX_ROWS, TRIMMED_ROWS = 12_000, 11_000
 MAX_ADDRESSES = 4096
 KEEP_SECONDS = 35 * 86400  # long enough for monthly jobs
-_LINE = re.compile(r"([\w-]{0,32})\t([\w.:/ -]{1,260})\t(\w+)\t([0-9.]{7,15})\t(\d{1,18})\t(\d{1,12})\n", re.ASCII)
+_LINE = re.compile(r"([\w-]{0,32})\t([\w.:/ -]{1,260})\t(\w+)\t([0-9a-f:.]{3,39})\t(\d{1,18})\t(\d{1,12})\n", re.ASCII)
 
 
 class Row(NamedTuple):
@@ -89,7 +89,7 @@ class Seen:
             count += int(before.split("\t")[1])
         else:
             self.has_news = True
-        self._rows[key] = f"{socket.inet_ntoa(decision.client)}\t{count}\t{int(now)}"
+        self._rows[key] = f"{decision.client_text}\t{count}\t{int(now)}"
         if len(self._rows) > MAX_ROWS:
             self._trim()
 

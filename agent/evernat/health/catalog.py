@@ -21,6 +21,7 @@ UNSERVED = "unserved"  # the kind for a cluster without an active node
 ELSEWHERE = "elsewhere"  # the kind that summarizes a problem that another node reports about itself
 EVENTS = "events"  # the kind for undelivered events; it affects neither NAT nor failover
 EGRESS_DOWN, EGRESS = "egress-down", "egress"  # the egress filter blocks allowed traffic, or has a lesser problem
+NAT64_DOWN, NAT64 = "nat64-down", "nat64"  # the active node does not translate IPv6, or NAT64 has a lesser problem
 # The traffic that security groups, network ACLs and local firewalls must allow between the nodes.
 ALLOW_PEER_TRAFFIC_FIX = (
     "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
@@ -40,6 +41,7 @@ KINDS = {
     "not-forwarding": (CRITICAL, "run evernat trace on that node to find what drops client packets"),
     "cut-off": (CRITICAL, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
     EGRESS_DOWN: (CRITICAL, fixes.RESTART_EGRESS),
+    NAT64_DOWN: (CRITICAL, fixes.RESTORE_NAT64),
     "no-quorum": (
         CRITICAL,
         "run evernat status on the other node; if it is not active, stop it in EC2, and this node takes over{key}",
@@ -96,6 +98,7 @@ KINDS = {
     "outdated": (WARNING, fixes.SITE_DEPLOY),
     "no-nat": (WARNING, fixes.SITE_DEPLOY),
     EGRESS: (WARNING, fixes.RESTART_EGRESS),
+    NAT64: (WARNING, fixes.RESTORE_NAT64),
     EVENTS: (WARNING, fixes.TEST_EVENTS),
     "change-failed": (
         WARNING,

@@ -121,6 +121,10 @@ def _families(snapshots: Sequence[Snapshot]) -> Iterator[tuple[str, str, str, Sa
     yield from _connections(host, snapshot.by_link(snapshots))
     if host.egress:
         yield from _egress(host.egress)
+    if host.nat64:
+        yield "nat64_up", GAUGE, "Whether this node can translate IPv6.", [({}, float(not host.nat64.problem))]
+        yield "nat64_restarts_total", COUNTER, "Restarts of the translator by systemd.", [({}, host.nat64.restarts)]
+        yield "nat64_repairs_total", COUNTER, "Repairs of NAT64 after a failed check.", [({}, host.nat64.repairs)]
     errors: Samples = [({"code": code}, count) for code, count in (host.errors or {api_errors.OTHER_CODE: 0}).items()]
     yield "api_errors_total", COUNTER, "EC2 API errors since this node booted.", errors
 

@@ -16,8 +16,8 @@ from xml.etree import ElementTree
 
 from evernat.egress import condition
 from evernat.events import diagnosis
-from evernat.health import needs_restart, peers, replacements
-from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig, uptime
+from evernat.health import needs_restart, peers, replacements, translator_state
+from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig, translator, uptime
 from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import cluster, commands, daemons
 from evernat.pacemaker.names import BARRED, FLOATING_ENI, Service
@@ -98,6 +98,8 @@ class Snapshot:
         self.is_run_full = False
         self.undelivered: list[tuple[str, str]] = []  # why events do not arrive: causes and descriptions
         self.egress: condition.Condition | None = None  # None while the egress filter is off
+        self.nat64: translator_state.TranslatorState | None = None  # None while NAT64 is off
+        self.nat64_faults: list[str] = []  # in the data path; unlike `faults`, they do not affect IPv4
         self.settings: Settings | None = None
         self.unseen: list[str] = []
         self.here = False  # the service is active on this node
@@ -176,8 +178,9 @@ def take(is_root: bool, pings_members: bool = False) -> list[Snapshot]:
     has_alert_agent = all(seen.cluster.has_alert_agent for seen in snapshots if seen.cluster)
     undelivered = diagnosis.find(has_alert_agent) if is_root else []
     egress = condition.read() if is_root else None
+    nat64 = translator_state.read(next((seen.nat64_faults for seen in snapshots if seen.nat64_faults), []))
     for snapshot in snapshots:
-        snapshot.undelivered, snapshot.egress = undelivered, egress
+        snapshot.undelivered, snapshot.egress, snapshot.nat64 = undelivered, egress, nat64
         snapshot.tool, snapshot.terraform, snapshot.sync_ports = tool, state, ports or snapshot.sync_ports
         snapshot.missing_daemons, snapshot.machines, snapshot.outdated, snapshot.restarts = (
             missing,
@@ -436,7 +439,8 @@ def _read_interface(snapshot: Snapshot, settings: Settings, deadline: Deadline) 
     snapshot.repeated = path.repair_warnings()
     try:
         if not path.is_unchanged():
-            snapshot.faults += path.missing(deadline.part(CHECK_SECONDS))
+            for line in path.missing(deadline.part(CHECK_SECONDS)):
+                (snapshot.nat64_faults if line.startswith(translator.MISSING) else snapshot.faults).append(line)
     except data_path.PathError as error:
         snapshot.check_error = str(error)
 

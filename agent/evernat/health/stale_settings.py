@@ -30,6 +30,12 @@ EDITS = {
         TERRAFORM: "make sure that route_tables has the table, and that any client_cidrs have the CIDR",
     },
 }
+# For an IPv6 subnet that is NOT_LISTED. Only `configure` has lists of IPv6 clients; the other tools derive them.
+IPV6_EDITS = {
+    SITE: "make sure that any client list has the subnet's IPv4 CIDR",
+    CONFIGURE: "add the CIDR to router_client_ipv6_cidrs or the node's client_ipv6_cidrs",
+    TERRAFORM: "wait two minutes for the instances to add it; any client_cidrs must have the subnet's IPv4 CIDR",
+}
 
 
 def find(snapshot: Snapshot) -> Iterator[Trouble]:
@@ -53,7 +59,10 @@ def _no_nat(snapshot: Snapshot) -> Trouble:
     names = ", ".join(f"{each.subnet_id} ({each.cidr}, {each.table_id})" for each in subnets[:MAX_NAMED_SUBNETS])
     more = f" and {len(subnets) - MAX_NAMED_SUBNETS} more" if len(subnets) > MAX_NAMED_SUBNETS else ""
     causes = {each.cause for each in subnets}
-    steps = [edit[snapshot.tool] for cause, edit in EDITS.items() if cause in causes]
+    ipv6 = [each for each in subnets if each.cause == NOT_LISTED and ":" in each.cidr]
+    other_causes = {each.cause for each in subnets if each not in ipv6}
+    steps = [edit[snapshot.tool] for cause, edit in EDITS.items() if cause in other_causes]
+    steps += [IPV6_EDITS[snapshot.tool]] if ipv6 else []
     remedy = ", then ".join([*steps, fixes.RECONFIGURE[snapshot.tool]])
     if NOT_APPLIED not in causes:
         accept = f"; if it is, run touch {ACCEPTED_FILE} on each node" if alerting else ""

@@ -11,7 +11,7 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import CUT_OFF
-from evernat.health import egress, fixes, lost_nodes, outage, reports, stale_settings, unready
+from evernat.health import egress, fixes, lost_nodes, nat64, outage, reports, stale_settings, unready
 from evernat.health.catalog import (
     ALLOW_PEER_TRAFFIC_FIX,
     CRITICAL,
@@ -83,6 +83,7 @@ def find(snapshot: Snapshot) -> list[Trouble]:
     found: dict[tuple[str, str], Trouble] = {}
     known += stale_settings.find(snapshot)
     known += egress.find(snapshot)
+    known += nat64.find(snapshot)
     for trouble in (*_missing_daemons(snapshot), *_local_troubles(snapshot), *known, *_rollout_troubles(snapshot)):
         found.setdefault((trouble.kind, trouble.host), trouble)
     for trouble in _unready(snapshot, list(found.values())):
@@ -149,7 +150,9 @@ def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
 def is_ready(snapshot: Snapshot, name: str) -> bool:
     """Return whether a node is active, or would take over and give the clients NAT."""
     is_active = snapshot.cluster is not None and name == snapshot.cluster.holder
-    drops_traffic = egress.is_stalled(snapshot, name) or unready.why_unfit(snapshot, name)
+    drops_traffic = (
+        egress.is_stalled(snapshot, name) or unready.why_unfit(snapshot, name) or nat64.would_be_lost(snapshot, name)
+    )
     return _would_start(snapshot, name) and (is_active or not drops_traffic)
 
 
@@ -386,6 +389,11 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
             NOT_FORWARDING, name, f"{name or 'this node'}: {reports.message(text, NOT_FORWARDING)}", *remedy[:1]
         )
     cuts = [text for text in snapshot.drift if reports.cuts_off(text)]
+    lesser = [text for text in snapshot.drift if text not in cuts]
+    remedies = {
+        CUT_OFF: remedy_in_aws(cuts, snapshot.tool),
+        "drift": fixes.ALLOW_IN_AWS if all(map(reports.needs_manual_fix, lesser)) else "",
+    }
     for kind, texts in (
         ("broken" if snapshot.here else "unprepared", snapshot.faults),
         ("unprepared", [snapshot.check_error] if snapshot.check_error else []),
@@ -404,7 +412,7 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
         ),
         ("crowded", snapshot.crowding),
         (CUT_OFF, [reports.message(text) for text in cuts]),
-        ("drift", [reports.message(text) for text in snapshot.drift if text not in cuts]),
+        ("drift", [reports.message(text) for text in lesser]),
         (
             "ec2",
             [
@@ -430,8 +438,7 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
         ),
     ):
         if texts:
-            in_aws = remedy_in_aws(cuts, snapshot.tool) if kind == CUT_OFF else ""
-            yield Trouble(kind, name, f"{name or 'this node'}: {'; '.join(texts)}", in_aws)
+            yield Trouble(kind, name, f"{name or 'this node'}: {'; '.join(texts)}", remedies.get(kind, ""))
     yield from _port_exhaustion(snapshot)
     yield from _throttled(snapshot)
     yield from _undelivered(snapshot)

@@ -4,7 +4,7 @@
 
 Locally generated packets bypass the forwarding rules. The SYN is therefore written to a temporary TUN device and
 redirected, so that it appears to arrive on the interface that does NAT. A packet socket on that interface captures
-what leaves and what returns.
+what leaves and what returns. An IPv6 client reaches the same IPv4 server through NAT64.
 """
 
 from __future__ import annotations
@@ -16,7 +16,9 @@ import random
 import socket
 import struct
 import time
+from ipaddress import ip_address
 
+from _evernat_core import transit
 from evernat.kernel.icmp import checksum
 from evernat.kernel.netconfig import find_link
 from evernat.kernel.netlink import Netlink
@@ -75,7 +77,8 @@ def classify(seen: Iterable[Segment], client: str) -> str:
                 return REJECTED if each.flags & RST and stage == NOT_FORWARDED else PASSED
             stage = REPLY_DROPPED
         elif each.leaves and stage == NOT_FORWARDED:
-            stage = UNTRANSLATED if each.source == client else UNANSWERED
+            is_private = each.source == client or transit.is_transit(ip_address(each.source).packed)
+            stage = UNTRANSLATED if is_private else UNANSWERED
     return stage
 
 
@@ -112,7 +115,7 @@ def _redirect_to(kernel: Netlink, link: Link, file: int) -> None:
     made = fcntl.ioctl(file, TUNSETIFF, struct.pack("16sH22x", TUN_NAME_TEMPLATE, IFF_TUN | IFF_NO_PI))
     name = made[:16].rstrip(b"\0").decode()
     kernel.set_link(next(each.index for each in kernel.links() if each.name == name), up=True)
-    every = "protocol ip prio 1 u32 match u32 0 0"
+    every = "protocol all prio 1 u32 match u32 0 0"
     commands = f"""qdisc add dev {name} clsact
         filter add dev {name} ingress {every} action mirred ingress redirect dev {link.name}
     """
@@ -126,10 +129,11 @@ def _watch(sequence: int) -> socket.socket:
 
     A BPF filter discards everything else in the kernel, because the link may carry a million packets per second.
     """
-    load, equal, take = 0x20, 0x15, 0x06  # BPF opcodes; the offsets below assume a 20-byte IP header
+    load, equal, take = 0x20, 0x15, 0x06  # BPF opcodes; the offsets below assume IP headers of 20 and 40 bytes
     program = [
-        (load, 0, 0, 24), (equal, 2, 0, sequence),
-        (load, 0, 0, 28), (equal, 0, 1, (sequence + 1) % 2**32),
+        (load, 0, 0, 24), (equal, 4, 0, sequence),
+        (load, 0, 0, 28), (equal, 2, 0, (sequence + 1) % 2**32),
+        (load, 0, 0, 48), (equal, 0, 1, (sequence + 1) % 2**32),
         (take, 0, 0, 128), (take, 0, 0, 0),
     ]  # fmt: skip
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in program))
@@ -147,16 +151,23 @@ def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
             data, where = wire.recvfrom(128)
         except socket.timeout:
             break
-        if len(data) >= 40 and data[9] == socket.IPPROTO_TCP:
-            source, destination = socket.inet_ntoa(data[12:16]), socket.inet_ntoa(data[16:20])
-            found.append(Segment(source, destination, data[33], where[2] == socket.PACKET_OUTGOING))
+        leaves = where[2] == socket.PACKET_OUTGOING
+        if len(data) >= 40 and data[0] >> 4 == 4 and data[9] == socket.IPPROTO_TCP:
+            found.append(Segment(socket.inet_ntoa(data[12:16]), socket.inet_ntoa(data[16:20]), data[33], leaves))
+        elif len(data) >= 60 and data[0] >> 4 == 6 and data[6] == socket.IPPROTO_TCP:
+            source, destination = (socket.inet_ntop(socket.AF_INET6, data[at : at + 16]) for at in (8, 24))
+            found.append(Segment(source, destination, data[53], leaves))
     return found
 
 
 def packet(client: str, server: tuple[str, int], port: int, sequence: int, flags: int) -> bytes:
-    """Build an IPv4 packet with an empty TCP segment."""
-    ends = socket.inet_aton(client) + socket.inet_aton(server[0])
+    """Build a packet of the client's IP version with an empty TCP segment."""
+    source = ip_address(client)
+    ends = source.packed + (transit.PACKED_PREFIX if source.version == 6 else b"") + socket.inet_aton(server[0])
     tcp = struct.pack("!HHIIBBHHH", port, server[1], sequence % 2**32, 0, 5 << 4, flags, 64240, 0, 0)
     total = checksum(ends + struct.pack("!HH", socket.IPPROTO_TCP, len(tcp)) + tcp)
+    tcp = tcp[:16] + struct.pack("!H", total) + tcp[18:]
+    if source.version == 6:
+        return struct.pack("!IHBB", 6 << 28, len(tcp), socket.IPPROTO_TCP, 64) + ends + tcp
     ip = struct.pack("!BBHHHBBH", 0x45, 0, 20 + len(tcp), 0, 0, 64, socket.IPPROTO_TCP, 0) + ends
-    return ip[:10] + struct.pack("!H", checksum(ip)) + ip[12:] + tcp[:16] + struct.pack("!H", total) + tcp[18:]
+    return ip[:10] + struct.pack("!H", checksum(ip)) + ip[12:] + tcp

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 IPV4 = "0.128.0.0/9"  # Linux routes these addresses, but no VPC or server can have them
 IPV6 = "fd64::80:0/105"
+PACKED_PREFIX = b"\x00\x64\xff\x9b" + bytes(8)  # 64:ff9b::/96; the IPv4 address of a server follows it
 DEVICE = "evernat64"  # TAYGA's tun device
 
 

@@ -93,3 +93,13 @@ groups:
         annotations:
           summary: "NAT cluster {{ $labels.pair }}: the egress filter is overloaded on {{ $labels.instance }}"
           description: "New connections are delayed. `sudo evernat top --by connections` shows the clients."
+
+      # A translator that stays down or keeps crashing raises EvernatCritical or EvernatWarning.
+      - alert: EvernatNat64Repaired
+        expr: >-
+          sum by (pair, instance) (increase(evernat_nat64_restarts_total[5m]) > 0 or increase(evernat_nat64_repairs_total[5m]) > 0)
+        labels:
+          severity: info
+        annotations:
+          summary: "NAT cluster {{ $labels.pair }}: the NAT64 translator on {{ $labels.instance }} was restarted or repaired"
+          description: "Connections survive a restart. `sudo journalctl -u evernat-nat64` shows the cause."

@@ -129,7 +129,7 @@ class Kernel:
             cloudwatch.snapshot, "saved_services", lambda: [service for service, _unused in self.served]
         )
         monkeypatch.setattr(cloudwatch, "NodeCounters", lambda settings: self)
-        monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: [message(CLIENT, 1, (1, self.carried, 0, 0))])
+        monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda _family: [message(CLIENT, 1, (1, self.carried, 0, 0))])
 
     def receive(self, seconds: float = 0.0) -> int:
         self.carried += 100 * (seconds > 0)
@@ -261,7 +261,7 @@ def test_each_service_is_a_gateway_of_its_own(monkeypatch: pytest.MonkeyPatch) -
 
 def test_a_connection_that_ends_while_the_table_is_read_is_not_missed(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel, readings = Kernel(monkeypatch), [[], [message(CLIENT, 2, (1, 7, 0, 0))]]
-    monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda: kernel.pieces.extend(readings.pop(0)) or [])
+    monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda _family: kernel.pieces.extend(readings.pop(0)) or [])
     monkeypatch.setattr(cloudwatch, "_seconds_to_next_minute", lambda: 60.0)
     minutes = cloudwatch.Sampler({"pair": "nat", "gateways": {}}, kernel, Mock())
     assert {name: value for _gateway, name, value, _unit, _at in minutes.next()}[UP] == 7

@@ -271,3 +271,17 @@ def test_destinations_have_names_from_the_egress_filter(egress_filter: Any, monk
     assert (line[0], line[-1]) == (SERVER, "api.example")
     top.main(["--json"])
     assert json.loads(capsys.readouterr().out)["destinations"][0]["name"] == "api.example"
+
+
+def test_ipv6_clients_are_separate_from_ipv4_and_keep_the_columns_aligned(monkeypatch: pytest.MonkeyPatch) -> None:
+    listed = {"clients": ["0.0.0.0/0 ip-a"], "ipv6-clients": ["::/0 ip-b"]}
+    monkeypatch.setattr(top.translator, "is_enabled", lambda: True)
+    monkeypatch.setattr(DataPath, "query", lambda self, verb: listed[verb])
+    networks = top.networks_of((SimpleNamespace(name=name), Mock(private_ip=f"ip-{name}")) for name in "ab")
+    ipv6 = "2001:db8:1234:5678:9abc:def0:1234:5678"
+    clients = socket.inet_aton(CLIENT), socket.inet_aton("0.128.0.7"), socket.inet_pton(socket.AF_INET6, ipv6)
+    seen = top.Traffic([], lambda address: top.service_of(address, networks))
+    seen.close((client, b"1", client, socket.inet_aton(SERVER), (1, 1, 1, 1)) for client in clients)
+    lines = list(top.format_lines(seen, 1.0, True, top.Options()))[:5]
+    assert [line.split()[:2] for line in lines[2:]] == [[CLIENT, "(a)"], [ipv6, "(b)"], ["all", "2"]]
+    assert len({len(line) for line in lines}) == 1

@@ -207,3 +207,22 @@ def test_the_egress_filter_is_named_but_its_refusals_are_no_problem_for_the_watc
     egress_filter.stop()
     assert (trace.main([]), "is stopped or hung" in capsys.readouterr().out) == (BLOCKED, True)
     assert trace.main(["--json"]) == PASSES
+
+
+@pytest.mark.parametrize(
+    ("found", "passes", "ipv6_passes"),
+    [
+        ([None, DROPPED], True, False),
+        ([DROPPED], False, None),
+        ([trace.NoClients, None], True, True),
+        ([trace.NoClients, DROPPED], False, False),
+    ],
+)
+def test_nat64_has_its_own_result(
+    monkeypatch: pytest.MonkeyPatch, found: list[Any], passes: bool, ipv6_passes: bool | None
+) -> None:
+    monkeypatch.setattr(trace, "find", Mock(side_effect=found))
+    monkeypatch.setattr(trace, "_ipv6_client", lambda settings: "2001:db8::1")
+    result = trace._trace(Mock(), "", is_probe_only=True)
+    assert (result["passes"], result.get("nat64", {}).get("passes")) == (passes, ipv6_passes)
+    assert "".join(trace._format([{"service": None, **result}])).count(DROPPED.text) == (not ipv6_passes)

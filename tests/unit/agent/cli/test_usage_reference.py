@@ -12,6 +12,7 @@ from recorded import seen, seen_in_zones
 from evernat.cli import status, usage
 from evernat.egress.condition import Condition
 from evernat.health import catalog
+from evernat.health.translator_state import TranslatorState
 
 PAGE = Path(__file__).parents[4] / "docs" / "cli.md"
 
@@ -21,9 +22,11 @@ def test_each_command_is_described() -> None:
 
 
 def test_each_json_key_is_described() -> None:
-    single = status.as_data([seen()], [catalog.Trouble("clock", "nat-a", "")])
+    state = seen()
+    state.nat64 = TranslatorState()
+    single = status.as_data([state], [catalog.Trouble("clock", "nat-a", "")])
     multi = status.as_data(seen_in_zones("nat-a"), [])
-    keys = {*single, *single["hosts"][0], *single["troubles"][0], *multi, *multi["services"][0]}
+    keys = {*single, *single["nat64"], *single["hosts"][0], *single["troubles"][0], *multi, *multi["services"][0]}
     keys.update(status.egress_as_data(Condition("enforce", None)))
     table = "".join(re.findall(r"^\|.*", PAGE.read_text(), re.M))
     assert set(re.findall(r"`(\w+)`", table)) == keys

@@ -23,7 +23,7 @@ class Bench:
 
     def __init__(self):
         self.lookups, self.probes, self.decisions, self.marks, self.verdicts, self.sent = [], [], [], [], {}, 0
-        self.add = self.identify = self.decisions.append
+        self.add = self.identify = lambda decision, _source_port: self.decisions.append(decision)
         self.verifier = Verifier(lambda name, _now: self.lookups.append(name), self.probes.append)
         self.inspector = Inspector(POLICY, self.verifier, self, self)
 

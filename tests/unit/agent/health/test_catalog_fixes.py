@@ -16,6 +16,7 @@ from evernat.cli import status
 from evernat.egress.condition import Condition
 from evernat.health import catalog, fixes, outage, snapshot, troubles
 from evernat.health.snapshot import Snapshot
+from evernat.health.translator_state import TranslatorState
 from evernat.pacemaker.cluster import Step
 from evernat.state import managed, subnets, terraform
 from evernat.watcher.decision import ELSEWHERE, PARTITIONED
@@ -116,6 +117,7 @@ def all_wrong(found: Snapshot) -> None:
     found.restarts, found.rights = ["corosync.service"], ["ec2:DescribeNetworkAcls"]
     found.limits, found.updates, found.outdated = ["pps"], ["corosync"], ["its kernel is old"]
     found.outdated_nodes = ["nat-b"]
+    found.nat64 = TranslatorState("it does not run")
     found.egress = Condition("enforce", None)
     found.unserved_subnets = [subnets.Unserved("subnet-1", "10.0.5.0/24", "rtb-1", subnets.NOT_LISTED, True)]
     found.undelivered = [("setup", "evernat-events.path has failed")]

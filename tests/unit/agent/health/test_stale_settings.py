@@ -45,3 +45,9 @@ def test_a_warning_names_only_the_subnets_that_cause_it() -> None:
     assert (found.level, found.remedy) == ("warning", fixes.SITE_DEPLOY)
     assert found.text.startswith("no NAT for subnet-3 (10.0.3.0/24, rtb-1), ")
     assert " and 2 more: " in found.text
+
+
+def test_an_omitted_ipv6_subnet_belongs_in_the_ipv6_list() -> None:
+    omitted = Unserved("subnet-3", "2001:db8:0:3::/64", "rtb-1", NOT_LISTED, False)
+    (found,) = troubles.find(changed(tool=CONFIGURE, unserved_subnets=[omitted]))
+    assert ("router_client_ipv6_cidrs" in found.remedy, "router_client_cidrs" in found.remedy) == (True, False)

@@ -270,3 +270,9 @@ def test_the_fix_for_a_missing_data_path_applies_to_the_tool(tool: str, fix: str
 def test_a_subnet_that_the_user_has_omitted_fails_nothing(kind: str, level: str, fails: bool) -> None:
     verdict = evaluate(QUESTIONS, {**SOUND, "status": status({**trouble(kind, "nat-a"), "level": level})}, [])
     assert bool(verdict.findings) is fails
+
+
+def test_a_blocked_nat64_probe_fails_the_verification() -> None:
+    traced = [{"passes": True, "nat64": {"passes": False, "text": "NAT64 replies are lost", "remedy": "repair it"}}]
+    verdict = judged(clients={"rc": 2, "stdout": json.dumps(traced), "stderr": ""})
+    assert verdict.findings == ["NAT64 replies are lost. Fix: repair it."]
