@@ -116,8 +116,9 @@ gate_lint() {
   done)
   # shellcheck disable=SC2086 # one name per line, without spaces
   check shellcheck shellcheck -x $scripts
+  local checkout=$PWD # has the lab, which is not shipped
   make_tree
-  check import-linter env "PYTHONPATH=agent:$tree" "$VENV/bin/lint-imports" --no-cache
+  check import-linter env "PYTHONPATH=agent:$tree:$checkout" "$VENV/bin/lint-imports" --no-cache
   check ansible-lint "$VENV/bin/ansible-lint" --offline --strict --nocolor
 }
 
