@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, sys.argv[1])
+sys.path.insert(0, f"{sys.argv[1]}/../plugins/module_utils")  # a node has both in one directory
 
 from evernat.kernel import conntrack, conntrack_sample, foreign_rules, netlink, syn_probe
 
