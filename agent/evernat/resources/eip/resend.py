@@ -52,6 +52,7 @@ def resend(public_ip: str, mark: int) -> None:
             events.receive(INTERVAL)
             # Each datagram is one event. A chance match is harmless.
             ours = (piece for piece in events.pieces if (address if piece[16] == socket.AF_INET else marked) in piece)
-            keys = (key for piece in ours for key, *_ in conntrack.read(piece, socket.AF_UNSPEC) if key not in recent)
+            connections = (each for piece in ours for each in conntrack.read(piece, socket.AF_UNSPEC))
+            keys = (key for key, *_rest in connections if key not in recent)
             recent.update(itertools.islice(keys, MAX_CONNECTIONS - len(recent)))
             events.pieces.clear()
