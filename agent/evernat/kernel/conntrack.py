@@ -8,7 +8,6 @@ kept as raw netlink datagrams and parsed afterwards, without creating an object 
 
 from __future__ import annotations
 
-import array
 import contextlib
 import errno
 import socket
@@ -16,7 +15,7 @@ import struct
 import time
 from typing import NamedTuple
 
-from evernat.kernel import netlink
+from evernat.kernel import bpf, netlink
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -38,7 +37,7 @@ PROTOCOL_NUMBER, SOURCE_PORT, DESTINATION_PORT = 1, 2, 3
 # By protocol: the attribute type of the ICMP ID, which those of the type and code follow; echo request; echo reply.
 ECHO = {socket.IPPROTO_ICMP: (4, 8, 0), socket.IPPROTO_ICMPV6: (7, 128, 129)}
 COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own header
-SO_ATTACH_FILTER, SO_RCVBUFFORCE = 26, 33
+SO_RCVBUFFORCE = 33
 EVENT_BUFFER_BYTES = 64 << 20  # holds events until they are read
 DUMP_SECONDS = 20.0  # timeout for reading the whole table
 RECV_BYTES = 1 << 17
@@ -139,11 +138,9 @@ class Events:
             socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, netlink.NETLINK_NETFILTER
         )
         self._socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, size)
-        if family:  # in BPF: load the byte after the netlink header, and keep the event only if that is the family
-            program = [(0x30, 0, 0, 16), (0x15, 0, 1, family), (0x06, 0, 0, RECV_BYTES), (0x06, 0, 0, 0)]
-            code = array.array("B", b"".join(struct.pack("HBBI", *step) for step in program))
-            pointer = struct.pack("HL", len(program), code.buffer_info()[0])
-            self._socket.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, pointer)
+        if family:  # it is the byte after the netlink header
+            compare = [(bpf.LOAD_BYTE, 0, 0, 16), (bpf.JUMP_IF_EQUAL, 0, 1, family)]
+            bpf.attach(self._socket, [*compare, (bpf.RETURN, 0, 0, RECV_BYTES), (bpf.RETURN, 0, 0, 0)])
         self._socket.bind((0, group))
 
     def __enter__(self) -> Events:

@@ -9,7 +9,6 @@ what leaves and what returns. An IPv6 client reaches the same IPv4 server throug
 
 from __future__ import annotations
 
-import ctypes
 import fcntl
 import os
 import random
@@ -19,6 +18,7 @@ import time
 from ipaddress import ip_address
 
 from _evernat_core import transit
+from evernat.kernel import bpf
 from evernat.kernel.icmp import checksum
 from evernat.kernel.netconfig import find_link
 from evernat.kernel.netlink import Netlink
@@ -50,7 +50,7 @@ TUN_DEVICE = "/dev/net/tun"
 # routing rules that it did not create.
 TUN_NAME_TEMPLATE = b"nat-try%d"
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x0001, 0x1000
-SO_ATTACH_FILTER, ETH_P_ALL = 26, 3
+ETH_P_ALL = 3
 SYN, RST, ACK = 0x02, 0x04, 0x10
 
 
@@ -129,16 +129,16 @@ def _watch(sequence: int) -> socket.socket:
 
     A BPF filter discards everything else in the kernel, because the link may carry a million packets per second.
     """
-    load, equal, take = 0x20, 0x15, 0x06  # BPF opcodes; the offsets below assume IP headers of 20 and 40 bytes
+    load, equal, take = bpf.LOAD_WORD, bpf.JUMP_IF_EQUAL, bpf.RETURN
+    # The offsets assume IP headers of 20 and 40 bytes.
     program = [
         (load, 0, 0, 24), (equal, 4, 0, sequence),
         (load, 0, 0, 28), (equal, 2, 0, (sequence + 1) % 2**32),
         (load, 0, 0, 48), (equal, 0, 1, (sequence + 1) % 2**32),
         (take, 0, 0, 128), (take, 0, 0, 0),
     ]  # fmt: skip
-    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in program))
     wire = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC, 0)  # idle until it is bound
-    wire.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HL", len(program), ctypes.addressof(code)))
+    bpf.attach(wire, program)
     return wire
 
 

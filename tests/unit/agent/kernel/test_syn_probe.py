@@ -11,7 +11,7 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from evernat.kernel import syn_probe
+from evernat.kernel import bpf, syn_probe
 from evernat.kernel.netlink import Link
 from evernat.kernel.syn_probe import ACK, RST, SYN
 
@@ -86,4 +86,4 @@ def test_a_host_without_tun_devices_cannot_try(machine: Mock) -> None:
 
 def test_the_kernel_leaves_out_the_packets_of_others(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket, "socket", Mock())
-    assert syn_probe._watch(7000).setsockopt.call_args.args[:2] == (socket.SOL_SOCKET, syn_probe.SO_ATTACH_FILTER)
+    assert syn_probe._watch(7000).setsockopt.call_args.args[:2] == (socket.SOL_SOCKET, bpf.SO_ATTACH_FILTER)
