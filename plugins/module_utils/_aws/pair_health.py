@@ -19,8 +19,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift, firewalls
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import NAT64_PREFIX, default_route_target
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift, firewalls, nat64_vpc
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route_target
 
 CUT_OFF = drift.CUT_OFF
 DRIFT = "drift"
@@ -114,13 +114,9 @@ def _vpc_routes(
     found = [
         finding for subnet_id in sorted(subnets) for finding in drift.egress_route_findings(subnet_id, seen["tables"])
     ]
-    tables = [_without_nat64_route(each) if expected.get("nat64") else each for each in seen["tables"]]
+    tables = nat64_vpc.without_prefix_routes(seen["tables"]) if expected.get("nat64") else seen["tables"]
     for finding in (*found, *drift.extra_route_findings(tables, clients, own)):
         yield (CUT_OFF if finding.cuts_off else DRIFT), finding.text
-
-
-def _without_nat64_route(table: Mapping[str, Any]) -> Mapping[str, Any]:
-    return {**table, "Routes": [r for r in table["Routes"] if r.get("DestinationIpv6CidrBlock") != NAT64_PREFIX]}
 
 
 def _addresses(pair: Mapping[str, Any], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

@@ -35,6 +35,12 @@ def prefix_routes(tables: Iterable[AwsObject]) -> dict[str, AwsObject]:
     }
 
 
+def without_prefix_routes(tables: Sequence[AwsObject]) -> list[AwsObject]:
+    """Return the route tables without their NAT64 routes."""
+    found = prefix_routes(tables).values()
+    return [{**table, "Routes": [each for each in table.get("Routes") or () if each not in found]} for table in tables]
+
+
 def client_subnets(
     subnets: Iterable[AwsObject], tables: Sequence[AwsObject], table_ids: Collection[str], ipv4_clients: Iterable[str]
 ) -> list[AwsObject]:

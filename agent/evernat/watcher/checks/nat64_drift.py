@@ -54,12 +54,6 @@ def firewall_findings(
     return [Finding(*gap) for gap in gaps(clients) if gap not in of_internet]
 
 
-def without_prefix(tables: Sequence[AwsObject]) -> list[AwsObject]:
-    """Return the route tables without their NAT64 routes."""
-    found = nat64_vpc.prefix_routes(tables).values()
-    return [{**table, "Routes": [each for each in table.get("Routes") or () if each not in found]} for table in tables]
-
-
 def _target(table: AwsObject) -> str:
     return routes.target(nat64_vpc.prefix_routes([table]).get(table["RouteTableId"], {}))
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import functools
 
-from _evernat_core import drift, firewalls
+from _evernat_core import drift, firewalls, nat64_vpc
 from _evernat_core.drift import Finding
 from evernat.aws.vpc import Reader, public_access_findings, return_route_findings, vpc_cidrs
 from evernat.state import change_marker, cutover, managed, nat64, subnets
@@ -131,7 +131,7 @@ def _route_findings(reader: Reader, expected: Expected, seen: Observed) -> list[
     if interfaces := nat64.interfaces():
         is_changing = change_marker.is_set() or nat64.is_new()
         found = [*nat64_drift.route_findings(expected.without(cutover.pending()), tables, interfaces, is_changing)]
-        tables = nat64_drift.without_prefix(tables)
+        tables = nat64_vpc.without_prefix_routes(tables)
     return [*found, *drift.extra_route_findings(tables, expected.tables, _pair_interfaces(reader, expected, seen))]
 
 
