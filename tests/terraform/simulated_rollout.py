@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import shutil
 import threading
 import time
 from collections.abc import Callable
@@ -74,7 +75,7 @@ class World:
         self.outcome = ""  # of `apply`: "ready", or the reason for its failure
         self.lifecycle, self.is_peer_ready = model.PENDING_WAIT, True
         self.pending_at_configure: list[list[str]] = []  # one entry for each run of the playbook
-        self._lock = threading.Lock()
+        self._lock, self._run_folder = threading.Lock(), folder / "run"
         clock = SimpleNamespace(**vars(time))
         clock.time = clock.monotonic = lambda: self.now
         clock.sleep = self._sleep
@@ -88,11 +89,11 @@ class World:
         for module, values in {
             loop: {"Bucket": lambda *_: self, "Node": lambda _host, store: Machine(self, store), "Packages": Mock(),
                    "STATE_DIR": folder, "SETTLED_REVISION_FILE": folder / "settled",
-                   "ROLLOUT_STATUS_FILE": folder / "status"},
+                   "ROLLOUT_STATUS_FILE": folder / "status", "LIFECYCLE_READ_FILE": self._run_folder / "lifecycle"},
             cloud: {"session": session, "Metadata": Mock(), "HTTPSConnection": lambda *_, **__: connection},
             node: {"STATE_DIR": folder, "APPLIED_INVENTORY_FILE": folder / "applied",
                    "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}},
-            vpc_cache: {"CACHE_FILE": folder / "vpc"},
+            vpc_cache: {"CACHE_FILE": self._run_folder / "vpc"},
             change_marker: {"MARKER_FILE": str(folder / "changing")},
             cutover: {"PENDING_FILE": str(folder / "cutover")},
         }.items():  # fmt: skip
@@ -135,6 +136,12 @@ class World:
             attempts.clear()
         self.objects["receipt"], self.outcome = [], ""
         self.stacks[f"{self._prefix}-{wait}"] = "CREATE_IN_PROGRESS", self.now
+
+    def exit_standby(self, has_rebooted: bool) -> None:
+        """Return from the Standby state, which starts the launch lifecycle hook again."""
+        self.lifecycle, self._hook_at = model.PENDING_WAIT, self.now
+        if has_rebooted:
+            shutil.rmtree(self._run_folder)
 
     def run(self, seconds: float = WAIT_SECONDS, until_outcome: bool = True) -> None:
         """Start the service again and again, as its timer does."""

@@ -5,12 +5,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 
 import pytest
 from simulated_rollout import HOOK_SECONDS, World
 
 from evernat.state import cutover
+from lab import ROOT
 
 RELEASE_SUITE = pytest.mark.root  # selects the suite terraform-hosts, for sweeps that are too slow for CI
 Scenario = Callable[[World], None]
@@ -207,6 +209,18 @@ def test_a_new_lifecycle_state_is_reported_within_a_minute(prepare: Prepare) -> 
     world.lifecycle = "Standby"
     world.run(60, until_outcome=False)
     assert json.loads(world.objects["hosts/nat-a.json"][-1])["lifecycle"] == "Standby"
+
+
+@pytest.mark.parametrize(("has_rebooted", "seconds"), [(True, 90), (False, HOOK_SECONDS - 100)])
+def test_the_hook_after_an_unseen_standby_is_answered(prepare: Prepare, has_rebooted: bool, seconds: int) -> None:
+    world = prepare(settled_in_one_zone)
+    world.exit_standby(has_rebooted)
+    world.run(seconds, until_outcome=False)
+    assert world.lifecycle == "InService"
+
+
+def test_the_simulation_has_the_hook_timeout_of_the_module() -> None:
+    assert re.search(rf"heartbeat_timeout += {HOOK_SECONDS}\n", (ROOT / "terraform/instances.tf").read_text())
 
 
 # --- NAT64

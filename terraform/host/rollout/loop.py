@@ -15,6 +15,7 @@ import contextlib
 import dataclasses
 import json
 import time
+from pathlib import Path
 
 from bucket import Bucket
 
@@ -43,6 +44,8 @@ REPORT_TTL_SECONDS = 240.0  # an instance that publishes no report for this long
 STEP_REPORT_TTL_SECONDS = 1500.0  # the same limit for an instance that is running a step
 PEER_UPGRADE_SECONDS = 300.0  # time for a running peer to pick up this version of the program
 SETTLED_REVISION_FILE = STATE_DIR / "settled"  # the configuration revision with which nothing was left to do
+LIFECYCLE_READ_FILE = Path("/run/evernat-apply/lifecycle-read")  # Unix time of the last read since the boot
+LIFECYCLE_CACHE_SECONDS = 720.0  # leaves three minutes until the launch lifecycle hook times out
 RETRYABLE_ERRORS = (CommandError, ApiError, OSError, ValueError)
 
 
@@ -75,6 +78,16 @@ def _is_settled(config: Config) -> bool:
 def _can_skip_run(desired: Config, members: list[str]) -> bool:
     is_recent = _is_settled(desired) and 0 <= time.time() - SETTLED_REVISION_FILE.stat().st_mtime < IDLE_POLL_SECONDS
     return is_recent and not desired.hand_over and members in ([], desired.hosts)
+
+
+def _is_lifecycle_read_due() -> bool:
+    """Return whether to ask Auto Scaling for the lifecycle state, even if the instance metadata reports InService.
+
+    The launch lifecycle hook runs again when an instance leaves the Standby state, for example after a stop and start.
+    The metadata does not show that, and an instance that does not answer the hook is terminated.
+    """
+    read_at = float(LIFECYCLE_READ_FILE.read_text()) if LIFECYCLE_READ_FILE.exists() else 0.0
+    return not 0 <= time.time() - read_at < LIFECYCLE_CACHE_SECONDS
 
 
 def build_target(config: Config, last_good: LastGood, vpc: clients.Vpc, earlier: Config | None = None) -> Target:
@@ -217,10 +230,13 @@ class Run:
             and readiness.could_take_over(report.status, self._host)
             and self._node.has_all_connections(report.status, report.layout)
         )
-        if is_idle and report.lifecycle == IN_SERVICE == self._node.target_lifecycle_state():
+        may_use_cache = is_idle and not _is_lifecycle_read_due()
+        if may_use_cache and report.lifecycle == IN_SERVICE == self._node.target_lifecycle_state():
             return
         with self._aws_errors.tolerated():
             self._scaling_group, report.lifecycle = self._cloud.membership()
+            if report.lifecycle == IN_SERVICE:
+                write_atomically(LIFECYCLE_READ_FILE, str(time.time()).encode())
 
     def _check_launch_values(self) -> None:
         instance = self._node.instance
