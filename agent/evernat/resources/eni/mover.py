@@ -137,6 +137,7 @@ class EniMover(Mover):
 
         The holder comes first, because Pacemaker truncates long exit reasons and EC2's authorization errors are long.
         """
-        seen = f"{error.last_seen}: " if error.last_seen is not None else ""
+        names_holder = error.code == "HolderAlive"
+        seen = "" if error.last_seen is None or names_holder else f"{error.last_seen}: "
         known = not self._last_error or self._last_error.split()[-1] in error.reason
         return f"{seen}{error.reason}" if known else f"{seen}{self._last_error}; {error.reason}"
