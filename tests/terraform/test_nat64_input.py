@@ -121,3 +121,8 @@ def test_enabling_can_take_over_the_route_of_a_nat_gateway(root: Deployment, net
     write(root, net, True, 'moved {\n from = aws_route.old\n to = module.multi.aws_route.nat64["0"]\n}')
     apply_without_touching_ipv4(root)
     assert (nat64_routes(root), address_count(root)) == (root.routes(), 5)
+
+
+def test_destroy_removes_the_routes_and_addresses(root: Deployment) -> None:
+    root.tofu.destroy()
+    assert (nat64_routes(root), address_count(root)) == ({}, 0)
